@@ -6,8 +6,8 @@ nodes are killed at once and started again. Then no order may be PENDING, one or
 (`benchmarks.histories`), and `store-manager audit` must find nothing but rows too many in lists, which a crash may
 leave, which readers skip, and which its `--repair` removes.
 
-Four cashiers share two tills and two gift cards. They sell with taxes and split payments, refund, and close shifts. No
-cent may be lost or doubled, no receipt number skipped, and no card overspent.
+Four cashiers share two tills, two gift cards and an account. They sell with split payments, refund, and close shifts.
+No cent may be lost or doubled, no receipt number skipped, no card overspent, and no credit limit passed.
 
 The tills stand at two locations. Two clerks transfer goods between them and buy from a supplier, and an importer
 creates products with their stocks. What was sent must have arrived, be lost or be in transit, in units and in value.

@@ -13,7 +13,7 @@ from store_manager.controllers.access import devices, first_page, keys, pin_sess
 from store_manager.controllers.batches import batches, spreadsheets
 from store_manager.controllers.catalogue import copies, products, suppliers
 from store_manager.controllers.consignments import purchase_orders, transfers
-from store_manager.controllers.customers import points, users
+from store_manager.controllers.customers import accounts, points, users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import gift_cards, invoices, printers, receipts, till_records, tills
@@ -77,6 +77,7 @@ NAMESPACES = (
     journal_files.ns,
     users.ns,
     points.ns,
+    accounts.ns,
     suppliers.ns,
     reordering.ns,
     purchase_orders.ns,

@@ -321,6 +321,12 @@ class InsufficientBalance(Conflict):
     code = "INSUFFICIENT_BALANCE"
 
 
+class CustomerOwes(Conflict):
+    """The customer has a debt on account, and so can't be erased."""
+
+    code = "CUSTOMER_OWES"
+
+
 class ShiftClosed(Conflict):
     """The shift is already closed."""
 

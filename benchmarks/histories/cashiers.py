@@ -1,8 +1,8 @@
 """The money of a history: cashiers who sell, refund and close shifts, and the books that they leave.
 
-All cashiers share two tills and two gift cards, so they compete for receipt numbers and balances. The tills stand at
-two locations, and each takes back what the other has sold. The cashiers sell the goods of `stockrooms`, and only they
-name payment methods. So the other shoppers do not change their books.
+All cashiers share two tills, two gift cards and an account, so they compete for receipts and balances. The tills stand
+at two locations, and each takes back what the other has sold. The cashiers sell the goods of `stockrooms`, and only
+they name payment methods. So the other shoppers do not change their books.
 """
 
 from __future__ import annotations
@@ -30,10 +30,11 @@ if TYPE_CHECKING:
     from benchmarks.histories.histories import Attempt
 
 CARD_LOAD, CARD_PAYMENT = "5.00", "3.00"
+LIMIT = "12.00"
 CASH, BANK_CARD = {"method": "CASH", "tendered": "20.00"}, {"method": "CARD"}
 
-ACTIONS = {"sell": 3, "sell by gift card": 6, "load": 2, "refund": 6, "close": 2}
-"""The weight of each action. The gift cards get less than customers try to spend."""
+ACTIONS = {"sell": 3, "sell by gift card": 6, "sell on account": 4, "load": 2, "refund": 6, "close": 2}
+"""The weight of each action. The gift cards and the account have less than customers try to spend."""
 
 WITHOUT_RETRY = 0.2
 """The share of sales and refunds that are left to recovery if their outcome is unknown."""
@@ -49,6 +50,8 @@ class Checkout:
     shifts: dict[str, int]
     journal_path: str
     accounts_before: dict[str, Decimal]
+    account: dict[str, Any]
+    """The account of a trade customer, as it was opened."""
     recent_sales: deque[str] = field(default_factory=lambda: deque(maxlen=3))
 
     @property
@@ -67,6 +70,7 @@ class Checkout:
         if action == "refund" and self.recent_sales:
             return client.refund(random.choice(self.recent_sales), self.product_id, till, retry=retry)
         quantity, rest = random.randint(1, 3), random.choice([CASH, BANK_CARD])
+        card_id = self.account["card_id"] if action == "sell on account" else card_id
         return self.sell(client, till, quantity, rest, card_id=None if action == "sell" else card_id, retry=retry)
 
     def sell_scarce_goods(self, client: Client, random: Random) -> None:
@@ -97,11 +101,13 @@ class Checkout:
         more: tuple[str, int] | None = None,
         retry: bool = True,
     ) -> Attempt:
-        """Sell units, and `more` of another product. The gift card, if any, pays a part, and `rest` the remainder."""
-        payments = [{"gift_card": self.codes[card_id], "amount": CARD_PAYMENT}, rest] if card_id else [rest]
+        """Sell units, and `more` of another product. The gift card or account, if any, pays a part, `rest` the rest."""
+        customer = {"user_id": self.account["user_id"]} if card_id == self.account["card_id"] else {}
+        source = {"method": "STORE_ACCOUNT"} if customer else {"gift_card": self.codes.get(card_id or "", "")}
+        payments = [source | {"amount": CARD_PAYMENT}, rest] if card_id else [rest]
         items = [{"product_id": self.product_id, "quantity": quantity}]
         items += [{"product_id": more[0], "quantity": more[1]}] if more else []
-        sale = client.sell({"items": items, "payments": payments, "till": till}, card_id, retry=retry)
+        sale = client.sell({"items": items, "payments": payments, "till": till, **customer}, card_id, retry=retry)
         if sale.outcome is Outcome.OK:
             self.recent_sales.append(sale.response["order_id"])
         return sale
@@ -121,7 +127,7 @@ class Checkout:
 
 
 def create_checkout(server: Server) -> Checkout:
-    """Give the shop Quebec's taxes, new tills, empty gift cards and goods. Raises NoAnswerError."""
+    """Give the shop Quebec's taxes, new tills, empty gift cards, an account and goods. Raises NoAnswerError."""
     tag = uuid4().hex[:16]
     stockroom, tills = create_stockroom(server, tag), {f"{location}-{tag}": location for location in LOCATIONS}
     kept = send_until_answered(server, "GET", "/shop").body["tills"]  # a till that holds cash can't be removed
@@ -130,7 +136,9 @@ def create_checkout(server: Server) -> Checkout:
     cards = [send_until_answered(server, "POST", "/gift-cards").body for _ in range(2)]
     path = f"/orders/reports/journal?location=all&per=day&from={datetime.now(UTC).date() - timedelta(days=1)}"
     codes = {card["card_id"]: card["code"] for card in cards}
-    return Checkout(stockroom, tills, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path))
+    user_id = send_until_answered(server, "POST", "/users", {"name": f"Garage {tag}"}).body["user_id"]
+    account = send_until_answered(server, "PUT", f"/users/{user_id}/account", {"limit": LIMIT}).body
+    return Checkout(stockroom, tills, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path), account)
 
 
 def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable[str]) -> Books:
@@ -152,6 +160,7 @@ def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable
         shifts=shifts,
         receipts=receipts,
         cards={key: get_until_answered(server, f"/gift-cards/{key}").body["balance"] for key in checkout.codes},
+        customer_account=get_until_answered(server, f"/users/{checkout.account['user_id']}/account").body,
         accounts={name: str(after.get(name, 0) - before.get(name, 0)) for name in before | after},
     )
 

@@ -187,7 +187,7 @@ class Client:
         return self._send(request, self._new_id(), 0.0)
 
     def sell(self, body: dict[str, Any], card_id: str | None, *, retry: bool = True) -> Attempt:
-        """Make a sale in one call. `card_id` is the gift card that it loads or debits, if any."""
+        """Make a sale in one call. `card_id` is the gift card or account that it loads or debits, if any."""
         operation = self._new_id()
         recorded = {"order_id": order_id_of(operation, "/sales"), "card_id": card_id, **body}
         request = _Request(OperationKind.SELL, "POST", "/sales", recorded, body, keyed=True)

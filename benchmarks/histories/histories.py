@@ -165,6 +165,7 @@ class Books:
     shifts: list[dict[str, Any]] = field(default_factory=list)
     receipts: list[dict[str, Any]] = field(default_factory=list)
     cards: dict[str, str] = field(default_factory=dict)
+    customer_account: dict[str, Any] = field(default_factory=dict)
     accounts: dict[str, str] = field(default_factory=dict)
 
 

@@ -1,7 +1,7 @@
 """The rules for money. This module uses none of the store's code.
 
 The stored sales and refunds must be those that the cashiers requested and were told. All else follows from them: the
-receipts, the sums of the shifts, the balances of the gift cards, and the journal.
+receipts, the sums of the shifts, the balances of the gift cards, the debt, and the journal.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
     from benchmarks.histories.histories import Books, History, Operation
 
-CASH, BANK_CARD, GIFT_CARD = METHODS = ("CASH", "CARD", "GIFT_CARD")
+CASH, BANK_CARD, GIFT_CARD, ACCOUNT = METHODS = ("CASH", "CARD", "GIFT_CARD", "STORE_ACCOUNT")
 
 
 class MoneyRule(StrEnum):
@@ -36,6 +36,8 @@ class MoneyRule(StrEnum):
     CLOSINGS = "a closing report never changes"
     CARDS = "the balance of a gift card is its loads and refunds less its payments"
     OVERSPENT = "a gift card never pays more than it has received"
+    DEBT = "the debt of an account is its sales less its refunds"
+    LIMIT = "a debt never passes its limit"
     JOURNAL = "the journal balances, and has the money of all sales, refunds and closings"
 
 
@@ -46,7 +48,7 @@ Found = tuple[MoneyRule, str, str]
 
 @dataclass(frozen=True)
 class Document:
-    """A stored sale or refund: the operation that requested it, its entries, and the gift card of its sale."""
+    """A stored sale or refund: the operation that requested it, its entries, and the card or account of its sale."""
 
     operation: Operation
     entries: list[Json]
@@ -59,8 +61,8 @@ class Document:
 
     @property
     def card_change(self) -> Decimal:
-        """What it adds to the balance of the gift card."""
-        return _sum(self.operation.request.get("gift_cards", ())) - self.collected(GIFT_CARD)
+        """What it adds to the balance of the gift card, or to the credit that the account has left."""
+        return _sum(self.operation.request.get("gift_cards", ())) - self.collected(GIFT_CARD, ACCOUNT)
 
     def collected(self, *methods: str) -> Decimal:
         """Return the money that came in by these methods. It is negative for a refund."""
@@ -84,6 +86,8 @@ def check_money(history: History) -> Iterator[Found]:
     yield from _check_closings(books, operations)
     for card_id, balance in books.cards.items():
         yield from _check_card(card_id, Decimal(balance), [one for one in documents.values() if one.card_id == card_id])
+    if books.customer_account:
+        yield from _check_account(books.customer_account, list(documents.values()))
     yield from _check_journal(books, list(documents.values()))
 
 
@@ -186,7 +190,7 @@ def _check_closings(books: Books, operations: dict[str, Operation]) -> Iterator[
             yield from _compare(MoneyRule.CLOSINGS, f"closing {key}", by_note.get(key, {}) | later, told | later)
 
 
-def _check_card(card_id: str, balance: Decimal, documents: list[Document]) -> Iterator[Found]:
+def _list_changes(documents: list[Document]) -> list[Decimal]:
     def most_favourable_time(document: Document) -> float:
         """Place a credit as early as it can have happened, and a debit as late."""
         operation = document.operation
@@ -194,7 +198,18 @@ def _check_card(card_id: str, balance: Decimal, documents: list[Document]) -> It
             return operation.started_s
         return operation.result.ended_s if operation.outcome is Outcome.OK else math.inf
 
-    changes = [one.card_change for one in sorted(documents, key=most_favourable_time)]
+    return [one.card_change for one in sorted(documents, key=most_favourable_time)]
+
+
+def _check_account(account: Json, documents: list[Document]) -> Iterator[Found]:
+    changes = _list_changes([one for one in documents if one.card_id == account["card_id"]])
+    yield from _compare(MoneyRule.DEBT, account["user_id"], Decimal(account["debt"]), -sum(changes))
+    if (highest := -min(accumulate(changes), default=0)) > Decimal(account["limit"]):
+        yield MoneyRule.LIMIT, account["user_id"], f"the debt rose to {highest} or more"
+
+
+def _check_card(card_id: str, balance: Decimal, documents: list[Document]) -> Iterator[Found]:
+    changes = _list_changes(documents)
     yield from _compare(MoneyRule.CARDS, card_id, balance, sum(changes))
     if (lowest := min([balance, *accumulate(changes)])) < 0:
         yield MoneyRule.OVERSPENT, card_id, f"its balance fell to {lowest} or less"
@@ -206,7 +221,8 @@ def _check_journal(books: Books, documents: list[Document]) -> Iterator[Found]:
     expected = {
         f"payments:{CASH}": sum(one.collected(CASH) for one in documents) + surplus,
         f"payments:{BANK_CARD}": sum(one.collected(BANK_CARD) for one in documents),
-        "gift_cards": -sum(one.card_change for one in documents),
+        "gift_cards": -sum(one.card_change + one.collected(ACCOUNT) for one in documents),
+        "receivables": sum(one.collected(ACCOUNT) for one in documents),
         "cash_differences": -surplus,
     }
     for account, debit in expected.items():

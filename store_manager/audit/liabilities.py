@@ -1,4 +1,4 @@
-"""Audit of what the shop owes: the journal's gift cards, store credit and points against the cards.
+"""Audit of what the shop owes: the journal's gift cards, store credit, points and receivables against the cards.
 
 Totals of a store that is selling never agree for a moment, so each settled order is compared by itself. The other
 checks show that the journal and the cards have exactly what orders, payouts, voids and imports imply. So the totals
@@ -30,7 +30,7 @@ MAX_NAMED = 10
 
 
 def find_shortfall(order: Order, booked: list[Booking]) -> tuple[Decimal, ...]:
-    """Return how much less the bookings of an order owe than its cards got: for gift cards, store credit and points."""
+    """Return how much less the bookings of an order owe than its cards got: for each kind of card."""
     figures = Figures()
     for booking in booked:
         figures.add_all(booking.figures)
@@ -43,19 +43,22 @@ def find_shortfall(order: Order, booked: list[Booking]) -> tuple[Decimal, ...]:
 
 
 def is_from_before_the_upgrade(order: Order) -> bool:
-    """Tell whether a server of version 1.0.0 may have booked a payment of this order that only names a card."""
+    """Tell whether an older server may have booked a payment of this order that only names a card."""
     named = (
         one for one in order.entries if one.kind == PAYMENT and methods.card_method(one.method) and not one.card_id
     )
-    return any(upgrades.TO_1_1.was_unfinished_at(order.terms.received_at or one.at) for one in named)
+    gates = ((upgrades.TO_1_2 if methods.key(one.method) == methods.ACCOUNT else upgrades.TO_1_1, one) for one in named)
+    return any(gate.was_unfinished_at(order.terms.received_at or one.at) for gate, one in gates)
 
 
 def describe(shortfalls: Mapping[UUID, tuple[Decimal, ...]], severity: Severity = Severity.WRONG) -> Finding:
     """Return one finding for these orders."""
-    of_gift_cards, of_credit, of_points = map(sum, zip(*shortfalls.values(), strict=True))
+    of_gift_cards, of_credit, of_points, of_accounts = map(sum, zip(*shortfalls.values(), strict=True))
     what = f"The cards hold more than the journal owes: {of_gift_cards} on gift cards, and {of_credit} as store credit"
     if of_points:
         what += f", and {of_points} as points"
+    if of_accounts:
+        what += f", and {of_accounts} on accounts"
     if severity is Severity.NOTE:
         what += ". Before the upgrade, a payment could name a card and debit none. Correct the method of such a payment"
     more = f" and {len(shortfalls) - MAX_NAMED} more" if len(shortfalls) > MAX_NAMED else ""

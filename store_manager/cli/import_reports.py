@@ -97,6 +97,7 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
             values = [line.values["sold_at"], count_rows(len(line.values["items"]))]
         stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
         stock += [f"{units} at {location}" for location, units in after.get("other_stocks", {}).items()]
+        stock += [f"owes {after['debt']}"] if after.get("debt") else []
         stock += [f"{after['points']} points"] if after.get("points") else []
         stock += [f"{after['received']} received"] if after.get("received") else []
         return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"

@@ -19,9 +19,8 @@ if TYPE_CHECKING:
 _CARD = GiftCard.objects.filter(card_id=param(), operation=HEAD)
 _FIND = prepare(_CARD)
 _CREATE = prepare(GiftCard.objects.if_not_exists().insert())
-_CHANGE = prepare(
-    _CARD.iff(version=param()).update(**params("balance", "version", "held", "last4", "code_id", "holds_points"))
-)
+_CHANGING = ("balance", "version", "held", "last4", "code_id", "holds_points", "account_of", "due_days")
+_CHANGE = prepare(_CARD.iff(version=param()).update(**params(*_CHANGING)))
 _FIND_OPERATION = prepare(CardOperation.objects.filter(**params("card_id", "operation")))
 _LIST_OPERATIONS = prepare(CardOperation.objects.filter(card_id=param(), operation__gt=HEAD))
 _WRITE_OPERATION = prepare(CardOperation.objects.insert())
@@ -77,7 +76,7 @@ def list_operations(card_id: UUID) -> list[CardOperation]:
 def commit(card: GiftCard, balance: Decimal, operation: CardOperation) -> bool:
     """Write a balance and an operation if the card still has the version that was read. Return whether it had.
 
-    The card's `held`, `holds_points` and code are written as `card` has them.
+    The card's `held`, kind, terms and code are written as `card` has them.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (card_id).
     """

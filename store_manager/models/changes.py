@@ -33,6 +33,9 @@ DRAWER_OPENED = "DRAWER_OPENED"
 VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE = "VOIDED", "CODE_REPLACED", "IMPORTED", "IMPORT_UNDONE"
 """What else is done with a card without an order."""
 
+LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
+"""What is done with the account of a customer."""
+
 KEPT_DAYS = 400
 """How long a change is listed. What was changed keeps the names for as long as it exists."""
 

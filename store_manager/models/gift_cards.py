@@ -1,4 +1,4 @@
-"""Gift cards, store credit and points. A card's balance and operations share a partition, so one LWT changes both."""
+"""Gift cards, store credit, points and accounts. One LWT changes a card's balance and operations, in one partition."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 HEAD = ""
 """The `operation` of the row that has the balance."""
 
-GIFT_CARD, STORE_CREDIT, POINTS = KINDS = "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
+GIFT_CARD, STORE_CREDIT, POINTS, ACCOUNT = KINDS = "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS", "STORE_ACCOUNT"
 """The kinds of cards."""
 
 UNVERIFIED = "UNVERIFIED_"
@@ -24,6 +24,9 @@ UNVERIFIED = "UNVERIFIED_"
 
 OPENING, VOID, NEW_CODE = "OPENING", "VOID", "NEW_CODE"
 """The kinds of operations that neither an order nor a payout makes."""
+
+LIMIT, DEBT_PAYMENT, WRITE_OFF = "LIMIT", "PAYMENT", "WRITE_OFF"
+"""The kinds of operations that only an account has."""
 
 
 class GiftCard(StoreModel):
@@ -44,9 +47,13 @@ class GiftCard(StoreModel):
     """What offline sales have loaded without payment. It is not in `balance`, and waits for a manager.
 
     On a card of points it is negative: the value of the points that were taken back after they were spent.
+    On an account it is minus the limit.
     """
     holds_points = hidden(columns.Boolean())
     """True if the balance is the value of a customer's loyalty points. The first credit writes it."""
+    account_of = hidden(columns.UUID())
+    """The customer, if the card is an account. Its balance is the credit that is left."""
+    due_days = hidden(columns.Integer())
     code_id = hidden(columns.UUID())
     """The digest of the card's code, once that was replaced. Until then, the digest is `card_id`."""
     leads_to = hidden(columns.UUID())
@@ -61,7 +68,9 @@ class GiftCard(StoreModel):
 
     @property
     def kind(self) -> str:
-        """GIFT_CARD, STORE_CREDIT or POINTS."""
+        """GIFT_CARD, STORE_CREDIT, POINTS or ACCOUNT."""
+        if self.account_of:
+            return ACCOUNT
         if self.holds_points:
             return POINTS
         return GIFT_CARD if self.is_gift_card else STORE_CREDIT
@@ -76,6 +85,16 @@ class GiftCard(StoreModel):
         """What the journal owes for this card."""
         owed: Decimal = self.balance + (self.held or ZERO)
         return owed
+
+    @property
+    def limit(self) -> Decimal:
+        """The most that the customer of an account may owe."""
+        return ZERO - (self.held or ZERO)
+
+    @property
+    def debt(self) -> Decimal:
+        """What the customer of an account owes. It is negative if a sale was paid and then refunded."""
+        return ZERO - self.owed
 
 
 class CardOperation(StoreModel):
@@ -95,7 +114,7 @@ class CardOperation(StoreModel):
     undone = hidden(columns.Boolean())
     """True for a debit that does not count. It was reversed, or this row keeps it from being applied late."""
     payout = hidden(columns.Text())
-    """For a payout, the refund to book, as JSON (`store_manager.models.order_money.Entry`)."""
+    """For a payout or the payment of a debt, the entry to book, as JSON (`store_manager.models.order_money.Entry`)."""
     kind = hidden(columns.Text())
     held = hidden(columns.Decimal())
     """What was added to the card's `held`; negative when a review or a void ended the hold."""

@@ -63,7 +63,9 @@ class Posting(StoreModel):
     figures = hidden(columns.Text())
     request_digest = hidden(columns.Text())
     number = shown(columns.BigInt(), "The receipt's number at this till; null for a cash movement", example=42)
-    kind = shown(columns.Text(), "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, FLOAT, IN or OUT", example="SALE")
+    kind = shown(
+        columns.Text(), "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, ACCOUNT_PAYMENT, FLOAT, IN or OUT", example="SALE"
+    )
     amount = shown(columns.Decimal(), "The money that came in; negative if it went out", example="29.99")
     at = shown(columns.DateTime(), "When the money changed hands, UTC")
     order_id = shown(columns.UUID(), "The order, if there is one")

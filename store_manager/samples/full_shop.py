@@ -26,6 +26,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.catalogue.sample_products import PRODUCTS, is_untouched
 from store_manager.services.common import parallel, upgrades
 from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.money import accounts
 from store_manager.services.orders import promotion_lines, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.offline import OfflineSale
@@ -39,6 +40,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
 
+TRADE_LIMIT = Decimal(500)
 DAYS = 28
 """An offline sale, by which the sample books its past, may be at most 30 days old."""
 
@@ -108,6 +110,9 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
     if upgrades.TO_1_1.is_finished() and not _has_own_data(found):
         yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
+        if upgrades.TO_1_2.is_finished():
+            accounts.set_terms(customers[-1], TRADE_LIMIT)
+            yield f"an account for {CUSTOMERS[-1]['name']}"
     if is_chain:
         at_branches = plan_branch_sales(planned)
         yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)

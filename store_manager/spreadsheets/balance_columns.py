@@ -43,6 +43,8 @@ _DISABLED = "(is|date)?(disabled|deactivated|void|voided|cancell?ed|blocked)(at|
 
 _POINTS = "(loyalty|rewards?)?points(balance)?|points(de)?fidelite"
 
+_DEBT = "(opening)?debt|(amount|balance)?owed|owes|dette"
+
 _OF_GOODS = frozenset({"price", "unit_price", "cost", "quantity", "on_hand", "received"})
 
 
@@ -69,10 +71,11 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
 
 
 def find_customer_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict[str, list[int]]:
-    """Return the company and the loyalty points in a file of customers."""
+    """Return the company, the loyalty points and the debt in a file of customers."""
     headers = Headers(header, assigned)
     points = headers.find(_POINTS) or [one for one in headers.find(_BALANCE) if "points" in words_of(header.names[one])]
-    return {field: found[:1] for field, found in {"company": headers.find(COMPANY), "points": points}.items() if found}
+    columns = {"company": headers.find(COMPANY), "points": points, "debt": headers.find(_DEBT)}
+    return {field: found[:1] for field, found in columns.items() if found}
 
 
 def _find_kind(headers: Headers, balance: list[int]) -> str | None:

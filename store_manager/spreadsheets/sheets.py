@@ -122,7 +122,7 @@ class Sheet:
         self.new_locations: dict[str, str] = {}
         """The names of the file's locations that the store lacks, by a code for each."""
         self.has_credit = False
-        """Whether a customer brings store credit or points."""
+        """Whether a customer brings store credit, points or a debt."""
         self._digest = hashlib.sha256(self.kind.name.encode())
         self._notes: dict[str, list[int]] = {}
 
@@ -147,7 +147,7 @@ class Sheet:
         """Keep a line."""
         self.lines.add(line)
         self._digest.update(orjson.dumps(line.values, option=orjson.OPT_SORT_KEYS))
-        self.has_credit |= "store_credit" in line.values or "points" in line.values
+        self.has_credit |= not line.values.keys().isdisjoint(("store_credit", "points", "debt"))
         self.refused += line.refused
         self.incomplete += bool(line.wrong) and not line.refused
 

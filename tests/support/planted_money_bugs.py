@@ -41,11 +41,13 @@ def record(app, path, act, plant):
 
 def act_by_script(checkout, new_client):
     client = new_client()
-    (till, _), (card_id, _) = checkout.shifts, checkout.codes
+    (till, other_till), (card_id, _) = checkout.shifts, checkout.codes
     checkout.load(client, till, card_id)
     order_id = checkout.sell(client, till, 3, CASH, card_id=card_id).request["order_id"]
     checkout.sell(client, till, 1, CASH, card_id=card_id)  # the card has too little left
     checkout.sell(client, till, 1, CASH)
+    for at in (till, other_till) * 3:  # the last two would pass the limit
+        checkout.sell(client, at, 1, CASH, card_id=checkout.account["card_id"])
     checkout.close(client, till, "10.00")
     for _ in range(3):
         client.refund(order_id, checkout.product_id, till)
@@ -114,6 +116,11 @@ def allow_an_overdraft(planted):
     planted.setattr(card_rows, "commit", lambda card, balance, operation: commit(card, balance - 100, operation))
 
 
+def lose_charges_to_accounts(planted):
+    debit = gift_cards.debit
+    planted.setattr(gift_cards, "debit", lambda card, *rest: gift_cards.get(card).account_of or debit(card, *rest))
+
+
 def leave_refunds_out_of_the_journal(planted):
     add = journal.add
     planted.setattr(journal, "add", lambda position, figures: figures.of(Figure.RETURNS) or add(position, figures))
@@ -128,5 +135,7 @@ BUGS = [
     (store_another_count, MoneyRule.CLOSINGS),
     (lose_refunds_to_cards, MoneyRule.CARDS),
     (allow_an_overdraft, MoneyRule.OVERSPENT),
+    (lose_charges_to_accounts, MoneyRule.DEBT),
+    (lose_charges_to_accounts, MoneyRule.LIMIT),
     (leave_refunds_out_of_the_journal, MoneyRule.JOURNAL),
 ]

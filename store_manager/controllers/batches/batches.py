@@ -69,7 +69,7 @@ from store_manager.models.exposure import RARELY_SET
 from store_manager.models.locations import MAIN
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
 from store_manager.services.batches import runs
-from store_manager.services.batches.balance_lines import CREDIT, OF_CUSTOMERS, POINTS, has_balances
+from store_manager.services.batches.balance_lines import CREDIT, DEBT, OF_CUSTOMERS, POINTS, has_balances
 from store_manager.services.batches.previews import EXPECTED, HIDDEN
 from store_manager.services.batches.retirement_lines import RETIRED_FIELD
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
@@ -296,6 +296,12 @@ CUSTOMER_BATCH = input_of(
             "`batch_balances`",
             limits=_PRICE.limits,
             example="20.00",
+        ),
+        DEBT: MoneyField(
+            description="What the customer owes in the former program. It comes in once, and needs `batch_balances`. "
+            "It opens an account, whose limit rises as far as the debt needs",
+            limits=_PRICE.limits,
+            example="80.00",
         ),
         POINTS: WholeField(
             description="The loyalty points that the customer has in the former program. They need `batch_balances`, "

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.errors import EmailTaken, UpgradeUnfinished, UserNotFound
+from store_manager.errors import CustomerOwes, EmailTaken, UpgradeUnfinished, UserNotFound
 from store_manager.http import till_records
 from store_manager.http.access import require_exemption_allowed
 from store_manager.http.operations import (
@@ -131,7 +131,7 @@ class OneUser(StoreResource):
             {204: Answer("The user is deleted")},
             if_match=True,
             needs=MANAGER,
-            refuses=(UserNotFound,),
+            refuses=(UserNotFound, CustomerOwes),
             writes=True,
         ),
     )
@@ -139,6 +139,7 @@ class OneUser(StoreResource):
         """Delete a user's name, addresses and numbers.
 
         The e-mail address is free again. The user's orders stay, and invoices keep their buyer.
+        An account is closed, and must have no debt.
         """
         users.delete(user_id, version)
         return nothing()

@@ -36,7 +36,17 @@ from store_manager.http.operations import (
     path_id,
 )
 from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
-from store_manager.models.gift_cards import KINDS, NEW_CODE, OPENING, VOID, CardOperation, GiftCard
+from store_manager.models.gift_cards import (
+    DEBT_PAYMENT,
+    KINDS,
+    LIMIT,
+    NEW_CODE,
+    OPENING,
+    VOID,
+    WRITE_OFF,
+    CardOperation,
+    GiftCard,
+)
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import ZERO
 from store_manager.services.access.roles import CLERK, MANAGER
@@ -95,11 +105,11 @@ OPERATION = Representation(
             attribute=lambda one: one.kind or ("PAYOUT" if one.payout else "ORDER"),
             description="What has caused it. An import makes an OPENING, and its undo a negative one",
             required=True,
-            limits={"enum": ["ORDER", "PAYOUT", OPENING, VOID, NEW_CODE]},
+            limits={"enum": ["ORDER", "PAYOUT", OPENING, VOID, NEW_CODE, LIMIT, DEBT_PAYMENT, WRITE_OFF]},
         ),
         "held": amount("What was added to the card's `held`", attribute=lambda one: one.held or ZERO, example="0.00"),
         "payout_id": IdField(
-            attribute=lambda one: one.payout and UUID(one.operation),
+            attribute=lambda one: UUID(one.operation) if one.payout and not one.kind else None,
             description="The payout, if it is one",
             required=True,
             nullable=True,

@@ -281,8 +281,8 @@ _METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_c
 def read_tender(given: dict[str, Any], place: str = "", *, is_offline: bool = False) -> Tender:
     """Return a payment of a request. Raises `RequestInvalid` if its fields contradict each other."""
     method, sources = given.get("payment_method"), {name: given[name] for name in _METHOD_OF if name in given}
-    if not sources and methods.card_method(method) == methods.POINTS:
-        method = methods.POINTS
+    if not sources and methods.card_method(method) in (methods.POINTS, methods.ACCOUNT):
+        method = methods.card_method(method)
     elif not sources and not is_offline:
         require_plain_method(method, f"{place}method", "name the card in `gift_card` or `store_credit`")
     for name in sources:
@@ -317,6 +317,8 @@ def read_refund_methods(body: dict[str, Any]) -> list[Tender]:
     method, code = methods.card_method(body.get("method")) or body.get("method"), body.get("gift_card")
     if method == methods.POINTS:
         raise field_error("method", f"can't be {method}: what was paid in points goes back as points by itself")
+    if method == methods.ACCOUNT:
+        raise field_error("method", f"can't be {method}: what was charged to an account goes back to it by itself")
     if method and (methods.key(method) == methods.GIFT_CARD) != bool(code):
         raise field_error("gift_card", f"goes with the method {methods.GIFT_CARD}, and only with it")
     return [Tender(method, gift_card=code)] if method or code else []

@@ -1,4 +1,4 @@
-"""The lines of a batch that bring in what the shop owes from another program: gift cards, credit and points.
+"""The lines of a batch that bring in balances from another program: gift cards, credit, points and debts.
 
 A code is a secret. It stays in `Line.given`, which is never recorded; the record names the card by its id.
 """
@@ -11,18 +11,19 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
-from store_manager.money import minor_unit
+from store_manager.money import ZERO, minor_unit
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.common import upgrades
-from store_manager.services.money import gift_cards, opening_balances, points
+from store_manager.services.money import opening_balances
 from store_manager.services.money.opening_balances import Opening
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from decimal import Decimal
 
     from store_manager.services.batches.lines import Line
 
-CREDIT, POINTS = OF_CUSTOMERS = "store_credit", "points"
+CREDIT, POINTS, DEBT = OF_CUSTOMERS = "store_credit", "points", "debt"
 """The values of a customer's line that are balances."""
 
 
@@ -80,7 +81,7 @@ class GiftCardKind(Kind):
 
 
 class WithBalance(Kind):
-    """Adds store credit or points to the lines of customers. `after` has that balance only if it has yet to come in."""
+    """Adds credit, points or a debt to the lines of customers. `after` has that balance only if it is yet to come."""
 
     def __init__(self, customers: Kind, field: str) -> None:
         self._customers, self._field = customers, field
@@ -117,9 +118,8 @@ class WithBalance(Kind):
         """Take off a balance that was not used since, and then undo the rest of the line."""
         if self._field not in (line.after or {}):
             return self._customers.undo(batch, line)
-        is_points = self._field == POINTS
-        card_id = (points.card_id_of if is_points else gift_cards.credit_id)(line.planned_id)
-        what = "balance of points" if is_points else "store credit"
+        card_id = self._opening(ZERO, line).card_id
+        what = {POINTS: "balance of points", CREDIT: "store credit", DEBT: "account"}[self._field]
         if not opening_balances.undo(card_id, batch.operation_id_of(line)):
             raise Conflict(f"This customer has used the {what} since; it stays, and so does the customer.")
         try:
@@ -129,9 +129,11 @@ class WithBalance(Kind):
         return CHANGED
 
     def _opening_of(self, line: Line) -> Opening:
-        if self._field == POINTS:
-            return Opening(line.given[POINTS] * minor_unit(line.currency), user_id=line.planned_id, is_points=True)
-        return Opening(line.given[CREDIT], user_id=line.planned_id)
+        given = line.given[self._field]
+        return self._opening(given * minor_unit(line.currency) if self._field == POINTS else given, line)
+
+    def _opening(self, amount: Decimal, line: Line) -> Opening:
+        return Opening(amount, user_id=line.planned_id, is_points=self._field == POINTS, is_debt=self._field == DEBT)
 
     def _without_balance(self, line: Line) -> Line:
         def strip(values: dict[str, Any] | None) -> dict[str, Any] | None:

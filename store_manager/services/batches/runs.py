@@ -48,7 +48,7 @@ from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.batches import categories, records, steps
-from store_manager.services.batches.balance_lines import CREDIT, OF_CUSTOMERS, POINTS, GiftCardKind, WithBalance
+from store_manager.services.batches.balance_lines import CREDIT, DEBT, OF_CUSTOMERS, POINTS, GiftCardKind, WithBalance
 from store_manager.services.batches.customer_lines import CustomerKind
 from store_manager.services.batches.history_lines import HistoryKind
 from store_manager.services.batches.kinds import Batch, Kind, RoutedKind
@@ -308,7 +308,7 @@ KINDS: dict[str, Kind] = {
     COUNTS: StockKind(),
     PRODUCTS: RoutedKind(is_retirement, RetirementKind(), otherwise=ProductKind()),
     PRICES: PriceKind(),
-    CUSTOMERS: WithBalance(WithBalance(CustomerKind(foreign=OF_CUSTOMERS), CREDIT), POINTS),
+    CUSTOMERS: WithBalance(WithBalance(WithBalance(CustomerKind(foreign=OF_CUSTOMERS), CREDIT), POINTS), DEBT),
     HISTORY: HistoryKind(),
     BALANCES: GiftCardKind(),
     SUPPLIERS: RoutedKind(is_offer_line, OfferKind(), otherwise=SupplierKind()),

@@ -24,6 +24,7 @@ from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.mail import outbox
+from store_manager.services.money import accounts
 from store_manager.services.shop import shop
 from store_manager.services.unique.resources import UniqueColumn, UniqueResource, declare_indexed
 
@@ -136,7 +137,12 @@ def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:
 
 
 def delete(user_id: UUID, version: int | None) -> None:
-    """Delete a user's details and mail; the id and the orders stay. Raises `UserNotFound`, `VersionStale`."""
+    """Delete a user's details and mail; the id and the orders stay.
+
+    Raises `CustomerOwes`, `UserNotFound`, `VersionStale`.
+    """
+    if accounts.find(user_id, serial=True) and version in (None, get(user_id).version):
+        accounts.close(user_id)  # first, so that no sale on account comes in between
     USERS.end(user_id, version)
     with suppress(DatabaseUnavailable, OutcomeUnknown):  # the job sends no mail of a deleted user, and mail expires
         outbox.delete_all_of(user_id)

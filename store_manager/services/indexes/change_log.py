@@ -28,7 +28,7 @@ from store_manager import clocks
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings, orders
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, ORDER, PAID_OUT, Change
+from store_manager.models.changes import CHANGED, GIFT_CARD, KEPT_DAYS, KINDS, ORDER, PAID_OUT, USER, Change
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
@@ -116,7 +116,8 @@ def add_money(kind: str, key: UUID, at: datetime, action: str, **values: Any) ->
 
 def add_card_operation(card: GiftCard, operation: CardOperation, action: str, amount: Decimal) -> None:
     """List what was done with a card without an order, if the database answers. Idempotent."""
-    add_money(GIFT_CARD, card.card_id, operation.at, action, made_by=operation.made_by, label=card.last4, amount=amount)
+    kind, key = (USER, card.account_of) if card.account_of else (GIFT_CARD, card.card_id)
+    add_money(kind, key, operation.at, action, made_by=operation.made_by, label=card.last4, amount=amount)
 
 
 def _change_of(order: Order, at: datetime, action: str, made_by: str | None, **more: Any) -> Change:

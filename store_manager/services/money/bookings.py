@@ -27,6 +27,9 @@ if TYPE_CHECKING:
 SALE, DEPOSIT, PAYOUT = "SALE", "DEPOSIT", "PAYOUT"
 """The kinds of bookings, beside REFUND and CORRECTION. A deposit is a payment that leaves something due."""
 
+ACCOUNT_PAYMENT = "ACCOUNT_PAYMENT"
+"""The kind of booking by which a customer pays a debt."""
+
 ORDER, CARD, TILL = "order", "card", "till"
 """The sources of bookings."""
 

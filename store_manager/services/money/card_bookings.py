@@ -1,4 +1,4 @@
-"""Books what a card decides without an order: payouts, voids and opening balances.
+"""Books what a card decides without an order: payouts, voids, opening balances, and payments of debts.
 
 The operation of the card decides, and its row holds all that has to be booked. An intent is written before it, so
 recovery books an operation whose process died.
@@ -13,10 +13,10 @@ from uuid import uuid4, uuid5
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import intents as intent_rows
-from store_manager.models.changes import IMPORT_UNDONE, IMPORTED, PAID_OUT, VOIDED
-from store_manager.models.gift_cards import OPENING, VOID
+from store_manager.models.changes import DEBT_PAID, IMPORT_UNDONE, IMPORTED, LIMIT_SET, PAID_OUT, VOIDED, WRITTEN_OFF
+from store_manager.models.gift_cards import DEBT_PAYMENT, LIMIT, OPENING, VOID, WRITE_OFF
 from store_manager.models.journal import Figure, Figures
-from store_manager.models.order_money import PAYMENT, Entry
+from store_manager.models.order_money import PAYMENT, REFUND, Entry
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, till_notes
 from store_manager.services.indexes import change_log
@@ -32,7 +32,8 @@ if TYPE_CHECKING:
 PAYING_OUT = "paying out"
 """The scope of the intents of payouts, voids and opening balances. Their keys are the ids of cards."""
 
-_FIGURES = {OPENING: Figure.BALANCES_OPENED, VOID: Figure.BALANCES_VOIDED}
+_FIGURES = {OPENING: Figure.BALANCES_OPENED, VOID: Figure.BALANCES_VOIDED, WRITE_OFF: Figure.BALANCES_VOIDED}
+_ACTIONS = {VOID: VOIDED, DEBT_PAYMENT: DEBT_PAID, WRITE_OFF: WRITTEN_OFF}
 
 
 class Booked(NamedTuple):
@@ -55,11 +56,15 @@ def booking_of(card: GiftCard, operation: CardOperation) -> bookings.Booking | N
 
 
 def booking_of_payout(card: GiftCard, debit: CardOperation) -> bookings.Booking:
-    """Return the booking of a payout: the card pays, and the same amount is refunded by another method."""
-    refund = Entry.decode(debit.payout)
-    figures = bookings.sum_entries((replace(refund, kind=PAYMENT, method=card.kind, rounding=ZERO), refund))
-    position = bookings.Position(refund.at, bookings.CARD, str(card.card_id), debit.operation)
-    return bookings.Booking(position, bookings.PAYOUT, (refund,), figures.mark(refund.location))
+    """Return the booking of a payout: the card pays, and the same amount is refunded by another method.
+
+    The payment of a debt is a payout in reverse.
+    """
+    entry = Entry.decode(debit.payout)
+    kind, of_card = (bookings.PAYOUT, PAYMENT) if entry.kind == REFUND else (bookings.ACCOUNT_PAYMENT, REFUND)
+    figures = bookings.sum_entries((replace(entry, kind=of_card, method=card.kind, rounding=ZERO), entry))
+    position = bookings.Position(entry.at, bookings.CARD, str(card.card_id), debit.operation)
+    return bookings.Booking(position, kind, (entry,), figures.mark(entry.location))
 
 
 def list_bookings(card: GiftCard) -> list[bookings.Booking]:
@@ -67,26 +72,28 @@ def list_bookings(card: GiftCard) -> list[bookings.Booking]:
     return list(filter(None, (booking_of(card, one) for one in card_rows.list_operations(card.card_id))))
 
 
-def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOperation]) -> Booked:
+def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOperation], **values: object) -> Booked:
     """Do what `gift_cards.apply_once` does, then book the operation and list it among the changes. Idempotent."""
     with outcomes.unknown_as_unavailable():
         intent_rows.note_intent(PAYING_OUT, card.card_id, clocks.now(), uuid4())
-    operation = gift_cards.apply_once(card.card_id, key, build)
+    operation = gift_cards.apply_once(card.card_id, key, build, **values)
     till_notes.add(till_notes.CardNote(card, operation))
     booking = booking_of(card, operation)
-    if booking is None:
-        return Booked(operation, None)
     with outcomes.unknown_at(f"/gift-cards/{card.card_id}"):
-        posting = books.record_booking(booking)
-    change_log.add_card_operation(card, operation, action_of(operation), operation.owed)
+        posting = books.record_booking(booking) if booking else None
+    list_change(card, operation)
     return Booked(operation, posting)
 
 
-def action_of(operation: CardOperation) -> str:
-    """Return what the list of changes calls an operation."""
-    if operation.kind == OPENING:
-        return IMPORTED if operation.owed > 0 else IMPORT_UNDONE
-    return PAID_OUT if operation.payout else VOIDED
+def list_change(card: GiftCard, operation: CardOperation) -> None:
+    """List an operation among the changes, if it moves money or sets a limit. `card` has the new limit."""
+    amount = -operation.owed if card.account_of else operation.owed
+    if operation.kind == LIMIT:
+        change_log.add_card_operation(card, operation, LIMIT_SET, card.limit)
+    elif amount:
+        opened = IMPORTED if amount > 0 else IMPORT_UNDONE
+        action = opened if operation.kind == OPENING else _ACTIONS.get(operation.kind, PAID_OUT)
+        change_log.add_card_operation(card, operation, action, amount)
 
 
 def finish(card_id: UUID) -> bool:

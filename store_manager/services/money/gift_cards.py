@@ -56,7 +56,7 @@ def replace_code(card_id: UUID) -> tuple[GiftCard, str]:
     """
     upgrades.TO_1_1.require_finished("Replacing the code of a gift card")
     if not get(card_id).is_gift_card:
-        raise GiftCardNotFound("This card holds store credit or points, so it has no code.")
+        raise GiftCardNotFound("This card is store credit, points or an account, so it has no code.")
     code = _make_code()
     with outcomes.unknown_as_unavailable():
         gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))
@@ -238,7 +238,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
             return found
         new = build(card)
         if card.balance + new.amount < 0:
-            raise InsufficientBalance(f"The card has only {card.balance} left.", balance=str(card.balance))
+            what = "account" if card.account_of else "card"
+            raise InsufficientBalance(f"The {what} has only {card.balance} left.", balance=str(card.balance))
         new = new.replace(card_id=card_id, operation=key)
         if new.at is None:  # one that comes back after a restore keeps its time and its name
             new.at, new.made_by = clocks.now(), callers.caller_name()

@@ -1,9 +1,12 @@
-"""Payment methods. A method is any text; the store gives a meaning to the four that are named here."""
+"""Payment methods. A method is any text; the store gives a meaning to the five that are named here."""
 
 from store_manager.models.gift_cards import UNVERIFIED
+from store_manager.models.order_money import Entry
 from store_manager.services.common import texts
 
 CASH, GIFT_CARD, STORE_CREDIT, POINTS = "CASH", "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
+ACCOUNT = "STORE_ACCOUNT"
+"""It has no other spelling, because shops may have a method of their own such as `Store account`."""
 
 _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINTS": POINTS}
 
@@ -19,8 +22,15 @@ def is_cash(method: str | None) -> bool:
 
 
 def card_method(method: str | None) -> str | None:
-    """Return GIFT_CARD, STORE_CREDIT or POINTS if the method is a spelling of it, such as `Store credit`."""
+    """Return the kind of card of which the method is a spelling, such as `Store credit`."""
+    if key(method) == ACCOUNT:
+        return ACCOUNT
     return _CARD_METHODS.get("".join(filter(str.isalnum, key(method))))
+
+
+def is_on_account(entry: Entry) -> bool:
+    """Tell whether a payment was charged to a customer's account, or a refund went to it."""
+    return entry.card_id is not None and entry.method == ACCOUNT
 
 
 def without_card(method: str | None) -> str | None:
@@ -30,9 +40,9 @@ def without_card(method: str | None) -> str | None:
 
 
 def claims_card(method: str | None) -> bool:
-    """Tell whether a method says that a gift card, store credit or points have paid, whether or not they have."""
+    """Tell whether a method says that a gift card, store credit, points or an account have paid, whether or not so."""
     return _find_claimed(method) is not None
 
 
 def _find_claimed(method: str | None) -> str | None:
-    return card_method(key(method).removeprefix(UNVERIFIED.rstrip("_")))
+    return card_method(key(method).removeprefix(UNVERIFIED.rstrip("_")).lstrip("_"))

@@ -1,4 +1,4 @@
-"""Brings in the gift cards, the store credit and the points that a shop owes from its former program.
+"""Brings in the gift cards, the store credit and the points of a shop's former program, and its customers' debts.
 
 Invariant: a card has at most one opening balance that is not undone. Openings and their undos are numbered, and the
 number is the key of the operation. So of two imports that run at the same time, only one adds the money.
@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.gift_cards import OPENING, CardOperation, GiftCard
+from store_manager.money import ZERO
 from store_manager.services.common import upgrades
-from store_manager.services.money import card_bookings, gift_cards, points
+from store_manager.services.money import accounts, card_bookings, gift_cards, points
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -32,10 +33,14 @@ class Opening:
     user_id: UUID | None = None
     is_points: bool = False
     """Whether the amount is the value of the customer's points instead."""
+    is_debt: bool = False
+    """Whether the customer owes the amount instead. The account's limit rises as far as the debt needs."""
 
     @property
     def card_id(self) -> UUID:
         """The card that gets the money. Codes that collide have the same one."""
+        if self.user_id and self.is_debt:
+            return accounts.card_id_of(self.user_id)
         if self.user_id:
             return points.card_id_of(self.user_id) if self.is_points else gift_cards.credit_id(self.user_id)
         return gift_cards.id_of(self.code or "")
@@ -67,8 +72,9 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
     number = len(earlier) if _is_standing(earlier) else len(earlier) + 1
 
     def build(present: GiftCard) -> CardOperation:
-        added = points.find_added(present, opening.amount) if opening.is_points else opening.amount
-        return CardOperation(kind=OPENING, amount=added, held=opening.amount - added or None, import_id=import_id)
+        owed = -opening.amount if opening.is_debt else opening.amount
+        added = points.find_added(present, owed) if opening.is_points else max(owed, ZERO - present.balance)
+        return CardOperation(kind=OPENING, amount=added, held=owed - added or None, import_id=import_id)
 
     done = card_bookings.apply_and_book(card, _key_of(number), build).operation
     _require_same_amount(done, opening)
@@ -81,15 +87,19 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
     Returns false, and changes nothing, if the card was used or got a new code since.
     """
     card, earlier = card_rows.find(card_id, serial=True), _list_openings(card_id)
-    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and one.owed > 0]
+    own = [number for number, one in enumerate(earlier, 1) if one.import_id == import_id and number % 2]
     if card is None or not own:
         return True
     first = earlier[own[-1] - 1]
 
     def build(present: GiftCard) -> CardOperation:
-        later = (one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != OPENING)
+        later = [one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != OPENING]
+        if present.account_of and not later:
+            return CardOperation(
+                kind=OPENING, amount=-first.amount, held=first.held and -first.held, import_id=import_id
+            )
         # A customer's credit may have grown by a refund, which stays.
-        if any(present.is_gift_card or one.amount < 0 for one in later):
+        if any(present.is_gift_card or present.account_of or one.amount < 0 for one in later):
             raise InsufficientBalance("The card was used.")
         return CardOperation(kind=OPENING, amount=-first.owed, import_id=import_id)
 
@@ -101,6 +111,8 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
 
 
 def _build_card(opening: Opening) -> GiftCard:
+    if opening.user_id and opening.is_debt:
+        return accounts.empty(opening.user_id)
     card = gift_cards.empty_card(opening.card_id)
     card.holds_points = opening.is_points or None
     if opening.code is not None:
@@ -122,13 +134,15 @@ def _list_openings(card_id: UUID) -> list[CardOperation]:
 
 
 def _is_standing(openings: list[CardOperation]) -> bool:
-    return bool(openings and openings[-1].owed > 0)
+    return len(openings) % 2 == 1
 
 
 def _require_valid(opening: Opening) -> None:
     upgrades.TO_1_1.require_finished("An opening balance")
     if opening.is_points:  # an older server would show them as a refund, and its undo would leave them
         upgrades.TO_1_2.require_finished("Bringing in points")
+    if opening.is_debt:
+        upgrades.TO_1_2.require_finished("A customer account")
     if (opening.code is None) == (opening.user_id is None):
         raise field_error("code", "is required for a gift card, and must be left out for store credit")
     if opening.code is not None and not (
@@ -146,5 +160,5 @@ def _require_same_card(card: GiftCard, opening: Opening) -> None:
 
 def _require_same_amount(first: CardOperation, opening: Opening) -> None:
     """Refuse another amount of money. Points may differ: a list of customers that is sent again has the latest ones."""
-    if first.owed != opening.amount and not opening.is_points:
-        raise field_error("balance", f"came in before as {first.owed}; a balance comes in only once")
+    if abs(first.owed) != opening.amount and not opening.is_points:
+        raise field_error("balance", f"came in before as {abs(first.owed)}; a balance comes in only once")

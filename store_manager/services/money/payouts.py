@@ -7,6 +7,7 @@ recovery books a payout whose process died.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from decimal import Decimal  # noqa: TC003 - entries read their annotations at run time
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
@@ -20,16 +21,15 @@ from store_manager.services.money import card_bookings, gift_cards, methods, pri
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from decimal import Decimal
-
     from store_manager.models.tills import Posting
 
 
 @dataclass
 class PayoutEntry(Entry):
-    """The refund of a payout, with the version of the shop's settings that its receipt shows."""
+    """The refund of a payout or the payment of a debt, with what else its receipt shows."""
 
     shop_version: int = 0
+    debt_left: Decimal = ZERO
 
 
 class Payout(NamedTuple):
@@ -56,7 +56,7 @@ def pay_out(
     Raises `ApprovalInvalid`, `GiftCardNotFound`, `InsufficientBalance`, `KeyReused`, `RequestInvalid`.
     """
     if methods.card_method(method):
-        raise field_error("method", "can't be a gift card, store credit or points")
+        raise field_error("method", "can't be a gift card, store credit, points or an account")
     known = gift_cards.get(card_id)
     shift = shifts.current(till) if till else None
     step = shop.current().cash_step if methods.is_cash(method) else None
@@ -65,9 +65,12 @@ def pay_out(
     def build(card: GiftCard) -> CardOperation:
         if card.holds_points:
             raise GiftCardNotFound("This card holds loyalty points. They pay for goods, and are never paid out.")
-        taken = card.balance if amount is None else amount
+        most = max(card.owed, ZERO) if card.account_of else card.balance  # an unused limit is nobody's money
+        taken = most if amount is None else amount
+        if card.account_of and taken > most:
+            raise InsufficientBalance(f"The shop owes this customer only {most}.", balance=str(most))
         if not taken:
-            raise InsufficientBalance("There is nothing to pay out.", balance=str(card.balance))
+            raise InsufficientBalance("There is nothing to pay out.", balance=str(most))
         if amount is None:
             gift_cards.require_as_approved(card_id)
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()

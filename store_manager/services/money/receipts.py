@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
+from uuid import uuid5
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import NotFound, OrderStateConflict
@@ -11,7 +12,17 @@ from store_manager.models.journal import Figure
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.money import bookings, card_bookings, gift_cards, loyalty, methods, payouts, points, shifts
+from store_manager.services.money import (
+    accounts,
+    bookings,
+    card_bookings,
+    gift_cards,
+    loyalty,
+    methods,
+    payouts,
+    points,
+    shifts,
+)
 from store_manager.services.money.bookings import DEPOSIT, SALE
 from store_manager.services.shop import shop
 
@@ -20,6 +31,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.gift_cards import CardOperation, GiftCard
     from store_manager.models.order_money import AppliedPromotion
     from store_manager.models.orders import Order, OrderRow
 
@@ -152,12 +164,25 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
     card, debit = gift_cards.get(card_id), card_rows.find_operation(card_id, str(payout_id))
     if debit is None:
         raise NotFound(f"The card has no payout {payout_id}.")
+    return _build_for_card(card, debit, number_of(payout_id), currency)
+
+
+def build_for_account_payment(user_id: UUID, payment_id: UUID, currency: str) -> Receipt:
+    """Return the receipt of a payment towards a debt. Its `due` is the debt that it left. Raises `NotFound`."""
+    card_id, key = accounts.card_id_of(user_id), accounts.key_of_payment(payment_id)
+    payment = card_rows.find_operation(card_id, key)
+    if payment is None:
+        raise NotFound(f"The account has no payment {payment_id}.")
+    return _build_for_card(gift_cards.get(card_id), payment, number_of(uuid5(card_id, key)), currency)
+
+
+def _build_for_card(card: GiftCard, debit: CardOperation, reference: str, currency: str) -> Receipt:
     booking, refund = card_bookings.booking_of_payout(card, debit), payouts.PayoutEntry.decode(debit.payout)
     posting = shifts.find_posting(booking) or shifts.post(booking)
     return Receipt(
         kind=booking.kind,
         order=None,
-        reference=number_of(payout_id),
+        reference=reference,
         currency=currency,
         terms=Terms(),
         shop=_find_settings(refund.shop_version, booking),
@@ -170,7 +195,7 @@ def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:
         taxes=[],
         total=refund.amount,
         payments=[ReceiptPayment(refund, debit.balance_after if card.is_gift_card else None)],
-        due=ZERO,
+        due=refund.debt_left,
         points=ReceiptPoints(),
     )
 

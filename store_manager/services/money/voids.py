@@ -7,7 +7,7 @@ from uuid import UUID, uuid4
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders
-from store_manager.errors import InsufficientBalance, KeyReused
+from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused
 from store_manager.models.gift_cards import VOID, CardOperation, GiftCard
 from store_manager.models.locations import MAIN
 from store_manager.money import ZERO
@@ -28,6 +28,8 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
     locations.require_allowed(MAIN)
     upgrades.TO_1_1.require_finished("Voiding a card")
     card, operation = gift_cards.get(card_id), f"void {key.resource_id if key else uuid4()}"
+    if card.account_of:
+        raise GiftCardNotFound("This card is a customer's account. Write its debt off instead.")
     if key and (first := card_rows.find_operation(card_id, operation)):
         if first.note != note:
             raise KeyReused("This idempotency key was used for another void; use a new key.")
@@ -64,7 +66,9 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> GiftC
 
 
 def _list_held_loads(card: GiftCard) -> list[CardOperation]:
-    return [] if card.holds_points else [one for one in gift_cards.history(card.card_id) if (one.held or ZERO) > 0]
+    if card.holds_points or card.account_of:
+        return []
+    return [one for one in gift_cards.history(card.card_id) if (one.held or ZERO) > 0]
 
 
 def _void_held(card: GiftCard, load: CardOperation, note: str | None) -> CardOperation:

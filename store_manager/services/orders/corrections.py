@@ -71,8 +71,10 @@ def _find_entry(order: Order, number: int | None) -> Entry:
     if number is None or number not in found:
         raise field_error("entry", f"must be the number of a payment or refund: {', '.join(map(str, sorted(found)))}")
     if found[number].card_id:
-        taken = "This payment was taken from a gift card, store credit or points, so it can only be refunded."
+        taken = "This payment was taken from a gift card, store credit, points or an account. It can only be refunded."
         given = "This refund went onto a gift card or into store credit, so it can only be paid out."
+        if found[number].method == methods.ACCOUNT:
+            given = "This refund went to the customer's account, which the sale was charged to."
         if found[number].method == methods.POINTS:
             given = "This refund went to the customer's points, which never become money."
         raise OrderStateConflict(given if number in refunds else taken, order_status=order.head.status)

@@ -67,8 +67,8 @@ def exchange(
     """Take back units and sell a basket to the same customer, at a `location`: by default that of the order.
 
     `tenders` pay a higher price, `refund_methods` refund a lower one.
-    The return becomes store credit, or points if points had paid, and these pay for the sale. If the process dies or
-    the sale is refused in between, the customer keeps them, and a request with the same key continues.
+    The return becomes store credit, or goes to the points or the account that had paid, and these pay for the sale.
+    If the process dies or the sale is refused in between, the customer keeps them, and the same key continues.
     Raises as `return_items` and `sell`.
     """
     former = lifecycle.get(order_id, serial=True)
@@ -80,18 +80,25 @@ def exchange(
     def return_items(order: Order) -> Order | None:
         items, stamp = _choose_returned(order, returned), handovers.make_return_stamp(order, till, location, key)
         in_points, in_money = _find_spendable(order, items, stamp)
-        in_points = in_points if user else ZERO
-        amount = _check_sale(basket, items, in_points + in_money, tenders, stamp)
+        refund = sum((item.refund for item in items), ZERO)
+        on_account = money_taken.money_on_account(order, refund, refunds.money_for(order, items))
+        in_money -= on_account
+        in_points, on_account = (in_points, on_account) if user else (ZERO, ZERO)
+        amount = _check_sale(basket, items, in_points + on_account + in_money, tenders, stamp)
         in_points = min(in_points, amount)
-        ways = [Tender(methods.POINTS, EXCHANGE, in_points), Tender(methods.STORE_CREDIT, EXCHANGE, amount - in_points)]
+        on_account = min(on_account, amount - in_points)
+        ways = [Tender(methods.POINTS, EXCHANGE, in_points), Tender(methods.ACCOUNT, EXCHANGE, on_account)]
+        ways.append(Tender(methods.STORE_CREDIT, EXCHANGE, amount - in_points - on_account))
         return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[*ways, *refund_methods])
 
     order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
     paying = [one for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)]
     in_points = loyalty.sum_in_points(paying, REFUND)
-    credit = sum((-one.collected for one in paying), ZERO) - in_points
-    from_return = [Tender(methods.POINTS, amount=in_points), Tender(amount=credit, store_credit=owner)]
+    on_account = sum((-one.collected for one in paying if methods.is_on_account(one)), ZERO)
+    credit = sum((-one.collected for one in paying), ZERO) - in_points - on_account
+    from_return = [Tender(methods.POINTS, amount=in_points), Tender(methods.ACCOUNT, amount=on_account)]
+    from_return.append(Tender(amount=credit, store_credit=owner))
     sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
     try:
         if sale_key:

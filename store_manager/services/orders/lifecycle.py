@@ -146,7 +146,7 @@ def pay(
 
     Raises as `advance` and `payment_entries.plan_payment`.
     """
-    has_card = details.get("gift_card") or details.get("store_credit") or method == methods.POINTS
+    has_card = details.get("gift_card") or details.get("store_credit") or method in (methods.POINTS, methods.ACCOUNT)
     tender = Tender(method if has_card else methods.without_card(method), reference, **details)
 
     def step(order: Order) -> Order | None:

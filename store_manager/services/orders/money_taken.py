@@ -61,9 +61,9 @@ def is_uncovered(order: Order, payment: Entry) -> bool:
 
 
 def _find_unrefunded(order: Order) -> dict[int, Part]:
-    """Return what is left of each payment: points first, so that they never leave as money, then newest first."""
+    """Return what is left of each payment: points and the account first, which never leave as money, then newest."""
     left, newest_first = {}, reversed(present_payments(order).items())
-    for number, payment in sorted(newest_first, key=lambda pair: not loyalty.is_in_points(pair[1])):
+    for number, payment in sorted(newest_first, key=lambda pair: _rank(pair[1])):
         refunds = [entry for entry in order.entries if entry.kind == REFUND and entry.payment == number]
         amount = money = payment.amount - sum(one.amount for one in refunds)
         if is_uncovered(order, payment):
@@ -72,6 +72,10 @@ def _find_unrefunded(order: Order) -> dict[int, Part]:
             money = order.entries[number - 1].collected + sum(one.collected for one in refunds)
         left[number] = Part(amount, money)
     return left
+
+
+def _rank(payment: Entry) -> tuple[bool, bool]:
+    return not loyalty.is_in_points(payment), not methods.is_on_account(payment)
 
 
 def money_for(order: Order, amount: Decimal) -> Decimal:
@@ -99,6 +103,12 @@ def divide(order: Order, amount: Decimal, money: Decimal) -> dict[int | None, Pa
         parts[number] = part = Part(min(amount, left.amount), min(money, max(left.money, ZERO)))
         amount, money = amount - part.amount, money - part.money
     return parts or {None: Part(amount, money)}
+
+
+def money_on_account(order: Order, amount: Decimal, money: Decimal) -> Decimal:
+    """Return the part of a refund's money that was charged to the customer's account."""
+    charged = {entry.number for entry in order.entries if methods.is_on_account(entry)}
+    return sum((part.money for number, part in divide(order, amount, money).items() if number in charged), ZERO)
 
 
 def money_in_points(order: Order, amount: Decimal, money: Decimal) -> Decimal:

@@ -262,7 +262,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
     for number, tender in enumerate(tenders, 1):
         is_last = number == len(tenders)
         collected = amount = max(charged - covered, ZERO) if tender.amount is None else tender.amount
-        has_balance = tender.gift_card or tender.store_credit or tender.method == methods.POINTS
+        has_balance = tender.gift_card or tender.store_credit or tender.method in (methods.POINTS, methods.ACCOUNT)
         if tender.amount is None and not is_last and has_balance:
             collected = amount = _find_share_of_card(order, tender, amount, payments, tenders[number:])
             if not amount:
@@ -275,7 +275,8 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
         due = total - sum(payment.amount for payment in payments)
         entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
         entry.rounding, entry.completes = collected - entry.amount, is_last
-        payments.append(payment_entries.with_points(order, payments, _with_tender(entry, tender)))
+        entry = payment_entries.with_account(order, payments, _with_tender(entry, tender))
+        payments.append(payment_entries.with_points(order, payments, entry))
         if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
             payments[-1] = replace(payments[-1], card_id=None, operation=None)
         if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:
@@ -317,6 +318,8 @@ def _find_share_of_card(
     later: Sequence[payment_entries.Tender],
 ) -> Decimal:
     """Return what a card without an amount has paid: its balance, as online, unless the later payments tell more."""
+    if card.method == methods.ACCOUNT:
+        return _find_share(payment_entries.find_usable_credit(order, earlier), due, later)
     if card.method == methods.POINTS:
         return _find_share(payment_entries.find_usable_points(order, earlier), due, later)
     try:

@@ -16,7 +16,7 @@ from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
-from store_manager.services.money import gift_cards, held_points, loyalty, methods, points, pricing, shifts
+from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
 from store_manager.services.orders import money_taken, store_credit
 from store_manager.services.shop import shop
 
@@ -36,7 +36,7 @@ MAX_PAYMENTS = 20
 class Tender:
     """A way to pay or to pay back. `gift_card` is a code; `store_credit` is the id of a customer or of an order.
 
-    The method POINTS means the points of the order's customer.
+    The method POINTS means the points of the order's customer, and ACCOUNT that customer's account.
     A payment without an `amount` covers what is due, as far as the tendered cash or the balance of the card goes.
     """
 
@@ -109,8 +109,9 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
         raise field_error(f"{place}amount", f"must be more than 0 and at most {due}, which is due")
     entry = stamp.entry(order, earlier, PAYMENT, tender.amount or due)
-    if tender.method == methods.POINTS:
-        entry = _pay_in_points(order, earlier, with_tender(entry, tender), tender, place)
+    if tender.method in (methods.POINTS, methods.ACCOUNT):
+        pay = _pay_in_points if tender.method == methods.POINTS else _pay_on_account
+        entry = pay(order, earlier, with_tender(entry, tender), tender, place)
     elif tender.store_credit:
         owner_id, card = store_credit.find(tender.store_credit)
         store_credit.require_owner(order, owner_id, f"{place}store_credit")
@@ -145,7 +146,43 @@ def _pay_in_points(order: Order, earlier: Sequence[Entry], entry: Entry, tender:
 
 
 def _find_payable_in_points(order: Order, earlier: Sequence[Entry]) -> Decimal:
-    return loyalty.price_of_goods(order) - loyalty.sum_in_points((*order.entries, *earlier), PAYMENT)
+    return _find_unpaid_goods(order, earlier, methods.POINTS, methods.ACCOUNT)
+
+
+def _find_payable_on_account(order: Order, earlier: Sequence[Entry]) -> Decimal:
+    return _find_unpaid_goods(order, earlier, methods.POINTS, methods.ACCOUNT, methods.STORE_CREDIT)
+
+
+def _find_unpaid_goods(order: Order, earlier: Sequence[Entry], *kinds: str) -> Decimal:
+    """Return the price of the goods, less what these kinds of cards have paid."""
+    payments = (one for one in (*order.entries, *earlier) if one.kind == PAYMENT and one.card_id)
+    return max(loyalty.price_of_goods(order) - sum(one.collected for one in payments if one.method in kinds), ZERO)
+
+
+def _pay_on_account(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, place: str) -> Entry:
+    account = accounts.find(order.head.user_id) if order.head.user_id else None
+    if account is None:
+        raise field_error(f"{place}method", f"can be {methods.ACCOUNT} only if the order's customer has an account")
+    most = _find_payable_on_account(order, earlier)
+    if not most or (tender.amount or ZERO) > most:
+        raise field_error(f"{place}amount", f"must be at most {most}: an account pays for goods, not for gift cards")
+    entry = _with_card(replace(entry, amount=min(entry.amount, most)), account.card_id)
+    return _limit_to(account.balance, entry, earlier, tender)
+
+
+def find_usable_credit(order: Order, earlier: Sequence[Entry]) -> Decimal:
+    """Return how much of an order its customer's account can pay after these planned payments."""
+    account = accounts.find(order.head.user_id) if order.head.user_id else None
+    left = (account.balance if account else ZERO) - sum(one.collected for one in earlier if methods.is_on_account(one))
+    return max(min(left, _find_payable_on_account(order, earlier)), ZERO)
+
+
+def with_account(order: Order, earlier: Sequence[Entry], payment: Entry) -> Entry:
+    """Return a payment of an offline sale with its customer's account, if it names the account and that may pay."""
+    account = accounts.find(order.head.user_id) if payment.method == methods.ACCOUNT and order.head.user_id else None
+    if account is None or not 0 < payment.collected <= _find_payable_on_account(order, earlier):
+        return payment
+    return _with_card(payment, account.card_id)
 
 
 def find_usable_points(order: Order, earlier: Sequence[Entry]) -> Decimal:
@@ -200,18 +237,27 @@ def plan_refunds(
 
     What was paid in points always goes back as points. If the customer has spent the points that the refund takes back,
     their value goes to the points as well, from the money that no method has claimed by an `amount`.
+    What was charged to an account always goes back to that account.
     """
     money = money_taken.money_for(order, refund.amount) if money is None else money
     chosen = [way for way in refund_methods if way.method == methods.POINTS]
-    others = [way for way in refund_methods if way.method != methods.POINTS]
+    to_account = [way for way in refund_methods if way.method == methods.ACCOUNT]
+    others = [way for way in refund_methods if way.method not in (methods.POINTS, methods.ACCOUNT)]
     in_points = money_taken.money_in_points(order, refund.amount, money) - sum(way.amount or ZERO for way in chosen)
-    ways = [*chosen, Tender(methods.POINTS, amount=in_points), *(way for way in others if way.amount is not None)]
-    for_the_rest = [way for way in others if way.amount is None]
-    planned = _divide_refund(order, refund, [*ways, *for_the_rest], stamp, handover, money)
-    if missing := points.find_missing(order, planned):
-        ways.append(Tender(methods.POINTS, amount=missing))
-        return _divide_refund(order, refund, [*ways, *for_the_rest], stamp, handover, money)
-    return planned
+    on_account = money_taken.money_on_account(order, refund.amount, money)
+    on_account -= sum(way.amount or ZERO for way in to_account)
+
+    def plan(missing: Decimal) -> list[Entry]:
+        # The ways take the payments in turn: first the points, then the account, and only then money.
+        kept = min(missing, on_account)
+        ways = [*chosen, Tender(methods.POINTS, amount=in_points + kept)]
+        ways += [*to_account, Tender(methods.ACCOUNT, amount=on_account - kept)]
+        ways += [*(way for way in others if way.amount is not None), Tender(methods.POINTS, amount=missing - kept)]
+        ways += [way for way in others if way.amount is None]
+        return _divide_refund(order, refund, ways, stamp, handover, money)
+
+    planned = plan(ZERO)
+    return plan(missing) if (missing := points.find_missing(order, planned)) else planned
 
 
 def _divide_refund(
@@ -256,6 +302,8 @@ def _divide_refund(
 def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: UUID) -> Entry:
     if way is not None and way.method == methods.POINTS:
         return _with_card(with_tender(refund, way), points.card_id_of(customer))
+    if way is not None and way.method == methods.ACCOUNT:
+        return _with_card(with_tender(refund, way), accounts.card_id_of(customer))
     if way is not None and methods.key(way.method) == methods.STORE_CREDIT:
         way = replace(way, store_credit=customer)
     if way is not None or paid is None:

@@ -83,7 +83,7 @@ def is_payout(order: Order, payments: Sequence[Entry], owner_id: UUID) -> bool:
     """Tell whether the last payment of a sale moves a customer's credit onto a gift card, which anybody can spend."""
     if not order.cards_sold:
         return False
-    from_credit = (one for one in payments if one.card_id and one.method == methods.STORE_CREDIT)
+    from_credit = (one for one in payments if one.card_id and one.method in (methods.STORE_CREDIT, methods.ACCOUNT))
     goods = order.head.order_total - order.cards_sold
     return bool(sum(one.collected for one in from_credit) > goods) and _is_customer(owner_id)
 

@@ -40,7 +40,13 @@ FIRST_PAGE = "start"
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/]+){3}")
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
-_LIABILITIES = {methods.GIFT_CARD: "gift_cards", methods.STORE_CREDIT: "store_credit", methods.POINTS: "loyalty_points"}
+OF_CARDS = {
+    methods.GIFT_CARD: "gift_cards",
+    methods.STORE_CREDIT: "store_credit",
+    methods.POINTS: "loyalty_points",
+    methods.ACCOUNT: "receivables",
+}
+"""The account that has the sum of each kind of card."""
 _CREDITED = {
     Figure.SALES: "sales",
     Figure.CARDS_SOLD: "gift_cards",
@@ -54,6 +60,8 @@ FIXED_ACCOUNTS = (
     *_CREDITED.values(),
     *_CARD_ACCOUNTS.values(),
     "store_credit",
+    "receivables",
+    "bad_debts",
     "returns",
     "loyalty_costs",
     "cash_transfers",
@@ -123,7 +131,7 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     debits = defaultdict[str, Decimal](Decimal)
     for takings in summaries.by_method(figures):
         method = methods.key(takings.method)
-        debits[_LIABILITIES.get(method, f"payments:{method}") if method else "payments"] += takings.total
+        debits[OF_CARDS.get(method, f"payments:{method}") if method else "payments"] += takings.total
     debits[CASH_ACCOUNT] += summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
     debits["cash_transfers"] -= summaries.cash_moved(figures)
     debits["returns"] += figures.of(Figure.RETURNS)
@@ -132,8 +140,9 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
         debits[account] -= figures.of(kind)
     for kind, account in _CARD_ACCOUNTS.items():
         for card_kind in figures.names(kind):
-            debits[account] += figures.of(kind, card_kind)
-            debits[_LIABILITIES[card_kind]] -= figures.of(kind, card_kind)
+            is_written_off = (kind, card_kind) == (Figure.BALANCES_VOIDED, methods.ACCOUNT)
+            debits["bad_debts" if is_written_off else account] += figures.of(kind, card_kind)
+            debits[OF_CARDS[card_kind]] -= figures.of(kind, card_kind)
     for tax in summaries.by_tax(figures):
         debits[f"tax:{tax.code}"] -= tax.total
     return {account: amount for account, amount in debits.items() if amount}

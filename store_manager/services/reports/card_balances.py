@@ -44,26 +44,30 @@ class Balances:
 def read(currency: str, after: UUID | None = None) -> Balances:
     """Return the cards that follow this one, highest amount first. Raises `ReportNotReady`."""
     allowed_s, cards = context.require_time(), []
-    booked = owed_by(journal.total(journal.FIRST_TIME, periods.containing(clocks.now() + periods.DAY)[1].end))
+    cards_booked, credit_booked, points_booked, _ = read_journal()
     while True:
         found = card_rows.list_cards(after, CARDS_PER_READ)
-        cards += [card for card in found if card.owed]
+        cards += [card for card in found if card.owed and not card.account_of]
         after = found[-1].card_id if len(found) == CARDS_PER_READ else None
         if after is None or len(cards) >= MAX_CARDS or context.require_time() < allowed_s / 4:
             break
     cards.sort(key=lambda card: card.owed, reverse=True)
-    sums = sum_by_kind([(card, card.owed) for card in cards])
-    return Balances(currency, [card for card in cards if not card.holds_points], *sums, *booked, after)
+    on_cards, credit, points, _ = sum_by_kind([(card, card.owed) for card in cards])
+    listed = [card for card in cards if not card.holds_points]
+    return Balances(currency, listed, on_cards, credit, points, cards_booked, credit_booked, points_booked, after)
 
 
-def owed_by(figures: Figures) -> tuple[Decimal, Decimal, Decimal]:
-    """Return what figures of the journal add to the gift cards, the store credit and the points that the shop owes."""
+def read_journal() -> tuple[Decimal, ...]:
+    """Return what the whole journal owes for each kind of card. Raises `ReportNotReady`."""
+    return owed_by(journal.total(journal.FIRST_TIME, periods.containing(clocks.now() + periods.DAY)[1].end))
+
+
+def owed_by(figures: Figures) -> tuple[Decimal, ...]:
+    """Return what figures of the journal add to what the shop owes, for each of the `KINDS` of cards."""
     debits = accounting.debits_of(figures)
-    cards, credit, points = (ZERO - debits.get(one, ZERO) for one in ("gift_cards", "store_credit", "loyalty_points"))
-    return cards, credit, points
+    return tuple(ZERO - debits.get(accounting.OF_CARDS[kind], ZERO) for kind in KINDS)
 
 
-def sum_by_kind(amounts: list[tuple[GiftCard, Decimal]]) -> tuple[Decimal, Decimal, Decimal]:
-    """Return the sums of the amounts that belong to gift cards, to store credit and to points."""
-    cards, credit, points = (sum((amount for card, amount in amounts if card.kind == kind), ZERO) for kind in KINDS)
-    return cards, credit, points
+def sum_by_kind(amounts: list[tuple[GiftCard, Decimal]]) -> tuple[Decimal, ...]:
+    """Return the sums of the amounts that belong to each of the `KINDS` of cards."""
+    return tuple(sum((amount for card, amount in amounts if card.kind == kind), ZERO) for kind in KINDS)

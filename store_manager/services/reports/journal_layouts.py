@@ -22,12 +22,12 @@ _MAX_JOURNAL_NO = 21
 """The length of a journal number in QuickBooks."""
 
 _CLASSES = {
-    "assets": ("payments", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
+    "assets": ("payments", "receivables", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
     "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits", "goods_received"),
     "equity": ("opening_balances",),
     "revenues": ("sales", "returns", "voided_balances"),
     "expenses": (
-        *("cash_rounding", "cash_differences", "loyalty_costs"),
+        *("cash_rounding", "cash_differences", "loyalty_costs", "bad_debts"),
         *("cost_of_goods_sold", "stock_losses", "stock_surpluses", "stock_revaluations"),
     ),
 }

@@ -1,7 +1,7 @@
 """Brings back cards and their operations, each under its own key and at its own time.
 
 A debit that has happened can't be refused. If the card lacks the money, an OPENING adds it first. The next credit that
-comes back repays that, because it may be the load that was missing.
+comes back repays that, because it may be the load that was missing. An account gets a higher limit instead.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.models.changes import CODE_REPLACED
-from store_manager.models.gift_cards import NEW_CODE, OPENING, CardOperation
+from store_manager.models.gift_cards import LIMIT, NEW_CODE, OPENING, CardOperation
 from store_manager.models.till_records import CARD_SHORT
 from store_manager.money import ZERO
 from store_manager.services.indexes import change_log
-from store_manager.services.money import card_bookings, gift_cards, payouts
+from store_manager.services.money import accounts, card_bookings, gift_cards, payouts
 from store_manager.services.shop import shop
 from store_manager.services.till_records import lost_postings
 
@@ -39,21 +39,25 @@ def is_present(card: GiftCard, operation: CardOperation | None) -> bool:
 def bring_back(card: GiftCard, operation: CardOperation | None, record: Record) -> set[str]:
     """Create a card, and apply and book its operation. Idempotent. Return the remarks."""
     empty = gift_cards.empty_card(card.card_id, card.last4)
+    empty = empty.replace(account_of=card.account_of, due_days=card.due_days)
     card_rows.create(empty.replace(imported_code_id=card.imported_code_id, holds_points=card.holds_points))
     if operation is None:
         return set()
     if operation.kind == NEW_CODE:
         _replace_code(card, operation)
         return set()
+    if operation.kind == LIMIT:
+        _set_terms(card, operation)
+        return set()
     if operation.payout:  # its receipt needs settings that the store has
         refund = payouts.PayoutEntry.decode(operation.payout)
         refund = replace(refund, shop_version=min(refund.shop_version, shop.current().version))
         operation = operation.replace(payout=refund.encode())
-    remarks = apply(card.card_id, operation)
+    remarks = apply_to_account(card.account_of, operation) if card.account_of else apply(card.card_id, operation)
     done = card_rows.find_operation(card.card_id, operation.operation) or operation
     if booking := card_bookings.booking_of(card, done):
         lost_postings.book(booking, next(iter(record.postings), None), record)
-        change_log.add_card_operation(card, done, card_bookings.action_of(done), done.owed)
+        card_bookings.list_change(card, done)
     return remarks
 
 
@@ -63,6 +67,31 @@ def _replace_code(card: GiftCard, operation: CardOperation) -> None:
     code = {} if is_outdated else {"code_id": card.code_id, "last4": card.last4}
     done = gift_cards.apply_once(card.card_id, operation.operation, lambda _: operation.replace(), **code)
     change_log.add_card_operation(card, done, CODE_REPLACED, done.balance_after)
+
+
+def _set_terms(card: GiftCard, operation: CardOperation) -> None:
+    """Give an account the terms that `card` has, unless a manager has set others since. The limit covers the debt."""
+    limits = (one for one in gift_cards.history(card.card_id) if one.kind == LIMIT)
+    is_outdated = any(one.at > operation.at and not one.operation.startswith(ADVANCE) for one in limits)
+
+    def build(account: GiftCard) -> CardOperation:
+        limit = account.limit if is_outdated else max(card.limit, account.debt)
+        return accounts.change_limit(account, limit).replace(at=operation.at, made_by=operation.made_by)
+
+    terms = {} if is_outdated else {"account_of": card.account_of, "due_days": card.due_days}
+    card_bookings.list_change(card, gift_cards.apply_once(card.card_id, operation.operation, build, **terms))
+
+
+def apply_to_account(user_id: UUID, operation: CardOperation) -> set[str]:
+    """Apply an operation once. If the limit is too low for it, raise that first. Return the remarks."""
+    known, key = accounts.find(user_id, serial=True) or accounts.empty(user_id), operation.operation
+    terms = {"account_of": user_id, "due_days": known.due_days}
+    lacking = max(-operation.amount - known.balance, (operation.held or ZERO) - known.limit)
+    if lacking > 0 and card_rows.find_operation(known.card_id, key) is None:
+        raised = accounts.change_limit(known, known.limit + lacking).replace(at=operation.at)
+        gift_cards.apply_once(known.card_id, ADVANCE + key, lambda _: raised, **terms)
+    gift_cards.apply_once(known.card_id, key, lambda _: operation.replace(), **terms)
+    return {CARD_SHORT} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()
 
 
 def apply(card_id: UUID, operation: CardOperation) -> set[str]:

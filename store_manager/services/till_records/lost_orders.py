@@ -20,7 +20,7 @@ from store_manager.models.orders import FLAGGED, FULFILMENT, OPEN_STATUSES, PEND
 from store_manager.models.stocks import StockPlace
 from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
 from store_manager.services.indexes import change_log, order_listings, sales_sums
-from store_manager.services.money import bookings, gift_cards
+from store_manager.services.money import accounts, bookings, gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, flows, reservations
@@ -189,9 +189,12 @@ def _move_cards(order: Order) -> set[str]:
             credit.apply()
             continue
         entry = entries.get(credit.operation) or next(one for one in order.entries if one.completes)
-        card_rows.create(gift_cards.empty_card(credit.card_id, (last4.get(credit.card_id) or "")[-4:] or None))
         values = {"amount": credit.amount, "held": credit.held or None, "at": entry.at, "made_by": entry.by}
         operation = CardOperation(operation=credit.key, order_id=credit.order_id, **values)
+        if order.head.user_id and credit.card_id == accounts.card_id_of(order.head.user_id):
+            remarks |= lost_cards.apply_to_account(order.head.user_id, operation)
+            continue
+        card_rows.create(gift_cards.empty_card(credit.card_id, (last4.get(credit.card_id) or "")[-4:] or None))
         remarks |= lost_cards.apply(credit.card_id, operation)
     for debit in effects.unused_debits_of(order):
         debit.apply()

@@ -71,6 +71,7 @@ _OWN_NAMES = frozenset(
     "for sale",
     "company",
     "points",
+    "debt",
     *map(fold_name, PURCHASING_FIELDS),
 }
 """The names that the store writes, and those that the guide gives for a plain list of products."""

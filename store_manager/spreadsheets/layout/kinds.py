@@ -77,8 +77,11 @@ KINDS = {
         Kind(
             CUSTOMERS,
             "customers",
-            (*_CUSTOMER_FIELDS, "company", "opening_balance", "currency", "points"),
-            (("email", "phone", "opening_balance", "points"), ("name", "first_name", "company", "email", "phone")),
+            (*_CUSTOMER_FIELDS, "company", "opening_balance", "currency", "points", "debt"),
+            (
+                ("email", "phone", "opening_balance", "points", "debt"),
+                ("name", "first_name", "company", "email", "phone"),
+            ),
         ),
         Kind(GIFT_CARDS, "balances", _CARD_FIELDS, (("card_code",), ("opening_balance",))),
         Kind(SUPPLIERS, "suppliers", (*_SUPPLIER_FIELDS, *_OFFER_FIELDS), ()),

@@ -189,7 +189,7 @@ NAMES = {
     **dict.fromkeys(("row_total", "row_discount", "row_tax", "order_subtotal", "order_discount"), ""),
     **dict.fromkeys(("order_shipping", "order_tax", "order_total", "order_refund"), ""),
     "card_code": "gift card number, gift card code",
-    **dict.fromkeys(("opening_balance", "card_status", "expires_at", "company", "points"), ""),
+    **dict.fromkeys(("opening_balance", "card_status", "expires_at", "company", "points", "debt"), ""),
     "tax_exempt": "tax exempt, is tax exempt, vat exempt, exempt, tax free, exonere, exonere de tva",
     "tax_exemption": "tax exemption, exemption de taxe",
     "exempt_from": "exempt from, exempte de",

@@ -57,9 +57,22 @@ class CustomerReader(LineReader):
         self._read_exemption(row)
         if "opening_balance" in row.filled:
             self._read_credit(row)
+        if "debt" in row.filled:
+            self._read_debt(row)
         if "points" in row.filled:
             self._read_points(row)
         self.report_repeat(row, "email")
+
+    def _read_debt(self, row: Row) -> None:
+        debt = row.get("debt")
+        if self._obstacle not in ("", "may_be_debt"):
+            row.notes.append(Fault(self._obstacle))
+        elif Decimal(debt or 0) < 0:
+            row.notes.append(Fault("negative_debt"))
+        elif Decimal(debt or 0) > 0:
+            row.put("debt", debt)
+            self.check_currency(row, "debt")
+            row.notes.append(Fault("read_as_debt"))
 
     def _read_points(self, row: Row) -> None:
         """Give the line its points. Wrong ones do not keep the customer out."""

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 AMOUNTS = (
     *("price", "cost", "case_cost", "sale_price", "surcharge", "row_total", "row_discount", "row_tax"),
     *("order_subtotal", "order_discount", "order_shipping", "order_tax", "order_total", "order_refund"),
-    *("opening_balance", "freight", "purchase_cost"),
+    *("opening_balance", "debt", "freight", "purchase_cost"),
 )
 COUNTS = (
     *("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size"),

@@ -102,6 +102,18 @@ def use_points(till, user_id):
     return till.get(f"/users/{user_id}/points/history")
 
 
+def use_account(till):
+    """Charge an account whose limit was set in the back office, so that no till has it. Then set it at the till."""
+    user_id = till.post("/users", {"name": "Garage Roy"})["user_id"]
+    path = f"/users/{user_id}/account"
+    TillClient(till.app).call("PUT", path, limit=500)
+    till.take_back(till.sell_units(3, {"method": "STORE_ACCOUNT"}, user_id=user_id))
+    till.post(f"{path}/payments", {"amount": "5.00", "method": "CASH", "till": till.till})
+    till.request("PUT", path, {"limit": 300, "due_days": 10})
+    till.post(f"{path}/write-offs", {"amount": "1.00"})
+    return till.get(f"{path}/statement")
+
+
 def add_customers(till):
     """Add customers as the page of this release does. The first one earns points."""
     till.header = "customers"
@@ -177,6 +189,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
             seen.half_done = side.post("/sales", half_done)
         seen.codes = work_a_day(front, side, early)
         seen.points = use_points(side, seen.regular)
+        seen.statement = use_account(side)
         seen.customers, seen.new_points = add_customers(side)
         seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
         busy.sell_units(1, {"gift_card": seen.spent_twice})
@@ -256,6 +269,14 @@ def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
 def test_a_customer_has_the_same_points_as_before_the_loss(story):
     assert len(story.points["changes"]) == 5
     assert story.side.get(f"/users/{story.regular}/points/history") == story.points
+
+
+def test_an_account_has_the_same_debt_and_terms_as_before_the_loss(story):
+    found = story.side.get(f"/users/{story.statement['user_id']}/account/statement")
+    assert pick(found, "debt limit due_days") == [story.statement["debt"], "299.00", 10]
+    assert [pick(one, "kind debt") for one in found["lines"]] == [
+        pick(one, "kind debt") for one in story.statement["lines"]
+    ]
 
 
 def test_a_restore_keeps_the_id_of_the_store_also_if_the_backup_has_none(story):

@@ -1,9 +1,11 @@
 """A server dies before each write of a sale, a payment or a refund. After recovery no cent and no unit is astray."""
 
 from contextlib import suppress
+from dataclasses import replace
 from datetime import timedelta
 from decimal import Decimal
 from functools import partial
+from uuid import uuid4
 
 import pytest
 
@@ -12,7 +14,7 @@ from store_manager.audit import runs as audit
 from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import orders as order_rows
 from store_manager.errors import KeySpent
-from store_manager.services.money import gift_cards
+from store_manager.services.money import accounts, gift_cards
 from store_manager.services.orders import corrections, exchanges, handovers, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.offline import OfflineSale
@@ -53,6 +55,20 @@ def test_a_sale_happens_whole_or_not_at_all(shop):
         with suppress(KeySpent):
             numbers.append(request().receipt_number)
     assert sorted(numbers) == list(range(1, shop.state()[0] + 1))
+
+
+def test_a_sale_on_account_and_its_payment_happen_whole_or_not_at_all(shop):
+    user_id = shops.new_user().user_id
+    accounts.set_terms(user_id, Decimal(1000))
+    basket, tenders = replace(shop.basket, user_id=user_id), [Tender("STORE_ACCOUNT")]
+    shop.crash(lambda: partial(sales.sell, basket, tenders, shop.till, new_key()))
+    owed = TOTAL * shop.state()[0]
+    assert accounts.find(user_id).debt == owed
+    requests = shop.crash(lambda: partial(accounts.take_payment, user_id, uuid4(), Decimal(1), "CASH", shop.till))
+    assert accounts.find(user_id).debt == owed - shop.state()[3] < owed
+    for request in requests:
+        request()
+    assert (accounts.find(user_id).debt, shop.state()[3]) == (owed - len(requests), len(requests))
 
 
 def test_an_offline_sale_is_booked_once_with_its_flag(shop):

@@ -17,4 +17,4 @@ def gift_card(shop):
 @case("batch_customers")
 def store_credit(shop):
     body = {"lines": [{"name": "Ada", "email": f"ada@{shop.word}.example"}]}
-    return Call("/batches/customers", body, {"lines.store_credit": 5, "lines.points": 120})
+    return Call("/batches/customers", body, {"lines.store_credit": 5, "lines.points": 120, "lines.debt": 7})

@@ -566,6 +566,35 @@ class Clerk:
         self.oracle.judge_purchase(Lot(main.units - 10, main.value - 500), reported, Lot(4, 200))
 
     @scheme()
+    def turn_an_account_into_money(self):
+        """The oracle's own goods and cards stay out of it: all that may change is the debt, by declared money."""
+        user_id = self.as_owner("POST", "/users", {"name": "Garage Roy"})["user_id"]
+        (goods, _), path = self.add_product("10.00", {}), f"/users/{user_id}/account"
+        card_id = self.as_owner("PUT", path, {"limit": "50.00"})["card_id"]
+        card = self.as_owner("POST", "/gift-cards")
+
+        def send(path, body):
+            return self.staff.device.post(path, json=body)
+
+        sale = {"user_id": user_id, "items": self.items(goods, 2), "payments": [{"method": "STORE_ACCOUNT"}]}
+        load = {"gift_cards": [{"code": card["code"], "amount": "9.00"}]}
+        for body in (sale | load, sale | load | {"sold_at": ago(seconds=1)}, sale | {"items": self.items(goods, 6)}):
+            send("/sales", body)
+        assert not self.balance(code=card["code"]), "an account has paid for a gift card"
+        order_id = made(send("/sales", sale))["order_id"]
+        self.as_owner("POST", f"/orders/{order_id}/returns", {"items": self.items(goods, 2), "method": "CASH"})
+        assert {one["method"] for one in self.as_owner("GET", f"/orders/{order_id}")["entries"]} == {"STORE_ACCOUNT"}
+        made(send("/sales", sale))
+        before = cents(self.as_owner("GET", path)["debt"])
+        self.alone("set_account", {"limit": "900.00"}, user_id=user_id)
+        self.alone("write_off_debt", {"amount": "1.00"}, user_id=user_id)
+        self.alone("pay_out_gift_card", {"method": "CASH"}, card_id=card_id)
+        for amount, method in (("0.02", "CASH"), ("99.00", "CARD"), ("1.00", "store_account"), ("5.00", "CASH")):
+            self.alone("pay_account", {"amount": amount, "method": method, "till": self.till}, user_id=user_id)
+        account = self.as_owner("GET", path)
+        assert (cents(account["debt"]), account["limit"]) == (before - 500, "50.00"), "a debt fell without money"
+
+    @scheme()
     def take_from_the_drawer(self):
         known, shift = self.list_own_changes("TILL"), self.as_owner("GET", f"/tills/{self.till}")["open_shift"]
         place, expected = {"till": self.till, "shift": shift["shift"]}, cents(shift["expected"])

@@ -27,7 +27,7 @@ from tests.support.crashes import CrashError
 from tests.support.owners import made, sign_in
 from tests.support.stateful.amounts import RefusedError, cents
 from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
-from tests.support.stateful.model import CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
+from tests.support.stateful.model import ACCOUNT, CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
 from tests.support.tills import configured_shop
 
 PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
@@ -334,6 +334,9 @@ class StoreMachine(RuleBasedStateMachine):
             assert cents(card["balance"]) == -model.accounts[account] >= 0, account
         points, owed = self.get(f"/users/{self.user_id}/points"), -model.accounts[POINTS]
         assert (points["points"], points["missing"]) == (max(owed, 0), max(-owed, 0))
+        account = self.get(f"/users/{self.user_id}/account")
+        assert (cents(account["debt"]), cents(account["limit"])) == (model.accounts[ACCOUNT], model.limit or 0)
+        assert model.accounts[ACCOUNT] <= (model.limit or 0)
         shift = self.get(f"/tills/{self.till}")["open_shift"]
         assert (shift["shift"], cents(shift["expected"])) == (model.shift, model.drawer)
         self.is_between_steps = True
@@ -427,6 +430,8 @@ class StoreMachine(RuleBasedStateMachine):
     def partial_payment(self):
         card, credit, part = {"gift_card": self.card["code"]}, {"store_credit": self.user_id}, {"amount": "1.03"}
         points = {"method": "STORE_POINTS"}
+        if self.model.limit and self.one_in(3):
+            return {"method": "STORE_ACCOUNT"} | self.pick({}, part)
         if self.model.accounts[POINTS] < 0 and self.one_in(2):
             return self.pick(points, points, points | part)
         return self.pick(card | part, card, credit, points, {"tendered": "2.00"}, {"method": "CARD"} | part)

@@ -14,6 +14,7 @@ from tests.support.stateful.promotions import find_savings
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
 CASH, GIFT_CARD, CREDIT, POINTS = "payments:CASH", "gift_cards", "store_credit", "loyalty_points"
+ACCOUNT = "receivables"
 POINTS_PER_100_CENTS = 7
 
 
@@ -155,6 +156,7 @@ class Shop:
     undone_batches: set = field(default_factory=set)
     accounts: Counter = field(default_factory=Counter)  # debits less credits
     receipts: list = field(default_factory=list)  # the shift and the amount of each
+    limit: int | None = None  # of the customer's account
     shift: int = 1
     drawer: int = 0
     cash_moved: int = 0
@@ -360,11 +362,11 @@ class Shop:
 
     # Payments
 
-    def _book(self, debited, credited, amount):
+    def book(self, debited, credited, amount):
         self.accounts[debited] += amount
         self.accounts[credited] -= amount
 
-    def _print_receipt(self, body, money):
+    def print_receipt(self, body, money):
         """Post pairs of an account and an amount to the till, if the request names it."""
         if "till" in body and money:
             self.receipts.append((self.shift, sum(amount for _, amount in money)))
@@ -379,11 +381,17 @@ class Shop:
             if cents(tender["tendered"]) < collected:
                 amount = collected = cents(tender["tendered"])
         elif tender.get("method") == "STORE_POINTS":
-            account, most = POINTS, order.goods - order.paid_in_points
+            account, most = POINTS, order.goods - _paid_by(order, POINTS, ACCOUNT)
             least = amount if "amount" in tender else 1
             require(least <= most, INVALID)
             require(least <= -self.accounts[POINTS], NO_BALANCE)
             amount = collected = min(amount, most, -self.accounts[POINTS])
+        elif tender.get("method") == "STORE_ACCOUNT":
+            account, most = ACCOUNT, order.goods - _paid_by(order, POINTS, ACCOUNT, CREDIT)
+            least = amount if "amount" in tender else 1
+            require(self.limit is not None and least <= most, INVALID)
+            require(least <= self.limit - self.accounts[ACCOUNT], NO_BALANCE)
+            amount = collected = min(amount, most, self.limit - self.accounts[ACCOUNT])
         elif "method" in tender:
             account = f"payments:{tender['method']}"
         else:
@@ -391,14 +399,14 @@ class Shop:
             require(-self.accounts[account] >= (amount if "amount" in tender else 1), NO_BALANCE)
             amount = collected = min(amount, -self.accounts[account])
         order.payments.append(Payment(account, amount, is_rounded="tendered" in tender))
-        self._book(account, "customer_deposits", amount)
-        self._book(account, "cash_rounding", collected - amount)
+        self.book(account, "customer_deposits", amount)
+        self.book(account, "cash_rounding", collected - amount)
         if amount == due:
             order.status = "PAID"
             for line in order.lines:
-                self._book("customer_deposits", "sales" if line.product_id else GIFT_CARD, line.payable)
+                self.book("customer_deposits", "sales" if line.product_id else GIFT_CARD, line.payable)
                 for code, tax in line.taxes.items():
-                    self._book("sales", f"tax:{code}", tax)
+                    self.book("sales", f"tax:{code}", tax)
             self._earn(order)
         return account, collected
 
@@ -406,11 +414,11 @@ class Shop:
         paid, net = order.goods - order.paid_in_points, order.goods - sum(line.taxes.total() for line in order.lines)
         earned = net * paid // (order.goods or 1) // 100 * POINTS_PER_100_CENTS
         order.earning = Earning(earned, earned, paid)
-        self._book("loyalty_costs", POINTS, earned)
+        self.book("loyalty_costs", POINTS, earned)
 
     def pay(self, order, body):
         require(order.status == "CONFIRMED", CONFLICT)
-        self._print_receipt(body, [self._take(order, body)])
+        self.print_receipt(body, [self._take(order, body)])
 
     def sell(self, body):
         order, money = self.quote(body), []
@@ -429,7 +437,7 @@ class Shop:
                     stock.sold_ahead += lacking
         self.require_stock()
         self.hand_over(order, {})
-        self._print_receipt(body, money)
+        self.print_receipt(body, money)
 
     # Refunds
 
@@ -458,21 +466,24 @@ class Shop:
     def _book_return(self, line, amount, taxes):
         line.refunded += amount
         line.taxes_refunded.update(taxes)
-        self._book("returns", "customer_deposits", amount)
+        self.book("returns", "customer_deposits", amount)
         for code, tax in taxes.items():
-            self._book(f"tax:{code}", "returns", tax)
+            self.book(f"tax:{code}", "returns", tax)
 
-    def _plan_refunds(self, order, amount, body, as_points=0, as_credit=0):
+    def _plan_refunds(self, order, amount, body, as_points=0, on_account=0, as_credit=0):
         """Return the refunds, what they leave of the order's earning, and the customer's points afterwards.
 
-        The first `as_points` and `as_credit` cents pay for an exchange. Points that were spent are kept from the rest.
+        The first `as_points`, `on_account` and `as_credit` pay for an exchange. Spent points are kept from the rest.
         """
         taxes = sum((line.taxes_refunded for line in order.lines), Counter()) - order.taxes_paid_back
-        ways = [(POINTS, as_points), (POINTS, _part_in_points(order, amount) - as_points), (CREDIT, as_credit)]
+        in_points, to_account = _part_in_points(order, amount), _part_on_account(order, amount) - on_account
         rest = CREDIT if body.get("method") == "STORE_CREDIT" else None
 
         def plan(kept_back):
-            refunds = _divide(order, amount, [*ways, (POINTS, kept_back), (rest, amount)])
+            kept = min(kept_back, to_account)
+            ways = [(POINTS, as_points), (POINTS, in_points - as_points + kept)]
+            ways += [(ACCOUNT, on_account), (ACCOUNT, to_account - kept), (CREDIT, as_credit)]
+            refunds = _divide(order, amount, [*ways, (POINTS, kept_back - kept), (rest, amount)])
             earning = order.earning.after(refunds, taxes)
             given = sum(part for _, account, part in refunds if account == POINTS)
             return refunds, earning, given - self.accounts[POINTS] - (order.earning.kept - earning.kept)
@@ -482,7 +493,7 @@ class Shop:
 
     def _pay_back(self, order, amount, body, *for_exchange):
         refunds, earning, _ = self._plan_refunds(order, amount, body, *for_exchange)
-        self._book(POINTS, "loyalty_costs", order.earning.kept - earning.kept)
+        self.book(POINTS, "loyalty_costs", order.earning.kept - earning.kept)
         order.earning, money = earning, []
         order.taxes_paid_back = sum((line.taxes_refunded for line in order.lines), Counter())
         for payment, chosen, part in refunds:
@@ -494,10 +505,10 @@ class Shop:
             if payment.is_rounded and not chosen:
                 paid_out = max(self._round_cash_refunds(order) - order.cash_paid_out, 0)
                 order.cash_paid_out += paid_out
-            self._book("customer_deposits", account, part)
-            self._book("cash_rounding", account, paid_out - part)
+            self.book("customer_deposits", account, part)
+            self.book("cash_rounding", account, paid_out - part)
             money.append((account, -paid_out))
-        self._print_receipt(body, money)
+        self.print_receipt(body, money)
 
     def _round_cash_refunds(self, order):
         """Whole payments go back as they were collected. All other cash is rounded once."""
@@ -555,10 +566,16 @@ class Shop:
         amount = self._return_units(order, *body["returned"], body["location"])
         total, in_points = self.quote(body).total, _part_in_points(order, amount)
         points = min(in_points, max(self._plan_refunds(order, amount, {})[2], 0), total)
-        credit = min(amount - in_points, total - points)
-        require("payments" not in body or points + credit < total, INVALID)
-        self._pay_back(order, amount, body, points, credit)
-        returned = [{"method": "STORE_POINTS", "amount": Fraction(points, 100)}, {"amount": Fraction(credit, 100)}]
+        charged = _part_on_account(order, amount)
+        on_account = min(charged, total - points)
+        credit = min(amount - in_points - charged, total - points - on_account)
+        require("payments" not in body or points + on_account + credit < total, INVALID)
+        self._pay_back(order, amount, body, points, on_account, credit)
+        returned = [{"method": "STORE_POINTS", "amount": Fraction(points, 100)}]
+        returned += [
+            {"method": "STORE_ACCOUNT", "amount": Fraction(on_account, 100)},
+            {"amount": Fraction(credit, 100)},
+        ]
         self.sell(body | {"payments": [one for one in returned if one["amount"]] + body.get("payments", [])})
 
     def give_up(self, order, body):
@@ -586,9 +603,9 @@ class Shop:
         amount = cents(body["amount"])
         require(amount <= -self.accounts[GIFT_CARD], NO_BALANCE)
         paid_out = rounded(amount, self.cash_step)
-        self._book(GIFT_CARD, CASH, amount)
-        self._book("cash_rounding", CASH, paid_out - amount)
-        self._print_receipt(body, [(CASH, -paid_out)])
+        self.book(GIFT_CARD, CASH, amount)
+        self.book("cash_rounding", CASH, paid_out - amount)
+        self.print_receipt(body, [(CASH, -paid_out)])
 
     def move_cash(self, shift, body):
         require(shift == self.shift, "SHIFT_CLOSED")
@@ -598,8 +615,8 @@ class Shop:
 
     def close(self, body):
         counted, left = cents(body["counted"]), cents(body["left_in_drawer"])
-        self._book(CASH, "cash_differences", counted - self.drawer)
-        self._book(CASH, "cash_transfers", self.cash_moved - (counted - left))
+        self.book(CASH, "cash_differences", counted - self.drawer)
+        self.book(CASH, "cash_transfers", self.cash_moved - (counted - left))
         self.shift, self.drawer, self.cash_moved = self.shift + 1, left, 0
 
 
@@ -607,13 +624,26 @@ def _part_in_points(order, amount):
     return min(amount, sum(one.amount - one.refunded - one.credited for one in order.payments if one.account == POINTS))
 
 
+def _part_on_account(order, amount):
+    left = sum(one.amount - one.refunded - one.credited for one in order.payments if one.account == ACCOUNT)
+    return min(amount - _part_in_points(order, amount), left)
+
+
+def _rank(payment):
+    return payment.account == POINTS, payment.account == ACCOUNT
+
+
+def _paid_by(order, *accounts):
+    return sum(one.amount for one in order.payments if one.account in accounts)
+
+
 def _divide(order, amount, ways):
-    """Return a refund as triples of a payment, an account and an amount: points first, then the newest payments.
+    """Return a refund as triples of a payment, an account and an amount: points, then the account, then the newest.
 
     Each way is an account and the most that it gets. None stands for the account of the payment.
     """
     parts, refunds = [], []
-    for payment in reversed(sorted(order.payments, key=lambda one: one.account == POINTS)):  # noqa: C413 - reverses ties
+    for payment in reversed(sorted(order.payments, key=_rank)):  # noqa: C413 - reverses ties
         parts.append([payment, min(amount, payment.amount - payment.refunded - payment.credited)])
         amount -= parts[-1][1]
     for account, most in ways:

@@ -45,6 +45,7 @@ TWINS = [
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
+    ("docs/fr/trade-customers.md", "docs/how-to/trade-customers.md"),
     ("docs/fr/promotions-and-points.md", "docs/how-to/promotions-and-points.md"),
     ("docs/fr/restore.md", "docs/how-to/restore.md"),
     ("docs/fr/troubleshooting.md", "docs/how-to/troubleshooting.md"),

@@ -156,6 +156,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/locations",
         "/promotions",
         "/users/{user_id}/points/history",
+        "/users/{user_id}/account/statement",
+        "/users/reports/debts",
         "/staff",
         "/devices",
         "/changes",

@@ -1,4 +1,4 @@
-// The payment step: cash with change, a bank card, gift cards, store credit and points, alone or together.
+// The payment step: cash with change, a bank card, gift cards, store credit, points and an account, alone or together.
 
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
@@ -13,6 +13,7 @@ import { useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { useAccount } from "./account.js";
 import { describeBalances } from "./balances.js";
 import { roundCash } from "./basket/pricing.js";
 import { applyTenders, isCashOrCard, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
@@ -29,7 +30,7 @@ import { takeText } from "./scan/scan-field.js";
  * @typedef {object} Props
  * @property {import("./till.js").Till} till
  * @property {string} total What is due.
- * @property {string | null} [creditOwner] The customer whose store credit and points may pay.
+ * @property {string | null} [creditOwner] The customer whose store credit, points and account may pay.
  * @property {{amount: string}[]} [cardsSold] The gift cards in the total, for which points can't pay.
  * @property {boolean} [allowsPart] Whether the step can end with a deposit.
  * @property {boolean} [isBlocked] Whether the total may still change.
@@ -91,7 +92,11 @@ export function PaymentStep({
   const paidBy = (isMeant) => sum(paid.filter(isMeant).map((one) => one.amount));
   const pointsSpent = paidBy((one) => one.method === "STORE_POINTS");
   const pointsLeft = creditOwner && mayUsePoints && points ? toUnits(points.value, places) - pointsSpent : 0n;
-  const goodsLeft = toUnits(total, places) - sum(cardsSold.map((card) => toUnits(card.amount, places))) - pointsSpent;
+  const charged = paidBy((one) => one.method === "STORE_ACCOUNT");
+  const goods = toUnits(total, places) - sum(cardsSold.map((card) => toUnits(card.amount, places)));
+  const goodsLeft = goods - pointsSpent - charged;
+  const { account, reload: reloadAccount } = useAccount(till, creditOwner);
+  const creditLeft = account ? toUnits(account.available, places) - charged : 0n;
   const usablePoints = min(pointsLeft, min(goodsLeft, due));
   useLayoutEffect(() => focusField(document.getElementById("tendered")), []);
   useEffect(() => {
@@ -123,6 +128,7 @@ export function PaymentStep({
       failure = isSpent ? own("balance_fell", { balance: money(String(error.problem.balance)) }) : explain(error);
       if (isSpent) {
         reloadPoints();
+        reloadAccount();
       }
       beep("bad");
       focusField(document.getElementById("tendered"));
@@ -194,6 +200,17 @@ export function PaymentStep({
       throw new Mistake(own("points_at_most", { amount: format(usablePoints) }));
     }
     return put({ method: "STORE_POINTS", offered, left: toDecimal(pointsLeft - offered, places) });
+  }
+
+  async function payOnAccount() {
+    const payable = min(goodsLeft - paidBy((one) => one.method === "STORE_CREDIT"), due);
+    const most = min(creditLeft, payable);
+    const offered = typedAmount() ?? most;
+    if (offered > most || most <= 0n) {
+      const reason = payable < due && payable <= creditLeft ? "account_only_goods" : "account_at_most";
+      throw new Mistake(own(reason, { amount: format(most > 0n ? most : 0n) }));
+    }
+    return put({ method: "STORE_ACCOUNT", offered, left: toDecimal(creditLeft - offered, places) });
   }
 
   /** @param {"GIFT_CARD" | "STORE_CREDIT"} method @param {{code: string} | {user_id: string} | {order_id: string}} body */
@@ -326,6 +343,7 @@ export function PaymentStep({
               run(() => payFromBalance("STORE_CREDIT", { user_id: creditOwner })),
             ),
         ),
+      account && button("pay-account", own("pay_on_account", { amount: format(creditLeft) }), () => run(payOnAccount)),
       usablePoints > 0n &&
         button("pay-points", own("pay_with_points", { amount: format(usablePoints) }), () => run(payPoints)),
       allowsPart && paid.length > 0 && button("pay-part", t("take_deposit"), () => run(async () => finish(tenders))),

@@ -13,6 +13,7 @@ import { isChain, locationName } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { AccountLine } from "./account.js";
 import { priceBasket, setDiscount } from "./basket/basket.js";
 import { nameOf } from "./catalogue.js";
 import { basketAt } from "./checkout.js";
@@ -101,6 +102,7 @@ export function CustomerDialog({ till, onClose, onReserve, location = till.locat
       "div",
       { class: "stack" },
       chooser,
+      customer && !onReserve && h(AccountLine, { till, userId: customer.user_id }),
       onReserve &&
         field(
           t("pickup_time"),

@@ -1,4 +1,4 @@
-// One customer, with store credit, loyalty points and orders.
+// One customer, with account, store credit, loyalty points and orders.
 
 import { CustomerForm } from "../../shared/customer-form.js";
 import { noteErased } from "../../shared/erasures.js";
@@ -13,6 +13,7 @@ import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { Account } from "./account.js";
 import { describePoints, PointsHistory } from "./points.js";
 
 /** @import { User } from "../../shared/customer-form.js" */
@@ -92,6 +93,7 @@ export function Customer({ id }) {
         points && Boolean(points.points || shop()?.loyalty) && fact("points", describePoints(points)),
         fact("since", date(shown.created_at)),
       ),
+      may("get_statement") && h(Account, { userId: id }),
       points && may("list_point_changes") && h(PointsHistory, { userId: id, balance: points, onVoided: load.reload }),
       may("list_orders") && [
         h("h2", null, t("orders")),

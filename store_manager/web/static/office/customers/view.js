@@ -12,6 +12,7 @@ import { may } from "../../ui/session.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Customer } from "./customer.js";
+import { Debts } from "./debts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Route } from "../../ui/routes.js" */
@@ -21,6 +22,9 @@ const t = texts("customers");
 /** @param {Route} route */
 export function View({ parts: [id] }) {
   const [search, setSearch] = useState("");
+  if (id === "debts") {
+    return h(Debts, null);
+  }
   return id ? h(Customer, { key: id, id }) : h(Customers, { search, setSearch });
 }
 

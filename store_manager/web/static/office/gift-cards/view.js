@@ -54,7 +54,8 @@ function describe(id, { kind, order_id, payout_id, amount, held, note }) {
   const isCredit = Number(amount) > 0;
   const ofOrder = Number(held) ? (Number(held) > 0 ? "loaded_unpaid" : "released") : isCredit ? "credited" : "spent";
   const names = { OPENING: isCredit ? "opened" : "opening_undone", VOID: "voided", NEW_CODE: "code_replaced" };
-  const name = t({ ...names, ORDER: ofOrder, PAYOUT: "payout" }[kind], { amount: money(held) });
+  const own = /** @type {Record<string, string>} */ ({ ...names, ORDER: ofOrder, PAYOUT: "payout" })[kind];
+  const name = own ? t(own, { amount: money(held) }) : texts("accounts")(kind);
   return [order_id ? h("a", { href: href("sales", order_id) }, name) : name, note && ` · ${note}`];
 }
 
@@ -141,7 +142,7 @@ function Void({ id, onClose }) {
 }
 
 /** @param {{ id: string, balance: string, onClose: (done?: Schema<"Payout">) => unknown }} props */
-function Payout({ id, balance, onClose }) {
+export function Payout({ id, balance, onClose }) {
   const tills = (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]);
   const form = useForm({ amount: decimalInput(balance), method: "CASH", till: tills[0]?.[0] });
   /** @param {Values} values */

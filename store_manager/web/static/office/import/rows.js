@@ -79,7 +79,8 @@ function describeChange(sheet, row) {
     const order = to.status ? [values.supplier, brief("status", to.status)] : [];
     const received = to.received > 0 && t("received", { units: number(to.received) });
     const details = [to.name, amount, to.category, to.phone, values.sold_at, stock, elsewhere, ...order, received];
-    const shown = [...details, to.points && t("points", { count: to.points })].filter(Boolean);
+    const debt = to.debt && t("owes", { amount: decimalInput(to.debt) });
+    const shown = [...details, debt, to.points && t("points", { count: to.points })].filter(Boolean);
     return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
   }
   const changes = Object.keys(from).map((name) => {

@@ -69,6 +69,21 @@ export function printPayout(card_id, payout_id) {
   );
 }
 
+/** @param {string} user_id @param {string} payment_id */
+export function printAccountPayment(user_id, payment_id) {
+  const path = `/users/${user_id}/account/payments/${payment_id}/receipt.html`;
+  return printDocument(
+    () => readPage(path),
+    () => readPage(path).then(() => print(path)),
+  );
+}
+
+/** @param {string} user_id */
+export async function printStatement(user_id) {
+  await call("GET", "/users/{user_id}/account", { path: { user_id } });
+  await print(`/users/${user_id}/account/statement.html`, { paper: null });
+}
+
 /** @param {string} purchase_order_id @param {string} lang */
 export async function printPurchaseOrder(purchase_order_id, lang) {
   await call("GET", "/purchase-orders/{purchase_order_id}", { path: { purchase_order_id } });

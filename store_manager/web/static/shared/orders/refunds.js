@@ -9,6 +9,7 @@ import { min, sum, toUnits } from "../amounts.js";
 /** @typedef {{ line: Line, quantity: number }} Units */
 
 const POINTS = "STORE_POINTS";
+const ACCOUNT = "STORE_ACCOUNT";
 
 /** A sold gift card has a product id of zeros. It is paid out by its balance, never returned. @param {Line} line */
 export const isGiftCard = (line) => /^[0-]+$/.test(line.product_id);
@@ -81,20 +82,21 @@ export const correctedEntries = ({ entries }) =>
       return { ...entry, method: (correction ?? entry).method };
     });
 
-/** Return the money that each payment can still give back: points, then the newest first. @param {Order} order @param {number} places */
+/** Return the money that each payment can still give back: points, the account, then the newest. @param {Order} order @param {number} places */
 function moneyLeft(order, places) {
   const differs = differsFromTotal(order);
   /** @param {Schema<"OrderEntry">} entry */
   const moneyOf = ({ amount, rounding }) => toUnits(amount, places) + (differs ? toUnits(rounding, places) : 0n);
   const payments = correctedEntries(order).filter((entry) => entry.kind === "PAYMENT");
-  const inPoints = (/** @type {(typeof payments)[number]} */ one) => Number(one.changes_card && one.method === POINTS);
-  payments.reverse().sort((one, other) => inPoints(other) - inPoints(one));
+  /** @param {(typeof payments)[number]} one */
+  const rank = (one) => (one.changes_card ? [ACCOUNT, POINTS].indexOf(one.method ?? "") : -1);
+  payments.reverse().sort((one, other) => rank(other) - rank(one));
   return payments.map((payment) => {
     const refunds = order.entries.filter((one) => one.kind === "REFUND" && one.payment === payment.number);
     const claimsCard = /^(unverified)?(giftcard|storecredit|storepoints)$/i.test(
       payment.method?.replace(/[\W_]/g, "") ?? "",
     );
-    const isUncovered = differs && claimsCard && !payment.changes_card;
+    const isUncovered = differs && (claimsCard || payment.method === `UNVERIFIED_${ACCOUNT}`) && !payment.changes_card;
     return { method: payment.method, money: isUncovered ? 0n : moneyOf(payment) - sum(refunds.map(moneyOf)) };
   });
 }
@@ -120,9 +122,9 @@ export function splitByMethod(order, refund, places, credit = 0n) {
   return parts;
 }
 
-/** Move the parts of a refund to one method. Points never leave as money. @param {Map<string | null, bigint>} parts @param {bigint} refund @param {string} method */
+/** Move the parts of a refund to one method. Points and the account never leave as money. @param {Map<string | null, bigint>} parts @param {bigint} refund @param {string} method */
 export function redirect(parts, refund, method) {
-  const inPoints = parts.get(POINTS) ?? 0n;
-  const redirected = new Map([[POINTS, inPoints]]).set(method, refund - inPoints);
+  const redirected = new Map([POINTS, ACCOUNT].map((kept) => [kept, parts.get(kept) ?? 0n]));
+  redirected.set(method, refund - sum([...redirected.values()]));
   return new Map([...redirected].filter(([, part]) => part > 0n));
 }

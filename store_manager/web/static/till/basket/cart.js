@@ -91,10 +91,10 @@ export class Cart {
     this.#till.changed();
   }
 
-  /** A payment in points names no owner, so it leaves with its customer. @param {Customer | null} customer */
+  /** A payment in points or on account names no owner, so it leaves with its customer. @param {Customer | null} customer */
   setCustomer(customer) {
     if (customer?.user_id !== this.basket.customer?.user_id) {
-      this.tenders = this.tenders.filter(({ method }) => method !== "STORE_POINTS");
+      this.tenders = this.tenders.filter(({ method }) => method !== "STORE_POINTS" && method !== "STORE_ACCOUNT");
     }
     this.set({ ...this.basket, customer });
   }

@@ -5,7 +5,7 @@ import { payCash, roundCash } from "./pricing.js";
 
 /**
  * @typedef {object} Tender What the customer has put down. `offered` is the cash, or the most that a card may pay.
- * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT" | "STORE_POINTS"} method
+ * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT" | "STORE_POINTS" | "STORE_ACCOUNT"} method
  * @property {bigint} offered
  * @property {string} [source] The code of the gift card, or the owner of the store credit.
  * @property {string} [left] What remains on the card or the credit.

@@ -36,7 +36,7 @@ export function moneyToGive(order, entries) {
     } else if (
       // Without a card, such a refund only reverses what an offline till accepted and never got.
       collected(entry) &&
-      (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT|STORE_POINTS)$/.test(method))
+      (entry.changes_card || !/^(UNVERIFIED_)?(GIFT_CARD|STORE_CREDIT|STORE_POINTS|STORE_ACCOUNT)$/.test(method))
     ) {
       refunds.set(method, (refunds.get(method) ?? 0n) - collected(entry));
     }

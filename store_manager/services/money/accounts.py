@@ -1,0 +1,159 @@
+"""Customer accounts. An account is a card of `gift_cards`: `balance` is the credit left, and `held` is minus the limit.
+
+Invariant: the debt never exceeds the limit, because no balance is ever negative. Every change is one operation of the
+card, so a crash is finished as for a gift card or a payout.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from uuid import UUID, uuid4, uuid5
+
+from store_manager import clocks
+from store_manager.dao import gift_cards as card_rows
+from store_manager.errors import CustomerOwes, KeyReused, field_error
+from store_manager.models.gift_cards import DEBT_PAYMENT, LIMIT, WRITE_OFF, CardOperation, GiftCard
+from store_manager.models.locations import MAIN
+from store_manager.models.order_money import PAYMENT, Entry
+from store_manager.money import ZERO, round_to_step
+from store_manager.services.access import callers
+from store_manager.services.common import upgrades
+from store_manager.services.money import card_bookings, gift_cards, methods, payouts, shifts
+from store_manager.services.shop import locations, shop
+
+if TYPE_CHECKING:
+    from decimal import Decimal
+
+    from store_manager.services.common.idempotency_keys import IdempotencyKey
+
+USUAL_DUE_DAYS, MAX_DUE_DAYS = 30, 365
+
+
+def card_id_of(user_id: UUID) -> UUID:
+    """Return the id of the card that is a customer's account."""
+    return uuid5(user_id, "account")
+
+
+def empty(user_id: UUID) -> GiftCard:
+    """Return an account without limit or debt."""
+    return gift_cards.empty_card(card_id_of(user_id)).replace(account_of=user_id, due_days=USUAL_DUE_DAYS)
+
+
+def find(user_id: UUID, *, serial: bool = False) -> GiftCard | None:
+    """Return a customer's account, or None if the customer never had one."""
+    card = card_rows.find(card_id_of(user_id), serial=serial)
+    return card if card and card.account_of else None
+
+
+def due_days_of(user_id: UUID) -> int | None:
+    """Return the days that a customer has to pay, or None without an account."""
+    account = find(user_id)
+    return account.due_days if account else None
+
+
+def change_limit(account: GiftCard, limit: Decimal) -> CardOperation:
+    """Return the operation that gives an account this limit, and leaves its debt as it is."""
+    return CardOperation(kind=LIMIT, amount=limit - account.limit, held=account.limit - limit)
+
+
+def set_terms(user_id: UUID, limit: Decimal, due_days: int | None = None) -> GiftCard:
+    """Open an account or change it. The days to pay stay as they are unless they are given. Idempotent.
+
+    Raises `UpgradeUnfinished`, and `RequestInvalid` for a limit below the debt.
+    """
+    upgrades.TO_1_2.require_finished("A customer account")
+    known = find(user_id, serial=True) or empty(user_id)
+    terms = {"account_of": user_id, "due_days": known.due_days if due_days is None else due_days}
+
+    def build(account: GiftCard) -> CardOperation:
+        if limit < account.debt:
+            raise field_error("limit", f"must be at least {account.debt}, which the customer owes")
+        return change_limit(account, limit)
+
+    card_bookings.apply_and_book(known.replace(held=-limit, **terms), f"limit {uuid4()}", build, **terms)
+    return gift_cards.get(known.card_id)
+
+
+def close(user_id: UUID) -> None:
+    """Take a customer's limit away, so that no till can charge the account any more. Raises `CustomerOwes`."""
+
+    def build(account: GiftCard) -> CardOperation:
+        if account.debt > 0:
+            raise CustomerOwes(f"The customer owes {account.debt}.")
+        return change_limit(account, ZERO)
+
+    if (known := find(user_id, serial=True)) and known.limit:
+        card_bookings.apply_and_book(known.replace(held=ZERO), f"limit {uuid4()}", build)
+
+
+def key_of_payment(payment_id: UUID) -> str:
+    """Return the key that a payment has on the account."""
+    return f"payment {payment_id}"
+
+
+def take_payment(
+    user_id: UUID, payment_id: UUID, amount: Decimal, method: str, till: str | None = None, *, digest: str = ""
+) -> payouts.Payout:
+    """Take a payment towards the debt, once for each id. Only cash that clears the debt is rounded.
+
+    `digest` identifies the request and its caller. Raises `KeyReused`, `RequestInvalid`.
+    """
+    if methods.claims_card(method):
+        raise field_error("method", "can't be a gift card, store credit, points or an account")
+    known, settings, call_id = _get_for_amount(user_id), shop.current(till=till), uuid4()
+    shift, step = shifts.current(till) if till else None, settings.cash_step if methods.is_cash(method) else None
+
+    def build(account: GiftCard) -> CardOperation:
+        _require_owed(account, amount)
+        if step and amount < account.debt and amount % step:
+            raise field_error("amount", f"must be a multiple of {step}: only cash that clears the debt is rounded")
+        entry = payouts.PayoutEntry(
+            *(1, PAYMENT, 1, clocks.now(), amount, method, callers.caller_name()),
+            rounding=round_to_step(amount, step) - amount if step else ZERO,
+            till=till,
+            shift=shift.shift if shift else None,
+            location=shift.location if shift else None,
+            operation=str(call_id),
+            step_key=digest,
+            shop_version=settings.version,
+            debt_left=account.debt - amount,
+        )
+        return CardOperation(kind=DEBT_PAYMENT, amount=amount, payout=entry.encode())
+
+    done, posting = card_bookings.apply_and_book(known, key_of_payment(payment_id), build)
+    entry = Entry.decode(done.payout)
+    if (amount, method, till, digest) != (entry.amount, entry.method, entry.till, entry.step_key):
+        raise KeyReused("This idempotency key was used for another payment; use a new key.")
+    return payouts.Payout(payment_id, entry, posting, entry.operation != str(call_id))
+
+
+def write_off(user_id: UUID, amount: Decimal, note: str | None = None, key: IdempotencyKey | None = None) -> GiftCard:
+    """Give up a part of the debt, once for each key. The limit falls by as much, so that it frees no credit.
+
+    Raises `KeyReused`, `RequestInvalid`, and `OperationNotAllowed` unless the caller may work at the main location.
+    """
+    locations.require_allowed(MAIN)
+    known, name = _get_for_amount(user_id), f"write-off {key.resource_id if key else uuid4()}"
+    if key and card_rows.find_operation(known.card_id, name):
+        key.mark_replayed()
+
+    def build(account: GiftCard) -> CardOperation:
+        _require_owed(account, amount)
+        return CardOperation(kind=WRITE_OFF, amount=ZERO, held=amount, note=note)
+
+    done = card_bookings.apply_and_book(known, name, build).operation
+    if (done.owed, done.note) != (amount, note):
+        raise KeyReused("This idempotency key was used for another write-off; use a new key.")
+    return gift_cards.get(known.card_id)
+
+
+def _get_for_amount(user_id: UUID) -> GiftCard:
+    account = find(user_id)
+    if account is None:
+        raise field_error("amount", "can't be booked: the customer has no account")
+    return account
+
+
+def _require_owed(account: GiftCard, amount: Decimal) -> None:
+    if amount > account.debt:
+        raise field_error("amount", f"must be at most {max(account.debt, ZERO)}, which the customer owes")

@@ -1,0 +1,123 @@
+// What the till and the back office share of a customer's account: its figures, and the payment of its debt.
+
+import { call, callOnce, Refused } from "../ui/api.js";
+import { Dialog } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
+import { Field, Form, useForm } from "../ui/form.js";
+import { decimalInput, money } from "../ui/formats.js";
+import { Action, Notice } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { may, shop } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
+import { min } from "./amounts.js";
+import { openDrawerFor } from "./equipment/drawer.js";
+import { printerHooks } from "./equipment/printer.js";
+import { decimalOf, methodName, methodOptions, moneyOf, unitsOf } from "./orders/labels.js";
+import { printAccountPayment } from "./orders/printing.js";
+
+/** @typedef {import("../ui/api.js").Schema<"Account">} Account */
+/** @typedef {import("../ui/api.js").Schema<"AccountPayment">} Payment */
+
+const t = texts("accounts");
+
+/** In minor units. It keeps a scanned barcode from being taken for cash. */
+const MAX_CHANGE = 100_000n;
+
+/** Return a customer's account, or null if it has neither limit nor debt. @param {string | null | undefined} user_id */
+export async function findAccount(user_id) {
+  const account =
+    user_id && may("get_account") && (await call("GET", "/users/{user_id}/account", { path: { user_id } }));
+  return account && isInUse(account) ? account : null;
+}
+
+/** @param {Pick<Account, "limit" | "debt">} account */
+export const isInUse = ({ limit, debt }) => Number(limit) !== 0 || Number(debt) !== 0;
+
+/** @param {Pick<Account, "debt" | "available">} account */
+export const describeAccount = ({ debt, available }) =>
+  t(Number(debt) < 0 ? "in_credit" : "owes", { debt: money(debt.replace("-", "")), available: money(available) });
+
+/**
+ * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
+ * @param {{ account: Pick<Account, "user_id" | "debt">, till?: string | null | undefined, onClose: () => unknown }} props
+ */
+export function PaymentDialog({ account: { user_id, debt }, till: ownTill, onClose }) {
+  const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
+  const form = useForm({ amount: "", method: "CASH", till: tills[0]?.[0] });
+  const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
+
+  /** @param {import("../ui/form.js").Values} values */
+  async function onSubmit({ amount, method, till = ownTill }) {
+    const [given, owed] = [unitsOf(amount ?? debt), unitsOf(debt)];
+    if (given > owed && method !== "CASH") {
+      return form.fail("amount", t("at_most", { amount: money(debt) }));
+    }
+    const step = unitsOf(shop()?.cash_step ?? "0");
+    if (method === "CASH" && given < owed && step && given % step) {
+      return form.fail("amount", t("no_such_coins", { step: moneyOf(step) }));
+    }
+    const body = { amount: decimalOf(min(given, owed)), method, till: till ?? undefined };
+    const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
+      explainChangedDebt,
+    );
+    if (till && till === printerHooks.till()) {
+      openDrawerFor([body]);
+    }
+    setDone({ payment, change: given > owed ? given - unitsOf(payment.collected) : 0n });
+  }
+
+  if (done) {
+    const { payment, change } = done;
+    return h(
+      Dialog,
+      { key: "done", title: t("take_payment"), onClose },
+      h(
+        "div",
+        { class: "stack" },
+        h(
+          Notice,
+          { kind: "good" },
+          t("paid", { amount: money(payment.collected), method: methodName(payment.method) }),
+        ),
+        change > 0n && h("p", null, h("strong", null, t("change", { amount: moneyOf(change) }))),
+        h(
+          "div",
+          { class: "buttons" },
+          h(Action, { run: async () => onClose() }, t("done")),
+          h(Action, { class: "quiet", run: () => printAccountPayment(user_id, payment.payment_id) }, t("receipt")),
+        ),
+      ),
+    );
+  }
+  return h(
+    Dialog,
+    { title: t("take_payment"), onClose },
+    h(
+      Form,
+      { form, submit: t("book_payment"), onSubmit, onCancel: onClose, keypad: "decimal" },
+      h(Field, {
+        name: "amount",
+        label: t("amount"),
+        hint: t("amount_hint", { amount: money(debt) }),
+        placeholder: decimalInput(debt),
+        kind: "money",
+        min: decimalOf(1n),
+        max: decimalOf(unitsOf(debt) + MAX_CHANGE),
+      }),
+      h(Field, {
+        name: "method",
+        label: t("method"),
+        kind: "radio",
+        options: methodOptions("CASH", "CARD", "CHEQUE", "BANK_TRANSFER"),
+      }),
+      tills.length > 0 &&
+        h(Field, { name: "till", label: t("till"), kind: "select", options: [...tills, ["", t("no_till")]] }),
+    ),
+  );
+}
+
+/** The forms check all amounts, so the store refuses one only if the debt has changed. @param {unknown} error @returns {never} */
+export function explainChangedDebt(error) {
+  const fields = error instanceof Refused ? (error.problem.errors ?? []) : [];
+  throw fields.some(({ param }) => param === "amount" || param === "limit") ? new Mistake(t("debt_changed")) : error;
+}

@@ -1,0 +1,35 @@
+// The account of the basket's customer: the credit that is left, and a payment towards the debt.
+
+import { describeAccount, findAccount, PaymentDialog } from "../shared/accounts.js";
+import { useLoad } from "../ui/loading.js";
+import { h, useState } from "../ui/preact.js";
+import { texts } from "../ui/texts.js";
+
+/** Load a customer's account. The offline till has none. @param {import("./till.js").Till} till @param {string | null | undefined} userId */
+export function useAccount(till, userId) {
+  const { data, reload } = useLoad(async () => (till.isOnline ? findAccount(userId) : null), [userId, till.isOnline]);
+  return { account: till.isOnline && data?.user_id === userId ? data : null, reload };
+}
+
+/** Draws nothing for a customer without an account. @param {{ till: import("./till.js").Till, userId: string }} props */
+export function AccountLine({ till, userId }) {
+  const { account, reload } = useAccount(till, userId);
+  const [isPaying, setPaying] = useState(false);
+  async function onClose() {
+    await reload();
+    setPaying(false);
+  }
+  return (
+    account && [
+      h("p", null, describeAccount(account)),
+      Number(account.debt) > 0 &&
+        till.may("pay_account") &&
+        h(
+          "button",
+          { type: "button", class: "quiet", onClick: () => setPaying(true) },
+          texts("accounts")("take_payment"),
+        ),
+      isPaying && h(PaymentDialog, { account, till: till.code ?? null, onClose }),
+    ]
+  );
+}

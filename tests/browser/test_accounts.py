@@ -1,0 +1,68 @@
+"""A trade customer: a manager opens the account, and the till sells on it and takes a payment, by touch."""
+
+import pytest
+
+from tests.support.clerks import booked, open_counter, scan
+from tests.support.fingers import Finger
+from tests.support.sites import unique_word
+from tests.support.tills import configured_shop
+
+
+@pytest.fixture
+def finger(page):
+    page.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": True})
+    with configured_shop():
+        yield Finger(page)
+    page.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": False})
+
+
+def choose(page, finger, name):
+    finger.tap("Customer")
+    page.type(name)
+    finger.tap(name)
+
+
+def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
+    tea, name = site.product(price="10.00"), f"Garage {unique_word()}"
+    user_id = site.post("/users", {"name": name})["user_id"]
+    page.open(f"/office#customers/{user_id}")
+    page.click("Open an account")
+    page.type("100")
+    page.click("Save")
+    page.see("Owes $0.00. Credit left: $100.00.")
+
+    open_counter(page)
+    scan(page, tea["barcode"])
+    choose(page, finger, name)
+    finger.tap("Done")
+    finger.tap("Pay")
+    page.see("$100.00 left")
+    page.check("account-pay")
+    finger.tap("On account", scroll=True)
+    page.see("Paid and handed over", "$88.50 of credit remains.")
+    assert booked(site, tea)["entries"][0]["method"] == "STORE_ACCOUNT"
+
+    finger.tap("Next sale")
+    choose(page, finger, name)
+    page.see("Owes $11.50")
+    finger.tap("Take a payment")
+    finger.key_in("5")
+    page.check("account-payment")
+    finger.tap("Book the payment")
+    page.see("$5.00 (Cash) is booked.")
+    assert site.get(f"/users/{user_id}/account")["debt"] == "6.50"
+
+    page.open(f"/office#customers/{user_id}")
+    page.click("Write off")
+    page.click("Write the debt off")
+    page.see("Owes $0.00", "Written off")
+    page.check("account")
+    page.click("Debts by age")
+    page.see("Customers owe")
+    page.check("account-debts")
+    page.open(f"/office#customers/{user_id}", language="fr", width=390)
+    page.see("Créance radiée")
+    page.check("account-fr")
+    page.open(f"/users/{user_id}/account/statement.html", language="fr")
+    page.see("Relevé de compte")
+    page.check("account-statement")

@@ -1,0 +1,193 @@
+"""Customer accounts: no debt passes its limit, the journal has every debt, and an account never becomes money."""
+
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager import clocks
+from store_manager.models.shop import LoyaltyRule
+from store_manager.services.money import gift_cards, shifts
+from tests.support import shops
+from tests.support.cards import Books, audit
+from tests.support.tills import TillClient, configured_shop, pick
+
+ON_ACCOUNT, CARD = {"method": "STORE_ACCOUNT"}, {"method": "CARD"}
+
+
+class Trader(TillClient):
+    """A till with one customer, whose limit is 100. The product costs 11.50, and earns 110 points."""
+
+    def __init__(self, app, till):
+        super().__init__(app, till)
+        self.product_id = str(shops.new_product(50, price=Decimal("11.50"), tax_class="zero").product_id)
+        self.user_id = str(shops.new_user().user_id)
+        self.path = f"/users/{self.user_id}/account"
+        self.card_id = self.call("PUT", self.path, limit=100)["card_id"]
+
+    def buy(self, quantity=1, *payments, status=None, **more):
+        body = {"items": self.items(quantity), "payments": list(payments) or [ON_ACCOUNT], "user_id": self.user_id}
+        return self.post("/sales", body | more, status=status)
+
+    def pay(self, amount, method="CARD", **options):
+        return self.post(f"{self.path}/payments", {"amount": amount, "method": method, "till": self.till}, **options)
+
+    def bring_back(self, order, quantity=1, **more):
+        order = self.post(f"/orders/{order['order_id']}/returns", {"items": self.items(quantity)} | more)
+        return self.get(f"/orders/{order['order_id']}")
+
+    def debt(self):
+        return self.get(self.path)["debt"]
+
+    def audit(self, *orders):
+        return audit({"card_id": self.card_id}, *orders)
+
+
+@pytest.fixture(scope="module")
+def _shop(database):  # noqa: ARG001
+    with configured_shop(loyalty=LoyaltyRule(points=10, per=Decimal("1.00"))) as till:
+        yield till
+
+
+@pytest.fixture
+def trader(api, _shop):
+    return Trader(api.app, _shop)
+
+
+def entries_of(order, kind):
+    return [pick(one, "method amount") for one in order["entries"] if one["kind"] == kind]
+
+
+def test_sales_payments_and_write_offs_reach_the_statement_the_drawer_and_the_journal(trader):
+    books, cash = Books(trader), shifts.expected_cash(shifts.current(trader.till))
+    sale = trader.buy(4)
+    paid = trader.pay("20.00", "CASH", Idempotency_Key=(key := uuid4().hex))
+    assert trader.pay("20.00", "CASH", Idempotency_Key=key) == paid
+    for _ in range(2):
+        left = trader.post(f"{trader.path}/write-offs", {"amount": 6}, Idempotency_Key=key)
+    assert pick(left, "debt limit available") == ["20.00", "94.00", "74.00"]
+    assert pick(books.debits(), "receivables bad_debts payments:CASH") == [20, 6, 20]
+    assert shifts.expected_cash(shifts.current(trader.till)) == cash + 20
+    lines = [pick(one, "kind amount debt") for one in trader.get(f"{trader.path}/statement")["lines"]]
+    assert lines == [["SALE", "46.00", "46.00"], ["PAYMENT", "-20.00", "26.00"], ["WRITE_OFF", "-6.00", "20.00"]]
+    assert "26,00" in trader.request("GET", f"{trader.path}/payments/{paid['payment_id']}/receipt.html").text
+    assert "20,00" in trader.request("GET", f"{trader.path}/statement.html?lang=fr").text
+    changes = trader.get(f"/changes?id={trader.user_id}")["changes"]
+    assert {"LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"} <= {one["action"] for one in changes}
+    assert len(trader.get(f"/gift-cards/{trader.card_id}")["operations"]) == 4
+    days = f"from={books.today - timedelta(days=1)}&to={books.today + timedelta(days=1)}"
+    exported = trader.request("GET", f"/journal/export?{days}&layout=hledger&per=document").text
+    assert all(name in exported for name in ("assets:receivables", "expenses:bad_debts", "(payment/"))
+    assert trader.audit(sale) == []
+
+
+def test_tills_that_sell_at_once_never_pass_the_limit(trader):
+    body = {"items": trader.items(2), "payments": [ON_ACCOUNT | {"amount": "23.00"}], "user_id": trader.user_id}
+    with ThreadPoolExecutor(6) as pool:
+        statuses = list(pool.map(lambda _: trader.send("POST", "/sales", **body).status_code, range(6)))
+    assert (sorted(statuses), trader.debt()) == ([201] * 4 + [409] * 2, "92.00")
+    assert "at least 92.00" in trader.send("PUT", trader.path, limit=50).text
+    assert "at most 92.00" in trader.send("POST", f"{trader.path}/payments", amount=93, method="CARD").text
+
+
+def test_only_cash_that_clears_the_debt_is_rounded(trader):
+    trader.buy(1, ON_ACCOUNT | {"amount": "1.02"}, CARD)
+    assert "multiple of" in trader.send("POST", f"{trader.path}/payments", amount="0.02", method="CASH").text
+    assert (trader.pay("1.02", "CASH")["collected"], trader.debt()) == ("1.00", "0.00")
+
+
+def test_an_account_becomes_neither_cash_nor_a_gift_card(trader):
+    load = [{"code": gift_cards.issue()[1], "amount": 10}]
+    trader.buy(1, gift_cards=load, status=400)
+    trader.buy(1, ON_ACCOUNT | {"amount": "21.50"}, gift_cards=load, status=400)
+    trader.post(f"/gift-cards/{trader.card_id}/payouts", {"method": "CASH"}, status=409)
+    trader.post(f"/gift-cards/{trader.card_id}/payouts", {"method": "CASH", "amount": 5}, status=409)
+    trader.post(f"/gift-cards/{trader.card_id}/voids", status=404)
+    sale = trader.buy(3, ON_ACCOUNT | {"amount": 15}, CARD)
+    trader.pay(1, "Gift card", status=400)
+    returned = trader.bring_back(sale, 2, method="CASH")
+    assert entries_of(returned, "REFUND") == [["STORE_ACCOUNT", "15.00"], ["CASH", "8.00"]]
+    assert (trader.debt(), trader.audit(sale)) == ("0.00", [])
+
+
+def test_a_paid_sale_that_comes_back_leaves_a_credit_that_a_manager_pays_out(trader):
+    books, sale = Books(trader), trader.buy()
+    trader.pay("11.50")
+    trader.bring_back(sale)
+    assert trader.debt() == "-11.50"
+    assert trader.post(f"/gift-cards/{trader.card_id}/payouts", {"method": "CARD"})["amount"] == "11.50"
+    assert (trader.debt(), books.debits().keys(), trader.audit(sale)) == ("0.00", {"sales", "returns"}, [])
+
+
+def test_an_exchange_stays_on_the_account(trader):
+    sale = trader.buy(2)
+    body = {"returned": trader.items(2), "items": trader.items(1), "method": "CASH"}
+    new = trader.post(f"/orders/{sale['order_id']}/exchanges", body)["sale"]
+    assert (entries_of(new, "PAYMENT"), trader.debt()) == ([["STORE_ACCOUNT", "11.50"]], "11.50")
+    assert trader.audit(sale, new) == []
+
+
+def test_spent_points_are_kept_from_a_refund_to_the_account(trader):
+    sale = trader.buy()
+    trader.buy(1, {"method": "STORE_POINTS"}, CARD)
+    trader.bring_back(sale)
+    assert (trader.debt(), trader.get(f"/users/{trader.user_id}/points")["missing"]) == ("0.10", 0)
+
+
+def test_an_offline_sale_beyond_the_limit_is_unverified_and_flagged(trader):
+    sale = trader.buy(10, sold_at=f"{clocks.now().isoformat()}Z")
+    assert entries_of(sale, "PAYMENT") == [["STORE_ACCOUNT", "100.00"], ["UNVERIFIED_STORE_ACCOUNT", "15.00"]]
+    assert ([one["kind"] for one in sale["flags"]], trader.debt()) == (["CARD"], "100.00")
+    refunds = entries_of(trader.bring_back(sale, 10, method="CASH"), "REFUND")
+    assert ("CASH" not in dict(refunds), trader.debt(), trader.audit(sale)) == (True, "0.00", [])
+
+
+def test_an_offline_sale_shares_its_total_between_the_account_and_a_card_as_online(trader):
+    sale = trader.buy(10, ON_ACCOUNT, CARD, sold_at=f"{clocks.now().isoformat()}Z")
+    assert (entries_of(sale, "PAYMENT"), sale["flags"]) == ([["STORE_ACCOUNT", "100.00"], ["CARD", "15.00"]], [])
+
+
+def test_an_order_is_paid_on_account_and_its_cancellation_goes_back(trader):
+    order = trader.post("/orders", {"items": trader.items(2), "user_id": trader.user_id})
+    trader.post(f"/orders/{order['order_id']}/payment", ON_ACCOUNT)
+    assert trader.debt() == "23.00"
+    trader.post(f"/orders/{order['order_id']}/cancellations", {"method": "CASH"})
+    assert (trader.debt(), trader.audit(order)) == ("0.00", [])
+
+
+def test_payments_cover_the_oldest_debts_and_a_refund_its_own_sale(trader, monkeypatch):
+    with monkeypatch.context() as patch:
+        then = clocks.now() - timedelta(days=70)
+        patch.setattr(gift_cards, "clocks", type("Clocks", (), {"now": lambda: then}))
+        trader.buy(2)
+    trader.bring_back(trader.buy(3))
+    trader.pay(3)
+    [own] = [one for one in trader.get("/users/reports/debts")["customers"] if one["user_id"] == trader.user_id]
+    assert pick(own, "debt not_due late_1_to_30 late_31_to_60") == ["43.00", "23.00", "0.00", "20.00"]
+
+
+def test_a_customer_is_erased_only_without_a_debt(trader):
+    trader.buy()
+    assert trader.send("DELETE", f"/users/{trader.user_id}").json["code"] == "CUSTOMER_OWES"
+    trader.pay("11.50")
+    trader.request("DELETE", f"/users/{trader.user_id}")
+    assert pick(trader.get(f"{trader.path}/statement"), "name limit") == [None, "0.00"]
+
+
+def test_a_debt_is_imported_once_and_can_be_undone(trader):
+    books, line = Books(trader), {"name": "Garage Roy", "email": f"{uuid4().hex}@example.ca", "debt": "80.00"}
+    first, _ = (trader.post("/batches/customers", {"lines": [line]}) for _ in range(2))
+    path = f"/users/{trader.get('/users?email=' + line['email'])['users'][0]['user_id']}/account"
+    assert pick(trader.get(path), "debt limit") == ["80.00", "80.00"]
+    assert books.debits() == {"receivables": 80, "opening_balances": -80}
+    trader.request("DELETE", f"/batches/{first['batch_id']}")
+    assert (pick(trader.get(path), "debt limit"), books.debits()) == (["0.00", "0.00"], {})
+
+
+def test_no_account_is_opened_or_charged_beside_older_servers(api, _shop, during_upgrade_to_1_2):  # noqa: ARG001, PT019
+    till, user_id = TillClient(api.app, _shop), str(shops.new_user().user_id)
+    assert till.send("PUT", f"/users/{user_id}/account", limit=100).json["code"] == "UPGRADE_UNFINISHED"
+    till.post("/sales", {"items": till.items(), "payments": [ON_ACCOUNT], "user_id": user_id}, status=400)
+    till.post("/sales", {"items": till.items(), "payments": [{"method": "Store account"}], "user_id": user_id})

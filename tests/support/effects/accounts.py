@@ -1,0 +1,55 @@
+"""The accounts of trade customers."""
+
+from uuid import UUID
+
+from tests.support.effects import Call, case
+from tests.support.effects.tills import day, open_till
+
+
+def account(shop):
+    """Return the address of an account with a debt of 50."""
+    line = {"name": "Ada", "email": f"ada@{shop.word}.example", "debt": 50}
+    shop.send("POST", "/batches/customers", {"lines": [line]})
+    [user] = shop.send("GET", f"/users?email={line['email']}")["users"]
+    return f"/users/{user['user_id']}/account"
+
+
+@case("set_account")
+def terms(shop):
+    return Call(account(shop), {"limit": 60}, {"limit": 70, "due_days": 10})
+
+
+@case("pay_account")
+def payment(shop):
+    open_till(shop)
+    vary = {"amount": 2, "method": "CHEQUE", "till": shop.word}
+    return Call(f"{account(shop)}/payments", {"amount": 1, "method": "CARD"}, vary, only=tuple(vary))
+
+
+@case("write_off_debt")
+def write_off(shop):
+    url = account(shop)
+    return Call(f"{url}/write-offs", {"amount": 1}, {"amount": 2, "note": "Moved away"}, read=f"{url}/statement")
+
+
+@case("print_account_payment")
+def receipt(shop):
+    url = f"{account(shop)}/payments"
+    payment_id = shop.send("POST", url, {"amount": 1, "method": "CARD"})["payment_id"]
+    return Call(f"{url}/{payment_id}/receipt.html", vary={"?lang": "fr", "?paper": "a4"})
+
+
+@case("get_statement")
+def statement(shop):
+    return Call(f"{account(shop)}/statement", vary={"?from": day(2)})
+
+
+@case("print_statement")
+def printed_statement(shop):
+    return Call(f"{account(shop)}/statement.html", vary={"?from": day(2), "?lang": "fr"})
+
+
+@case("report_debts")
+def debts(shop):
+    card_id = UUID(shop.send("GET", account(shop))["card_id"])
+    return Call("/users/reports/debts", vary={"?cursor": str(card_id)}, only=("total",))
