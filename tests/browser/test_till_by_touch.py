@@ -226,6 +226,9 @@ def test_a_pack_is_created_in_one_form_and_sold_by_touch(page, site, finger):
     page.check("pack-new")
     page.click("Create")
     page.see(f"6 \N{MULTIPLICATION SIGN} {can['name']}")
+    page.fill("Category", "Drinks")
+    page.click("Save")
+    page.wait(lambda: site.get("/products?limit=1")["products"][0]["category"] == "Drinks", "the saved pack")
     page.check("pack")
     pack = site.get("/products?limit=1")["products"][0]
     site.put("/shop/favourites", {"favourites": [pack["product_id"]]})

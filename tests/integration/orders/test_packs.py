@@ -19,7 +19,7 @@ def create(api, status=None, **values):
 @pytest.fixture
 def can(api):
     """30 cans at 2.00, which cost 0.50 each."""
-    product = create(api, cost="0.50")
+    product = create(api, name=f"Can {uuid4().hex}", cost="0.50")
     api.call("POST", "/stocks", product_id=product["product_id"], quantity=30)
     return product
 
@@ -56,7 +56,7 @@ def test_packs_and_cans_share_a_stock_and_are_shown_as_they_were_sold(api, can, 
     assert sale["total"] == "21.98"
     assert lines_of(sale, "product_id name quantity handed_over unit_price unit_cost") == [
         [pack["product_id"], "Six-pack", 2, 2, "9.99", "3.00"],
-        [can["product_id"], "Can", 1, 1, "2.00", "0.50"],
+        [can["product_id"], can["name"], 1, 1, "2.00", "0.50"],
     ]
     assert available(api, can) == 17
     assert "2 × " in api.request("GET", f"/orders/{sale['order_id']}/receipt.html").text  # noqa: RUF001
@@ -156,6 +156,35 @@ def test_a_promotion_counts_packs_and_leaves_out_those_of_a_promoted_can(api, ca
         assert available(api, can) == 0
     finally:
         remove_promotions()
+
+
+def test_reports_count_packs_as_units_of_their_base(api, can, pack):
+    api.on(api.sell(item(pack, 3)), "returns", items=[item(pack)])
+    api.sell(item(can))
+    margins = {one["name"]: one for one in api.get("/orders/reports/margins")["margins"]}
+    assert pick(margins[can["name"]], "revenue cost") == ["21.98", "6.50"]
+    assert pack["name"] not in margins
+    report = api.get(f"/stocks/reports/roll-forward?product_id={can['product_id']}")
+    assert pick(report, "cost_of_sales closing") == ["-6.50", "8.50"]
+
+
+def test_an_imported_sale_of_packs_is_shown_in_packs(api, can, pack):
+    sold = {"sku": pack["sku"], "quantity": 2, "unit_price": "9.00"}
+    past = {"number": uuid4().hex[:12], "sold_at": "2008-06-26T12:00Z", "items": [sold]}
+    api.post("/batches/history", {"lines": [past]})
+    [order] = api.get(f"/orders?search={past['number']}")["orders"]
+    assert lines_of(order, "product_id quantity total") == [[pack["product_id"], 2, "18.00"]]
+    assert available(api, can) == 30
+
+
+def test_a_pack_has_its_price_and_takes_its_units_at_another_location(api, can):
+    with configured_shop():
+        api.call("POST", "/locations", location="north", name="North")
+        api.call("POST", "/stocks?location=north", **item(can, 7))
+        pack = pack_of(api, can, prices={"north": "11.00"})
+        assert api.sell(item(pack), location="north")["lines"][0]["total"] == "11.00"
+        api.sell(item(pack), location="north", status=409)
+        assert available(api, can) == 30
 
 
 def test_a_pack_is_created_by_a_batch(api, can):

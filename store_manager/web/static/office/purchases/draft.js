@@ -125,8 +125,12 @@ export function OrderDraft({ draft, known = [], supplierId }) {
     ];
   }
 
-  /** A scan stands for one pack. @param {DraftLine} line @param {number | null} units */
-  const unitsOfScan = (line, units) => parseQuantity(complete(line).packSize, line.product) ?? units;
+  /**
+   * A scan stands for one of the supplier's packs, unless it is the barcode of a pack with its own size.
+   * @param {DraftLine} line @param {number | null} units
+   */
+  const unitsOfScan = (line, units) =>
+    !line.product.unit && Number(units) > 1 ? units : (parseQuantity(complete(line).packSize, line.product) ?? units);
 
   /** @param {Schema<"Supplier">} added */
   function onAdded(added) {
