@@ -25,6 +25,7 @@ from store_manager.audit.invoices import InvoiceCheck
 from store_manager.audit.orders import OrderCheck
 from store_manager.audit.reservations import ReservationCheck
 from store_manager.audit.sales import SalesSumCheck
+from store_manager.audit.stock_books import StockBooksCheck
 from store_manager.audit.stocks import StockCheck
 from store_manager.audit.tills import ShiftCheck
 from store_manager.dao.conditional import retry_until_answered
@@ -69,6 +70,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         reservations,
         *indexes.plan(grace, listed),
         *(ChangeCheck(grace, resource) for resource in (products.PRODUCTS, users.USERS)),
+        StockBooksCheck(grace),
         SalesSumCheck(grace),
         bookings,
         CardCheck(grace),

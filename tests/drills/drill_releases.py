@@ -24,6 +24,7 @@ from store_manager.services.common import upgrades
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import forget_buckets
 from tests.support.places import Place, lab_cluster, settings_for
+from tests.support.stateful import books
 from tests.support.waiting import until
 
 RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178")
@@ -141,6 +142,8 @@ def assert_whole(client, shown, unfinished=upgrades.UPGRADES):
     assert columns_of("PLAIN", "cost", "tracked") == [None, True]
     upgrades.read()
     assert upgrades.list_unfinished() == list(unfinished)
+    brie = client.get("/products?sku=BRIE").json["products"][0]["product_id"]
+    assert books.judge(lambda path: client.get(path).json, brie)["closing"] == 9334
     assert find_wrong() == []
 
 

@@ -1,9 +1,15 @@
 """The long form of the stateful test, and the planted bugs that it must find: `make drill DRILLS=stateful`."""
 
 from dataclasses import replace
+from datetime import timedelta
+from random import Random
+from uuid import UUID
 
 import pytest
 
+from store_manager.app import create_app
+from store_manager.audit.findings import GracePeriod
+from store_manager.audit.stock_books import StockBooksCheck
 from store_manager.controllers.consignments import purchase_orders, transfers
 from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
@@ -23,7 +29,9 @@ from tests.support import planted_goods_bugs as goods
 from tests.support import planted_money_bugs as money
 from tests.support.audits import find_wrong
 from tests.support.keyspaces import own_keyspace, used
-from tests.support.stateful import clerk, machine
+from tests.support.locations import chain_of_shops
+from tests.support.owners import sign_in
+from tests.support.stateful import books, clerk, machine
 
 
 @pytest.mark.timeout(1800)  # 4,000 actions
@@ -138,3 +146,12 @@ def test_the_clerk_finds_a_guard_that_was_removed(module, name, result, finding,
     monkeypatch.setattr(module, name, lambda *_: result)
     with pytest.raises(AssertionError, match=finding):
         clerk.run(settings, database, shops=3)
+
+
+@pytest.mark.parametrize("seed", range(2, 30))
+def test_the_books_of_many_products_close_after_every_action(database, settings, seed):
+    [client] = sign_in(create_app(settings, database), "Ada")
+    with chain_of_shops():
+        keeper = books.Keeper(client, Random(seed))
+        keeper.work(rounds=3, ending=(books.Keeper.retire, books.Keeper.stop_tracking)[seed % 2])
+        assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(keeper.key)) == []

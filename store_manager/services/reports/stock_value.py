@@ -7,8 +7,10 @@ from typing import TYPE_CHECKING
 
 from store_manager.database import context
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import texts
-from store_manager.services.reports.holdings import Holding, Inventory
+from store_manager.services.common import texts, upgrades
+from store_manager.services.common.pages import Page
+from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory, has_moment
+from store_manager.services.stock import balances, stock_lists
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -65,11 +67,28 @@ class StockValue:
 def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | None) -> StockValue:
     """Return the value of all stocks at a moment (naive UTC), by default now, by category."""
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
-    inventory = Inventory(at, cursor)
+    as_before = at is None and (not has_moment(cursor) if cursor else not upgrades.TO_1_2.is_finished())
+    inventory = Inventory(at, None if as_before else cursor)
     while True:
-        page = inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
+        page: Page[Holding] | HoldingPage = (
+            _find_on_sale(inventory, scope, cursor)
+            if as_before
+            else inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
+        )
         for one in page.items:
             category = one.product.category
             groups.setdefault(texts.identity_of(category or ""), CategoryValue(category)).add(one, currency)
         if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
             return StockValue(currency, [groups[key] for key in sorted(groups)], cursor)
+
+
+def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Page[Holding]:
+    """Read only the products on sale, as servers of 1.1.0 do, so that either version can follow the other's cursor."""
+    first, *others = scope.locations
+    limit = max(PRODUCTS_PER_READ // len(scope.locations), 1)
+    page = stock_lists.overview(limit=limit, cursor=cursor, location=first)
+    products = {line.product.product_id: line.product for line in page.items}
+    stocks = [line.stock for line in page.items]
+    stocks += [stock for location in others for stock in balances.find_many(products, location).values()]
+    found = (inventory.look_back(stock, products[stock.place.product_id]) for stock in stocks)
+    return Page([one for one in found if one is not None], page.next)

@@ -7,7 +7,6 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
 from store_manager.dao import products
 from store_manager.models.stocks import StockPlace
 from store_manager.services.common import pages
@@ -48,19 +47,22 @@ class WriteOff:
     lost_incoming: Valued
 
 
-def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
-    """Return a page of the stocks that lost units on these days."""
-    position = pages.decode_cursor(cursor, _CURSOR)
-    since, before = clocks.bounds_of_day(days.start, days.timezone)[0], clocks.bounds_of_day(days.end, days.timezone)[1]
-    lost_in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
-    lost_incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
-    for one in transit.list_losses(since, before):
-        if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
-            lost_incoming[one.product_id].append(one)
-        lost_in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)
+class WriteOffs:
+    """The write-offs of some days."""
 
-    def describe(stock: Stock | None, product: Product) -> WriteOff | None:
-        place = stock.place if stock else StockPlace(product.product_id, scope.location)
+    def __init__(self, scope: Scope, days: DayRange) -> None:
+        self._bounds, self._location = days.bounds, scope.location
+        self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
+        self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
+        for one in transit.list_losses(*self._bounds):
+            if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
+                self.incoming[one.product_id].append(one)
+            self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)
+
+    def describe(self, stock: Stock | None, product: Product) -> WriteOff | None:
+        """Return what a stock has lost, or None if nothing."""
+        since, before = self._bounds
+        place = stock.place if stock else StockPlace(product.product_id, self._location)
         estimator, found = Estimator(product), {flow: list[Valued]() for flow in flows.LOSSES}
         movements = stock_scans.walk_back(stock) if stock and stock.updated_at >= since else ()
         for movement, parts in flows.split_since(movements, since):
@@ -69,7 +71,7 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
         sums = {flow: sum_valued(some) for flow, some in found.items()}
         in_transit, incoming = (
             sum_valued(estimator.value((one.quantity, one.value), one.at) for one in lost)
-            for lost in (lost_in_transit.get(place, ()), lost_incoming.get(place.product_id, ()))
+            for lost in (self._in_transit.get(place, ()), self.incoming.get(place.product_id, ()))
         )
         total = sum_valued([*sums.values(), in_transit])
         _set_against_losses(sums)
@@ -78,6 +80,12 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
         by_cause = {flow.value: one for flow, one in sums.items()}
         return WriteOff(product, place.location, total, lost_in_transit=in_transit, lost_incoming=incoming, **by_cause)
 
+
+def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
+    """Return a page of the stocks that lost units on these days."""
+    position = pages.decode_cursor(cursor, _CURSOR)
+    report = WriteOffs(scope, days)
+    describe, lost_incoming = report.describe, report.incoming
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit)
     if lost_incoming and not last:  # a location has no stock of a product that never reached it
         heads = balances.find_many(lost_incoming, scope.location)

@@ -38,7 +38,7 @@ def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
     with used(own):
         results = Counter()
         for seed in range(3, 15):
-            results += machine.run(own, database, shops=2, seed=seed)
+            results += machine.run(own, database, shops=2, seed=seed, is_quick=True)
             if not list_unseen(results):
                 break
         assert find_wrong() == []

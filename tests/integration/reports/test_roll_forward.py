@@ -3,6 +3,7 @@
 from collections import Counter
 from datetime import datetime
 from decimal import Decimal
+from types import SimpleNamespace
 from uuid import UUID
 
 import pytest
@@ -11,8 +12,9 @@ from store_manager.app import create_app
 from store_manager.dao import stock_heads, stocks
 from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
+from store_manager.services.common import upgrades
 from store_manager.services.common.pages import encode_cursor
-from store_manager.services.reports import accounting, roll_forward, stock_journal, stock_scans
+from store_manager.services.reports import accounting, roll_forward, stock_journal, stock_scans, stock_value
 from store_manager.services.reports.roll_forward import FIGURES
 from tests.support.consignments import item, new_goods, purchase, transfer
 from tests.support.counters import pick
@@ -149,6 +151,22 @@ def test_a_shop_reads_only_its_own_stocks_and_follows_an_older_servers_cursor(ap
     monkeypatch.setattr(stocks, "find_many", lambda ids: asked.update(ids) or find_many(ids))
     assert sorted(line["product_id"] for page in read_pages(api, url) for line in page["stocks"]) == sorted(keys)
     assert asked.isdisjoint(stock_id_of(UUID(key)) for key in keys)
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_2")
+def test_beside_older_servers_the_value_report_has_their_cursors(api, monkeypatch):
+    for _ in range(2):
+        new_goods(1)
+    url = "/stocks/reports/value?location=main"
+    whole, seconds = Decimal(api.get(url)["total_at_cost"]), iter([1])
+    with monkeypatch.context() as hurried:
+        hurried.setattr(stock_value, "PRODUCTS_PER_READ", 1)
+        hurried.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds, 0)))
+        first = api.get(url)
+    assert api.get(f"/stocks?cursor={first['next']}")  # version 1.1.0 pages both by the list of products
+    upgrades.finish()
+    rest = api.get(f"{url}&cursor={first['next']}")
+    assert Decimal(first["total_at_cost"]) + Decimal(rest["total_at_cost"]) == whole > 0
 
 
 def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuation(api):

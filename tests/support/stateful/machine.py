@@ -25,6 +25,7 @@ from store_manager.services.consignments import settling
 from store_manager.services.orders import finishing
 from tests.support.crashes import CrashError
 from tests.support.owners import made, sign_in
+from tests.support.stateful import books
 from tests.support.stateful.amounts import RefusedError, cents
 from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
 from tests.support.stateful.model import ACCOUNT, CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
@@ -40,9 +41,10 @@ CODE = "SPRING"
 ACTIONS = []
 
 
-def run(settings, database, *, shops=6, steps=50, seed=1):
+def run(settings, database, *, shops=6, steps=50, seed=1, is_quick=False):
     """Run the machine on new shops. Return how often each action had each error code, or None for a success.
 
+    The books are judged after every action, or if the run `is_quick`, at the end of each shop.
     The code SEEN counts the orders with a promotion, and those with each kind of points.
 
     A failure is not shrunk, which would take minutes. Hypothesis prints the requests that led to it.
@@ -60,7 +62,9 @@ def run(settings, database, *, shops=6, steps=50, seed=1):
     )
     # Hypothesis also draws constants from all imported modules. The requests would then depend on the other tests.
     with patch.object(HypothesisProvider, "_maybe_draw_constant", lambda *_, **__: None):
-        run_state_machine_as_test(hypothesis.seed(seed)(lambda: StoreMachine(callers, results)), settings=options)
+        run_state_machine_as_test(
+            hypothesis.seed(seed)(lambda: StoreMachine(callers, results, is_quick)), settings=options
+        )
     return results
 
 
@@ -129,11 +133,11 @@ def prices_of(shown):
 
 
 class StoreMachine(RuleBasedStateMachine):
-    def __init__(self, callers, results):
+    def __init__(self, callers, results, is_quick):
         super().__init__()
-        self.callers, self.results = callers, results
+        self.callers, self.results, self.is_quick = callers, results, is_quick
         self.order_ids, self.batch_ids, self.document_paths, self.keyed_requests = [], [], [], []
-        self.offsets = Random(0)
+        self.offsets, self.skus, self.judged = Random(0), {}, {}
         self.cleanup, self.is_between_steps = ExitStack(), False
 
     @initialize(data=st.data())
@@ -149,6 +153,7 @@ class StoreMachine(RuleBasedStateMachine):
             prices, cost = {NORTH: "4.44"} if tax_class == "standard" else {}, self.pick(*COSTS)
             product_id = made(post("/products", json=values | {"cost": cost, "prices": prices}))["product_id"]
             product = products[product_id] = Product(cents(values["price"]), rates, values.get("price_per", 1))
+            self.skus[product_id] = values["sku"]
             product.prices = {location: cents(price) for location, price in prices.items()}
             for location, units in ((MAIN, 20), (NORTH, 12)):
                 made(post(f"/stocks?location={location}", json={"product_id": product_id, "quantity": units}))
@@ -329,6 +334,8 @@ class StoreMachine(RuleBasedStateMachine):
                 location: (model.reserved(product_id, location), self.compared(product_id, stock.units, stock.value))
                 for location, stock in product.stocks.items()
             }
+            if not self.is_quick:
+                self.judge_books(product_id, stocks)
         for account, name in ((GIFT_CARD, {"code": self.card["code"]}), (CREDIT, {"user_id": self.user_id})):
             card = made(self.callers[0].post("/gift-cards/lookup", json=name))
             assert cents(card["balance"]) == -model.accounts[account] >= 0, account
@@ -340,6 +347,15 @@ class StoreMachine(RuleBasedStateMachine):
         shift = self.get(f"/tills/{self.till}")["open_shift"]
         assert (shift["shift"], cents(shift["expected"])) == (model.shift, model.drawer)
         self.is_between_steps = True
+
+    def judge_books(self, product_id, stocks):
+        """Judge a product's books if its stocks or its documents have changed. The margins count open orders too."""
+        state = stocks, [one.status for one in self.model.documents if product_id in one.ordered]
+        if self.judged.get(product_id) != state:
+            self.judged[product_id] = state
+            books.judge(
+                self.get, product_id, sku=None if any(one["reserved"] for one in stocks) else self.skus[product_id]
+            )
 
     def read_accounts(self):
         accounts = Counter()
@@ -353,6 +369,8 @@ class StoreMachine(RuleBasedStateMachine):
                 self.compare_books()
 
     def compare_books(self):
+        for product_id in self.model.products:
+            self.judge_books(product_id, self.get(f"/stocks/{product_id}/locations")["stocks"])
         for number, order_id in enumerate(self.order_ids):
             shown = self.get(f"/orders/{order_id}")
             self.compare_order(number, shown)

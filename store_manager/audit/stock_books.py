@@ -1,0 +1,184 @@
+"""Audit of the books of each product's stocks, over their whole life: no value comes or leaves unseen.
+
+The roll-forward leads to the value report, its losses are the write-offs, and the margins explain its cost of sales.
+A product that moves during each inspection is left to the next audit.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from datetime import UTC, date
+from decimal import Decimal
+from functools import cached_property, partial
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager.audit.findings import Check, Code, Finding, Severity, inspect_repeatedly, inspect_unchanged
+from store_manager.dao import chunks, products, scans, stocks
+from store_manager.dao import sales_sums as sum_rows
+from store_manager.models.locations import ALL
+from store_manager.models.orders import FULFILLED
+from store_manager.models.products import Product
+from store_manager.models.stocks import stock_id_of
+from store_manager.money import ZERO
+from store_manager.services.common import upgrades
+from store_manager.services.indexes.tallies import EPOCH, Dimension, tally_order, to_money
+from store_manager.services.reports import write_offs
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.reports.stock_books import StockBooks
+from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.stock import balances, flows, undoing
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.rules import Action
+from store_manager.services.stock.values import Lot
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from store_manager.dao.scans import ScanPage
+    from store_manager.models.orders import Order
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+
+_ALL_DAYS = DayRange(date(1970, 1, 2), date(9000, 1, 1), UTC)
+
+
+class _History(NamedTuple):
+    stock: Stock
+    newest_first: list[StockMovement | LedgerMovement]
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether the movements lead to the balance. `StockCheck` reports if they don't."""
+        stock, moved = self
+        return (
+            [one.sequence for one in moved] == list(range(stock.version, 0, -1))
+            and sum(one.delta or 0 for one in moved) == stock.on_hand
+            and sum(one.value_delta or ZERO for one in moved) == (stock.value or ZERO)
+        )
+
+
+class _Reports:
+    """The roll-forward and the write-offs, with the transfers as they are at their first use."""
+
+    @cached_property
+    def books(self) -> StockBooks:
+        return StockBooks(_ALL_DAYS)
+
+    @cached_property
+    def losses(self) -> write_offs.WriteOffs:
+        return write_offs.WriteOffs(Scope(ALL), _ALL_DAYS)
+
+
+class StockBooksCheck(Check[Product, UUID]):
+    """Checks the books of every product, at all its locations together."""
+
+    name = "stock_books"
+
+    @cached_property
+    def _first_reports(self) -> _Reports:
+        return _Reports()
+
+    def pages(self) -> Iterator[ScanPage[Product]]:
+        """Yield the products."""
+        return scans.scan_products()
+
+    def select_suspects(self, items: list[Product]) -> Iterable[UUID]:
+        """Return the products whose books don't close by the transfers that were read first."""
+        return [
+            one.product_id for one in items if self._judge(one.product_id, self._first_reports, _read(one.product_id))
+        ]
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return what is wrong with the books of a product."""
+        return inspect_repeatedly(
+            lambda: inspect_unchanged(
+                partial(_read, key),
+                lambda heads: tuple(one.version for one in heads),
+                partial(self._judge, key, _Reports()),
+            )
+        )
+
+    def _judge(self, product_id: UUID, reports: _Reports, heads: list[Stock]) -> list[Finding]:
+        if not heads or self.grace.judge_severity(*(one.updated_at for one in heads)) is Severity.IN_FLIGHT:
+            return []
+        histories = [_History(one, list(balances.read_back(one, since=None))) for one in heads]
+        product = products.find(product_id)
+        if product is None or not all(one.is_whole for one in histories):
+            return []
+        found = [
+            Finding(Code.STOCK_BOOKS_WRONG, f"The stock {problem}", f"stocks {one.stock.stock_id}")
+            for one in histories
+            for problem in (*_compare_reports(one.stock, product, reports), *_find_false_surplus(one))
+        ]
+        return [*found, *_compare_margins(product, histories)]
+
+
+def _read(product_id: UUID) -> list[Stock]:
+    stock_ids = [stock_id_of(product_id, location) for location in Scope(ALL).locations]
+    found = stocks.find_many(stock_ids)
+    return [found[key] for key in stock_ids if key in found and found[key].version and found[key].drained is not None]
+
+
+def _compare_reports(stock: Stock, product: Product, reports: _Reports) -> Iterator[str]:
+    opening, entries, closing = reports.books.read(stock, product)
+    if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
+        yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
+    if stock.updated_at > reports.books.until:
+        return
+    line = reports.losses.describe(stock, product)
+    losses = -sum((one.value or ZERO for one in entries if one.figure == Flow.LOST.amount), ZERO)
+    if losses != (written_off := (line and line.total.value) or ZERO) and not (line and line.total.is_estimated):
+        yield f"has lost {losses}, but its write-offs show {written_off}"
+
+
+def _find_false_surplus(history: _History) -> Iterator[str]:
+    """Units that a count finds are the missing ones first. Version 1.1.0 did not know which were missing."""
+    missing = 0
+    for one in reversed(history.newest_first):
+        parts = flows.split(one)
+        lost = -sum(parts[flow].units for flow in (*flows.MAY_TURN_UP, Flow.TURNED_UP) if flow in parts)
+        if lost > 0 and upgrades.TO_1_2.was_unfinished_at(one.created_at):
+            continue
+        missing = max(missing + lost, 0)
+        if missing and one.reason == Action.COUNT and parts.get(Flow.SURPLUSES, Lot()).units > 0:
+            yield f"has a surplus in version {one.sequence}, while {missing} units are written off"
+            return
+
+
+def _compare_margins(product: Product, histories: list[_History]) -> Iterator[Finding]:
+    """Compare the cost of the orders that are over, and whose value is known. An undo's part is for all of them."""
+    left: dict[UUID | None, Lot] = defaultdict(Lot)
+    undos = []
+    for stock, movements in histories:
+        for one in movements:
+            if part := flows.split(one).get(Flow.COST_OF_SALES):
+                left[one.order_id] = left[one.order_id].plus(part.negated())
+                undos += [] if one.order_id else [partial(undoing.correct_sales, stock.place, one)]
+    corrected, in_stock, in_margins, rounding = left.pop(None, Lot()), ZERO, ZERO, ZERO
+    judged = 0
+    for some in chunks.split([key for key in left if key], sum_rows.MAX_KEYS):
+        comparable = [key for key, order in scans.find_orders(some).items() if _is_comparable(order)]
+        for order in sum_rows.find_orders(comparable) if comparable else ():
+            value = left[order.head.order_id].value
+            if value is not None:
+                sold = tally_order(order, EPOCH)[Dimension.PRODUCT].get(product.product_id.hex)
+                in_margins += to_money(sold.cost) + to_money(sold.written_off) if sold else ZERO
+                in_stock, judged = in_stock + value, judged + 1
+                if not order.head.stock_values:  # the stock has rounded each line's cost, and the margins have not
+                    rounding += len(order.lines) * Decimal(1).scaleb(int(value.as_tuple().exponent)) / 2
+    in_stock += corrected.value or ZERO
+    if abs(in_stock - in_margins) > rounding and not (undos and judged < len(left)):
+        yield Finding(
+            Code.COST_OF_SALES_WRONG,
+            f"Sales took {in_stock} from the stock, but the margins show {in_margins.normalize():f}",
+            f"products {product.product_id}",
+            repair=(lambda: [finish() for finish in undos]) if undos else None,
+        )
+
+
+def _is_comparable(order: Order) -> bool:
+    """Version 1.1.0 gave a return without a receipt another cost than the stock."""
+    head = order.head
+    if head.status != FULFILLED or not head.settled:
+        return False
+    return bool(head.stock_values) or not upgrades.TO_1_2.was_unfinished_at(head.created_at)
