@@ -369,7 +369,7 @@ class StoreMachine(RuleBasedStateMachine):
                 self.compare_books()
 
     def compare_books(self):
-        for product_id in self.model.products:
+        for product_id in self.model.stocked:
             self.judge_books(product_id, self.get(f"/stocks/{product_id}/locations")["stocks"])
         for number, order_id in enumerate(self.order_ids):
             shown = self.get(f"/orders/{order_id}")
