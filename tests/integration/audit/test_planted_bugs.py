@@ -67,7 +67,7 @@ def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: 
 def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
     history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, nothing)
     assert check(history) == []
-    assert [one.result.code for one in history.operations if one.result.code] == ["INSUFFICIENT_BALANCE"]
+    assert [one.result.code for one in history.operations if one.result.code] == ["INSUFFICIENT_BALANCE"] * 3
     assert {rule for _, rule in money.BUGS} == set(MoneyRule)
 
 
