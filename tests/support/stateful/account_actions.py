@@ -38,7 +38,7 @@ def pay_debt(machine):
         require(amount == shop.accounts[ACCOUNT] or collected == amount < shop.accounts[ACCOUNT], INVALID)
         shop.book(account, ACCOUNT, amount)
         shop.book(account, "cash_rounding", collected - amount)
-        shop.print_receipt(body, [(account, collected), (ACCOUNT, -amount)])
+        shop.print_receipt(body, [(account, collected)])
 
     amount = machine.pick(f"{machine.model.accounts[ACCOUNT] / 100:.2f}", "1.00", "0.07")
     send(
