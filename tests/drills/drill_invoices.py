@@ -30,6 +30,8 @@ EUROPEAN = "xslt/en16931schematron/EN16931-CII-validation.xslt"
 FRENCH = "xslt/XP_Z12_014/BR-FR-Flux2-Schematron-CII_V1.4.04.xslt"
 SCHEMA = "schema/ZF_260/EN16931/Factur-X_EN16931.xsd"
 SALES = 100
+NOT_IN_EUROS = "BR-FR-CO-12_BT-5"
+"""The store of the tests counts dollars."""
 
 
 @pytest.fixture(scope="module")
@@ -93,7 +95,8 @@ def test_the_rules_accept_random_invoices_and_credit_notes(api, find_faults):
             api.on(sale, "returns", items=[one | {"quantity": random.randint(1, one["quantity"])} for one in returned])
             invoice, credit_note = issue(api, sale, buyer=buyer), issue(api, sale, entry=2)
             for xml in (invoice, credit_note):
-                assert find_faults(xml) + find_faults(xml, FRENCH) == [], xml
+                assert find_faults(xml) == [], xml
+                assert find_faults(xml, FRENCH) == [NOT_IN_EUROS], xml
             assert f"<ram:GrandTotalAmount>{sale['total']}<" in invoice
 
 

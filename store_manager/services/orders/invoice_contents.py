@@ -80,9 +80,8 @@ def describe(order: Order, items: Sequence[Item], settings: shop.Shop) -> dict[s
 
 def _build_line(order: Order, item: Item) -> InvoiceLine:
     pricing, currency = read_pricing(item.row.pricing), order.head.currency
-    quantity, price_per, price = item.quantity, pricing.price_per, item.row.unit_price
-    if not pricing.unit and quantity % price_per == 0:  # packs
-        quantity, price_per = quantity // price_per, 1
+    quantity, price_per = item.quantity // pricing.units_per_item, pricing.price_per // pricing.units_per_item
+    price = item.row.unit_price
     if order.terms.prices_include_tax and item.taxes:
         percent = 100 + sum(order.terms.rates[code] for code in item.taxes)
         price = round_to_step(Fraction(price) * 100 / Fraction(percent), _PRICE_STEP)

@@ -7,7 +7,7 @@ All stories share one backup and one restore.
 import gzip
 from contextlib import suppress
 from dataclasses import replace
-from datetime import timedelta
+from datetime import UTC, timedelta
 from decimal import Decimal
 from types import SimpleNamespace
 from uuid import uuid4
@@ -23,6 +23,7 @@ from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRef
 from store_manager.backups.generations import Retention
 from store_manager.dao import copies, metadata, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
+from store_manager.models.parties import Party
 from store_manager.services.access import devices, keys, staff
 from store_manager.services.batches import column_choices
 from store_manager.services.catalogue import products, suppliers
@@ -30,17 +31,19 @@ from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
 from store_manager.services.mail import outbox
 from store_manager.services.money import books, gift_cards, opening_balances, payouts, shifts, voids
-from store_manager.services.orders import exchanges, finishing, handovers, items, lifecycle, placing, sales
+from store_manager.services.orders import exchanges, finishing, handovers, invoices, items, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
+from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import balances, consignment_moves
 from store_manager.services.upkeep import backup_records
 from store_manager.settings import Settings
 from tests.support import audits, backups, crashes, shops
 from tests.support.consignments import held
+from tests.support.invoices import BUYER, SELLER
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.ledgers import balance
 from tests.support.money_shops import new_key
@@ -137,6 +140,22 @@ def sales_between_all_tables(shop):
     yield RESTORED
     assert shop.state() == (12, 0, 8 * UNIT, 8)
     assert orders.find(too_late) is None
+
+
+@story
+def invoices_are_issued_between_the_reads(shop):
+    def issue(order_id):
+        return invoices.issue(order_id, UTC, buyer=Party(**BUYER))[0]
+
+    shop_settings.change(SELLER)
+    saved, lost = shop.sell(), shop.sell()
+    first = issue(saved)
+    yield "orders"
+    lost_number = issue(lost).number
+    yield RESTORED
+    again = issue(saved)
+    assert (again.number, again.buyer, again.lines) == (first.number, first.buyer, first.lines)
+    assert issue(lost).number.startswith(f"{first.series}-R"), lost_number
 
 
 @story

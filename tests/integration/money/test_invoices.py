@@ -124,6 +124,15 @@ def test_gift_cards_points_promotions_and_offline_sales_keep_their_amounts(api, 
     assert audit(found[0]["series"]) == []
 
 
+def test_packs_and_weights_are_shown_as_they_were_sold(api, item):
+    values = {"sku": uuid4().hex, "name": "Six-pack", "price": "9.60", "pack_of": item["product_id"], "pack_units": 6}
+    packs = {"product_id": api.post("/products", values)["product_id"], "quantity": 2}
+    weighed = new_item("24.00", 350, on_hand=999, unit="g", price_per=1000) | {"unit": "g"}
+    page = " ".join(page_of(api, issue(api, api.sell(packs, weighed))).split())
+    assert "<td>2</td> <td>8.00</td> <td>16.00</td>" in page
+    assert "<td>350 g</td> <td>20.00 / kg</td> <td>7.00</td>" in page
+
+
 def test_two_taxes_on_a_line_give_only_the_page(api):
     with invoicing_shop("quebec", country="CA"):
         invoice = issue(api, api.sell(new_item("100.00")))
