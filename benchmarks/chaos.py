@@ -8,6 +8,7 @@ leave, which readers skip, and which its `--repair` removes.
 
 Four cashiers share two tills, two gift cards and an account. They sell with split payments, refund, and close shifts.
 No cent may be lost or doubled, no receipt number skipped, no card overspent, and no credit limit passed.
+Two invoicers compete for their sales and refunds: no invoice number may be missing or used twice.
 
 The tills stand at two locations. Two clerks transfer goods between them and buy from a supplier, and an importer
 creates products with their stocks. What was sent must have arrived, be lost or be in transit, in units and in value.
@@ -50,11 +51,12 @@ from benchmarks import harness
 from benchmarks.faults import CALM_S, Faults
 from benchmarks.histories import followers
 from benchmarks.histories.cashiers import create_checkout, read_books
-from benchmarks.histories.checks import check
+from benchmarks.histories.checks import Breach, check
 from benchmarks.histories.clients import Client, HttpServer, get_until_answered, parse_order
 from benchmarks.histories.final_states import read_final_state
 from benchmarks.histories.goods_checks import list_moves
 from benchmarks.histories.histories import Journal, OperationKind, Outcome, read_history
+from benchmarks.histories.invoicers import Invoicers
 from benchmarks.histories.shoppers import Traffic, Workload, create_stocked_shop
 from benchmarks.histories.stockrooms import read_goods
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
@@ -65,7 +67,6 @@ from store_manager.models.orders import PENDING
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from benchmarks.histories.checks import Breach
     from benchmarks.histories.histories import FinalState, History
     from benchmarks.histories.shoppers import Shop
     from store_manager.lab.clusters import Cluster
@@ -174,8 +175,10 @@ def _settings_for(settings: Settings, port: int) -> Settings:
     )
 
 
-def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal) -> tuple[Shop, Counter[str]]:
-    """Run the shoppers while faults are injected; return the shop, and the number of each kind of fault."""
+def shop_among_faults(
+    testbed: Testbed, plan: Plan, seed: str, journal: Journal
+) -> tuple[Shop, Counter[str], Invoicers]:
+    """Run the shoppers while faults are injected; return the shop, the number of each fault, and the invoicers."""
     random = Random(seed)  # noqa: S311 - names products, keeps no secret
     for server in testbed.servers:
         get_until_answered(server, "/readyz", timeout_s=COMEBACK_TIMEOUT_S)
@@ -183,12 +186,17 @@ def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal)
     shop = create_stocked_shop(testbed.servers[0], client, random, products=PRODUCTS, users=USERS)
     checkout = create_checkout(testbed.servers[0])
     shop = replace(shop, checkout=checkout)
+    invoicers = Invoicers(testbed.servers, checkout.recent_sales)
     traffic = Traffic(
         *(plan.workload, shop, testbed.servers, journal.write, seed),
         retry_timeout_s=RETRY_TIMEOUT_S,
         orders=sys.maxsize,
     )
-    with ThreadPoolExecutor(1, thread_name_prefix="traffic") as pool, _show_progress(plan) as display:
+    with (
+        ThreadPoolExecutor(1, thread_name_prefix="traffic") as pool,
+        _show_progress(plan) as display,
+        invoicers.working(),
+    ):
         shopping = pool.submit(traffic.run)
         try:
             with Faults(testbed.cluster, testbed.processes, seed, display.log, plan.calm_s) as faults:
@@ -202,7 +210,7 @@ def shop_among_faults(testbed: Testbed, plan: Plan, seed: str, journal: Journal)
             traffic.stop()
         shopping.result()
     checkout.stockroom.finish_imports(client)
-    return shop, faults.counts
+    return shop, faults.counts, invoicers
 
 
 def _wait_for_new_orders(traffic: Traffic) -> None:
@@ -305,9 +313,11 @@ def run(plan: Plan, seed: str) -> Report:
     path = RUN_DIRECTORY / "history.jsonl"
     with set_up(plan) as testbed, followers.follow(testbed.servers) as following:
         journal = Journal(path)
-        shop, faults = shop_among_faults(testbed, plan, seed, journal)
+        shop, faults, invoicers = shop_among_faults(testbed, plan, seed, journal)
         settling = wait_until_settled(testbed, journal)
         journal.close(read_store(testbed, shop, journal))
+        of_invoices = [Breach(*found) for found in invoicers.check()]
+        console.print(f"{len({one['number'] for one in invoicers.told}):,} invoices and credit notes were acknowledged")
         with console.status("Followers"):
             paths = [f"/{kind}/{key}" for kind in ("products", "stocks") for key in shop.product_ids]
             paths += [f"/users/{key}" for key in shop.user_ids]
@@ -319,7 +329,7 @@ def run(plan: Plan, seed: str) -> Report:
             audit = audit_store(testbed.processes[0].settings)
     with console.status("Checking the history"):
         history = read_history(path)
-        return Report(seed, faults, settling, history, check(history), audit, gaps)
+        return Report(seed, faults, settling, history, check(history) + of_invoices, audit, gaps)
 
 
 @dataclass(frozen=True)

@@ -23,6 +23,7 @@ from benchmarks.histories.histories import (
     Outcome,
 )
 from benchmarks.histories.indexes import RELEASED, RESERVED, TAKEN, VOIDED, Balance, build_index
+from benchmarks.histories.invoicers import InvoiceRule
 from benchmarks.histories.money_checks import MoneyRule, check_money
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
 
@@ -104,7 +105,7 @@ class Rule(StrEnum):
 class Breach:
     """A broken rule: the product, order or operation that it concerns, and what was found."""
 
-    rule: Rule | MoneyRule | GoodsRule
+    rule: Rule | MoneyRule | GoodsRule | InvoiceRule
     subject: str
     detail: str
 

@@ -47,7 +47,7 @@ class Invoicers:
     def working(self) -> Iterator[None]:
         """Let the invoicers work during the block."""
         stopped = threading.Event()
-        threads = [threading.Thread(target=self._work, args=(Random(seed), stopped)) for seed in range(INVOICERS)]
+        threads = [threading.Thread(target=self._work, args=(seed, stopped)) for seed in range(INVOICERS)]
         for thread in threads:
             thread.start()
         try:
@@ -57,7 +57,8 @@ class Invoicers:
             for thread in threads:
                 thread.join()
 
-    def _work(self, random: Random, stopped: threading.Event) -> None:
+    def _work(self, seed: int, stopped: threading.Event) -> None:
+        random = Random(seed)  # noqa: S311 - chooses orders, keeps no secret
         while not stopped.wait(PAUSE_S):
             with suppress(NoAnswerError, IndexError):
                 path = f"/orders/{random.choice(self._recent_sales)}/invoices"

@@ -78,6 +78,8 @@ def test_the_rules_accept_random_invoices_and_credit_notes(api, find_faults):
     with invoicing_shop(invoice_note="IBAN FR76 <1234>"):
         goods, code = new_goods(random), api.new_card("5.00")
         exempt = api.call("POST", "/users", name="Embassy", tax_exemption="Article 262 du CGI")["user_id"]
+        trader = api.call("POST", "/users", name="Garage")["user_id"]
+        api.call("PUT", f"/users/{trader}/account", limit=10**6, due_days=30)
         api.call("POST", "/promotions", name="Week", kind="spend", minimum=100, percent=7)
         for number in range(SALES):
             shop.change({"prices_include_tax": number % 2 == 0})
@@ -89,7 +91,10 @@ def test_the_rules_accept_random_invoices_and_credit_notes(api, find_faults):
                 "user_id": exempt,
                 "apply_promotions": True,
             }
-            sale = api.sell(*items, **{name: value for name, value in options.items() if random.random() < 0.3})
+            options = {name: value for name, value in options.items() if random.random() < 0.3}
+            if number % 3 == 0 and "gift_cards" not in options:
+                options |= {"user_id": trader, "payments": [{"method": "STORE_ACCOUNT"}]}
+            sale = api.sell(*items, **options)
             buyer = BUYER | {"business_number": "987654321", "tax_number": random.choice([None, "FR40303265045", "77"])}
             returned = random.sample(items, random.randint(1, len(items)))
             api.on(sale, "returns", items=[one | {"quantity": random.randint(1, one["quantity"])} for one in returned])

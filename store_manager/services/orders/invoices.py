@@ -21,13 +21,14 @@ from store_manager import clocks
 from store_manager.dao import conditional, invoices, users
 from store_manager.errors import Contended, InvoiceExists, NotFound, OrderStateConflict, field_error
 from store_manager.models.claims import ACTIVE
+from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.invoices import CREDIT_NOTE, INVOICE, NO_BOOKING, QUOTE, Invoice, InvoicePin
 from store_manager.models.order_money import PAYMENT
 from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import outcomes, pages, restores, upgrades
-from store_manager.services.money import bookings, methods, receipts
+from store_manager.services.money import accounts, bookings, methods, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle
 from store_manager.services.shop import locations, shop
 
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
     from uuid import UUID
 
+    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
 
 _NUMBER = re.compile(r"(\d{4}-\d\d(?:-R\d{10})?)-(\d{1,9})", re.ASCII)
@@ -87,7 +89,7 @@ def _draft(
 
     is_sale, booked_on = booking.kind == bookings.SALE, _day_at(location, booking.position.at, timezone)
     entries = [one for one in order.entries if one.kind == PAYMENT] if is_sale else booking.entries
-    on_account = sum((one.amount for one in entries if methods.key(one.method).endswith("STORE_ACCOUNT")), ZERO)
+    on_account = sum((one.amount for one in entries if _is_unpaid(one)), ZERO)
     return Invoice(
         **contents,
         booking=NO_BOOKING,
@@ -102,11 +104,20 @@ def _draft(
         issued_on=clocks.day_of(clocks.now(), timezone),  # one time zone, so that the dates of a series never go back
         issued_by=callers.caller_name(),
         booked_on=booked_on,
-        due_on=booked_on if is_sale and on_account else None,
+        due_on=booked_on + timedelta(days=_find_due_days(order)) if is_sale and on_account else None,
         buyer=buyer,
         on_account=on_account,
         note=settings.invoice_note,
     )
+
+
+def _is_unpaid(entry: Entry) -> bool:
+    """Tell whether an entry went on an account, or was meant to by an offline till."""
+    return methods.is_on_account(entry) or entry.method == UNVERIFIED + methods.ACCOUNT
+
+
+def _find_due_days(order: Order) -> int:
+    return (accounts.due_days_of(order.head.user_id) if order.head.user_id else None) or 0
 
 
 def _find_corrected(order: Order, issued: dict[int, Invoice]) -> Invoice | None:

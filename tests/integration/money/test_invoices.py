@@ -1,7 +1,7 @@
 """Invoices, credit notes and quotes."""
 
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from functools import partial
 from uuid import UUID, uuid4
 
@@ -131,6 +131,18 @@ def test_packs_and_weights_are_shown_as_they_were_sold(api, item):
     page = " ".join(page_of(api, issue(api, api.sell(packs, weighed))).split())
     assert "<td>2</td> <td>8.00</td> <td>16.00</td>" in page
     assert "<td>350 g</td> <td>20.00 / kg</td> <td>7.00</td>" in page
+
+
+def test_what_went_on_account_is_due_after_the_days_to_pay(api, item):
+    user_id = api.call("POST", "/users", **BUYER)["user_id"]
+    api.call("PUT", f"/users/{user_id}/account", limit=100, due_days=45)
+    sale = api.sell(item, user_id=user_id, payments=[{"method": "STORE_ACCOUNT", "amount": 30}, CARD])
+    invoice = api.on(sale, "invoices")
+    due_on = date.fromisoformat(invoice["booked_on"]) + timedelta(days=45)
+    assert pick(invoice, "on_account due_on") == ("30.00", str(due_on))
+    assert f"To pay by {due_on}" in page_of(api, invoice)
+    api.on(sale, "returns", items=[item])
+    assert pick(api.on(sale, "invoices", entry=3), "total on_account due_on") == ("36.00", "30.00", None)
 
 
 def test_two_taxes_on_a_line_give_only_the_page(api):

@@ -5,7 +5,6 @@ from unittest.mock import patch
 from store_manager.controllers.mail import documents
 from store_manager.services.shop import shop as shop_settings
 from tests.support.effects import Call, Refused, case
-from tests.support.effects.balances import gift_card
 from tests.support.effects.locations import in_chain
 from tests.support.effects.promotions import promote
 from tests.support.invoices import BUYER, SELLER
@@ -16,15 +15,15 @@ OTHER = {"street": "1, quai Vert", "postcode": "1000", "city": "Bruxelles", "cou
 OF_CUSTOMER = OTHER | {"business_number": "42"}
 
 
-def paid_order(shop):
+def paid_order(shop, **values):
     before = shop_settings.read()
     shop.callback(shop_settings.change, {name: getattr(before, name) for name in SELLER})
     shop.send("PATCH", "/shop", SELLER)
-    return shop.order(shop.product(5), steps=["payment"], user_id=shop.user())
+    return shop.order(shop.product(5), steps=["payment"], **values)
 
 
-def invoice(shop):
-    return shop.send("POST", f"{paid_order(shop)}/invoices", {"buyer": BUYER})
+def invoice(shop, **values):
+    return shop.send("POST", f"{paid_order(shop, **values)}/invoices", {"buyer": BUYER})
 
 
 def allow_mail(shop):
@@ -76,7 +75,9 @@ def print_invoice(shop):
 def mail_invoice(shop):
     allow_mail(shop)
     vary = {"to": f"jd@{shop.word}.example", "lang": "fr"}
-    return Call(f"/invoices/{invoice(shop)['number']}/mails", {"lang": "en"}, vary, only=("to", "language"))
+    return Call(
+        f"/invoices/{invoice(shop, user_id=shop.user())['number']}/mails", {"lang": "en"}, vary, only=("to", "language")
+    )
 
 
 def quote_calls(shop, url, more, vary_more, **options):
@@ -86,7 +87,12 @@ def quote_calls(shop, url, more, vary_more, **options):
     product_id = shop.product()
     shop.send("PATCH", f"/products/{product_id}", {"prices": {NORTH: 12}})
     items = [{"product_id": product_id, "quantity": 1}, {"product_id": shop.product(), "quantity": 1}]
-    body = {"items": items, "gift_cards": [{"code": gift_card(shop)["code"], "amount": 5}], "lang": "en", **more}
+    body = {
+        "items": items,
+        "gift_cards": [{"code": shop.send("POST", "/gift-cards")["code"], "amount": 5}],
+        "lang": "en",
+        **more,
+    }
     vary = {
         "items.product_id": shop.product(price=77),
         "items.quantity": 2,
