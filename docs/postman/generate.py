@@ -587,6 +587,12 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             name="Print the receipt of an unknown payment",
             path=THE_USER | {"payment_id": NO_PAYOUT["payout_id"]},
         ),
+        Step(
+            "reverse_account_payment",
+            404,
+            name="Undo an unknown payment",
+            path=THE_USER | {"payment_id": NO_PAYOUT["payout_id"]},
+        ),
         Step("get_statement", 200, path=THE_USER),
         Step("print_statement", 200, path=THE_USER),
         Step("report_debts", 200),

@@ -58,6 +58,9 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
     kind = kind or _find_kind(headers, balance)
     if kind == CUSTOMERS and (balance or "opening_balance" in headers.usual):
         return Program("", (), {"opening_balance": headers.declare(balance)}, kind=CUSTOMERS)
+    is_of_goods = headers.usual.keys() & {*_OF_GOODS, "sku", "order"} or headers.find(SUPPLIER)
+    if kind is None and not is_of_goods and (debt := headers.find(_DEBT)[:1]):  # else its amounts pass for prices
+        return Program("", (), {"debt": headers.declare(debt)}, kind=CUSTOMERS)
     if kind != GIFT_CARDS:
         return None
     found = {

@@ -14,7 +14,14 @@ from store_manager.controllers.money.gift_cards import PAYOUT
 from store_manager.controllers.money.money_fields import PositiveAmountField, amount, list_of, text
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, POLICY, PRINT_OPTIONS, TEXTS, answer_page
 from store_manager.controllers.orders.order_inputs import read_location
-from store_manager.errors import Contended, NotFound, ReportNotReady, UpgradeUnfinished, UserNotFound
+from store_manager.errors import (
+    Contended,
+    InsufficientBalance,
+    NotFound,
+    ReportNotReady,
+    UpgradeUnfinished,
+    UserNotFound,
+)
 from store_manager.http.contexts import store
 from store_manager.http.fields import DayField, IdField, StaffField, TextField, TimeField, WholeField
 from store_manager.http.html import read_texts
@@ -83,7 +90,7 @@ LINE = Representation(
         "order_number": text(
             "Its number", "7KQ4-M2XD", attribute=lambda one: one.order_id and number_of(one.order_id), **_OR_NULL
         ),
-        "payment_id": IdField(description="The payment, to ask for its receipt", **_OR_NULL),
+        "payment_id": IdField(description="The payment that this is, or that it reverses", **_OR_NULL),
         "method": text("How a payment or a payout was made", "CASH", **_OR_NULL),
         "note": text("Why a debt was written off", "Bankrupt", 500, **_OR_NULL),
         "made_by": StaffField(description="Who did it; null if unknown"),
@@ -207,6 +214,29 @@ class Payments(StoreResource):
         if key and payment.replayed:
             key.mark_replayed()
         return answer(PAYMENT, payment, status=201)
+
+
+@ns.route("/<user_id>/account/payments/<payment_id>")
+@ns.doc(params=_USER | path_id("payment_id", "The payment's id"))
+class OnePayment(StoreResource):
+    """One payment towards a debt."""
+
+    @operation(
+        ns,
+        Contract(
+            "reverse_account_payment",
+            {200: Answer("The account", ACCOUNT)},
+            needs=MANAGER,
+            refuses=(NotFound, InsufficientBalance),
+            writes=True,
+        ),
+    )
+    def delete(self, user_id: UUID, payment_id: UUID) -> Response:
+        """Undo a mistaken payment or a bounced cheque.
+
+        It is paid out by its own method and till, and is owed again. The limit must have room for it.
+        """
+        return answer(ACCOUNT, accounts.reverse_payment(user_id, payment_id))
 
 
 @ns.route("/<user_id>/account/payments/<payment_id>/receipt.html")

@@ -6,15 +6,16 @@ card, so a crash is finished as for a gift card or a payout.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
-from store_manager.errors import CustomerOwes, KeyReused, field_error
+from store_manager.errors import CustomerOwes, KeyReused, NotFound, field_error
 from store_manager.models.gift_cards import DEBT_PAYMENT, LIMIT, WRITE_OFF, CardOperation, GiftCard
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import PAYMENT, Entry
+from store_manager.models.order_money import PAYMENT, REFUND, Entry
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.access import callers
 from store_manager.services.common import upgrades
@@ -125,6 +126,23 @@ def take_payment(
     if (amount, method, till, digest) != (entry.amount, entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payment; use a new key.")
     return payouts.Payout(payment_id, entry, posting, entry.operation != str(call_id))
+
+
+def reverse_payment(user_id: UUID, payment_id: UUID) -> GiftCard:
+    """Pay a payment back by its own method and till, so that it is owed again. Idempotent.
+
+    Raises `NotFound`, `OperationNotAllowed`, and `InsufficientBalance` if the debt would pass the limit.
+    """
+    payment = card_rows.find_operation(card_id_of(user_id), key_of_payment(payment_id))
+    if payment is None:
+        raise NotFound(f"The account has no payment {payment_id}.")
+    paid = payouts.PayoutEntry.decode(payment.payout)
+    locations.require_allowed(paid.location or MAIN)
+    back = replace(paid, kind=REFUND, at=clocks.now(), by=callers.caller_name(), reference=str(payment_id))
+    back.shift, back.debt_left = shifts.current(paid.till).shift if paid.till else None, ZERO
+    payout = CardOperation(amount=-paid.amount, payout=back.encode())
+    card_bookings.apply_and_book(gift_cards.get(payment.card_id), str(uuid5(payment_id, "reversal")), lambda _: payout)
+    return gift_cards.get(payment.card_id)
 
 
 def write_off(user_id: UUID, amount: Decimal, note: str | None = None, key: IdempotencyKey | None = None) -> GiftCard:

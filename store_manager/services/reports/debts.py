@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 
     from store_manager.models.gift_cards import CardOperation, GiftCard
 
-KINDS = (SALE, REFUND, DEBT_PAYMENT, WRITE_OFF, OPENING, PAYOUT)
+REVERSAL = "REVERSAL"
+KINDS = (SALE, REFUND, DEBT_PAYMENT, REVERSAL, WRITE_OFF, OPENING, PAYOUT)
 """The kinds of lines in a statement."""
 
 AGES = {"not_due": 0, "late_1_to_30": 30, "late_31_to_60": 60, "late_61_to_90": 90, "late_over_90": float("inf")}
@@ -87,7 +88,10 @@ def read_statement(account: GiftCard, timezone: tzinfo, start: date | None = Non
 def _build_line(one: CardOperation, debt: Decimal) -> Line:
     kind = one.kind or (PAYOUT if one.payout else SALE if one.owed < 0 else REFUND)
     payment_id = one.operation.split()[-1] if kind == DEBT_PAYMENT else None
-    method = Entry.decode(one.payout).method if one.payout else None
+    entry = Entry.decode(one.payout) if one.payout else None
+    if entry and entry.reference:
+        kind, payment_id = REVERSAL, entry.reference
+    method = entry.method if entry else None
     return Line(one.at, kind, -one.owed, debt, one.order_id, payment_id, method, one.note, one.made_by)
 
 
@@ -96,6 +100,8 @@ def _sum_by_age(lines: list[Line], due_days: int, timezone: tzinfo) -> dict[str,
     refunded, unpaid = defaultdict[object, Decimal](Decimal), lines[-1].debt if lines else ZERO
     ages, today = dict.fromkeys(AGES, ZERO), clocks.day_of(clocks.now(), timezone)
     for line in reversed(lines):
+        if line.kind in (REVERSAL, PAYOUT):  # it is no new debt: it only undoes a payment
+            continue
         if line.amount < 0:
             refunded[line.order_id] -= line.amount if line.order_id else ZERO
             continue

@@ -12,6 +12,7 @@ from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import gift_cards, shifts
 from tests.support import shops
 from tests.support.cards import Books, audit
+from tests.support.locations import NORTH, add_till, chain_of_shops
 from tests.support.tills import TillClient, configured_shop, pick
 
 ON_ACCOUNT, CARD = {"method": "STORE_ACCOUNT"}, {"method": "CARD"}
@@ -90,6 +91,29 @@ def test_tills_that_sell_at_once_never_pass_the_limit(trader):
     assert (sorted(statuses), trader.debt()) == ([201] * 4 + [409] * 2, "92.00")
     assert "at least 92.00" in trader.send("PUT", trader.path, limit=50).text
     assert "at most 92.00" in trader.send("POST", f"{trader.path}/payments", amount=93, method="CARD").text
+
+
+def test_a_payment_is_undone_once_and_only_within_the_limit(trader):
+    trader.buy(8)
+    books, cash = Books(trader), shifts.expected_cash(shifts.current(trader.till))
+    path = f"{trader.path}/payments/{trader.pay(20, 'CASH')['payment_id']}"
+    trader.call("PUT", trader.path, limit=80)
+    trader.request("DELETE", path, status=409)
+    trader.call("PUT", trader.path, limit=100)
+    assert [trader.request("DELETE", path).json["debt"] for _ in range(2)] == ["92.00", "92.00"]
+    assert (books.debits(), shifts.expected_cash(shifts.current(trader.till)), trader.audit()) == ({}, cash, [])
+    assert [one["kind"] for one in trader.get(f"{trader.path}/statement")["lines"]] == ["SALE", "PAYMENT", "REVERSAL"]
+
+
+def test_one_limit_holds_at_all_locations_and_each_books_its_own_money(trader):
+    with chain_of_shops():
+        branch = add_till(NORTH)
+        trader.post(f"/stocks/{trader.product_id}/adjustments?location={NORTH}", {"delta": 9, "reason": "RECEIVED"})
+        trader.buy(5)
+        trader.buy(5, ON_ACCOUNT | {"amount": "57.50"}, till=branch, status=409)
+        trader.post(f"{trader.path}/payments", {"amount": 15, "method": "CASH", "till": branch})
+        sale = trader.buy(5, till=branch)
+        assert (trader.debt(), shifts.expected_cash(shifts.current(branch)), trader.audit(sale)) == ("100.00", 15, [])
 
 
 def test_only_cash_that_clears_the_debt_is_rounded(trader):

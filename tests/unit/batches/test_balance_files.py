@@ -111,3 +111,15 @@ def test_a_customer_comes_without_a_balance_that_can_not_come_in_and_a_note_says
 def test_a_row_of_sums_brings_in_no_money(content):
     with read(content) as sheet:
         assert (sheet.lines.count, [one.reason for one in sheet.skipped]) == (1, ["total"])
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        "Name,Email,Debt¶Ann,ann@example.com,$80.50",
+        "Name,Email,Amount owed,Credit limit¶Ann,ann@example.com,80.50,500",
+        "Nom;Courriel;Dette¶Ann;ann@example.com;80,50",
+    ],
+)
+def test_a_customer_comes_with_a_debt(content):
+    assert values_of(content) == [{"name": "Ann", "email": "ann@example.com", "debt": "80.50"}]

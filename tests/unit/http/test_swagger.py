@@ -107,6 +107,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /users/{user_id}/account/payments", "POST /users/{user_id}/account/write-offs"),
         *("GET /users/{user_id}/account/statement", "GET /users/{user_id}/account/statement.html"),
         "GET /users/{user_id}/account/payments/{payment_id}/receipt.html",
+        "DELETE /users/{user_id}/account/payments/{payment_id}",
         *("GET /users/{user_id}/points", "GET /users/{user_id}/points/history"),
         *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids", "GET /gift-cards/reports/balances"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),

@@ -3,8 +3,9 @@
 import { describeAccount, explainChangedDebt, isInUse, PaymentDialog } from "../../shared/accounts.js";
 import { decimalOf, methodName } from "../../shared/orders/labels.js";
 import { printAccountPayment, printStatement } from "../../shared/orders/printing.js";
-import { call, callOnce } from "../../ui/api.js";
-import { Dialog } from "../../ui/dialog.js";
+import { call, callOnce, Refused } from "../../ui/api.js";
+import { confirm, Dialog } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, decimalInput, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -40,10 +41,31 @@ export function Account({ userId }) {
     setDialog("");
   }
 
+  /** @param {string} payment_id */
+  async function reverse(payment_id) {
+    if (
+      await confirm({ title: t("reverse_title"), text: t("reverse_text"), action: t("reverse_now"), isDanger: true })
+    ) {
+      const path = { user_id: userId, payment_id };
+      await call("DELETE", "/users/{user_id}/account/payments/{payment_id}", { path }).catch((error) => {
+        throw error instanceof Refused && error.code === "INSUFFICIENT_BALANCE" ? new Mistake(t("raise_limit")) : error;
+      });
+      await load.reload();
+    }
+  }
+
   /** @param {Schema<"Statement">} account */
   function draw(account) {
     const late = total(LATE, (age) => account[age]);
     const lines = [...account.lines].reverse();
+    const reversed = new Set(lines.filter((line) => line.kind === "REVERSAL").map((line) => line.payment_id));
+    /** @param {Schema<"StatementLine">} line */
+    const actionsOf = ({ payment_id: id }) =>
+      id &&
+      !reversed.has(id) && [
+        h(Action, { class: "bare", run: () => printAccountPayment(userId, id) }, t("receipt")),
+        may("reverse_account_payment") && h(Action, { class: "bare", run: () => reverse(id) }, t("reverse")),
+      ];
     return h(
       Section,
       { title: t("account"), buttons: button("terms", "set_account") },
@@ -63,7 +85,7 @@ export function Account({ userId }) {
           label: t("account"),
           rows: showsAll ? lines : lines.slice(0, FIRST_LINES),
           columns: [
-            { title: t("what"), cell: (line) => describeLine(userId, line) },
+            { title: t("what"), cell: (line) => describeLine(line, actionsOf(line)) },
             { title: t("amount"), isNumber: true, cell: (line) => money(line.amount) },
             { title: t("debt"), isNumber: true, isWide: true, cell: (line) => money(line.debt) },
           ],
@@ -81,8 +103,8 @@ export function Account({ userId }) {
   ]);
 }
 
-/** @param {string} userId @param {Schema<"StatementLine">} line */
-const describeLine = (userId, { kind, at, order_id, order_number, payment_id, method, note }) =>
+/** @param {Schema<"StatementLine">} line @param {import("../../ui/preact.js").ComponentChildren} actions */
+const describeLine = ({ kind, at, order_id, order_number, method, note }, actions) =>
   h(
     "div",
     { class: "named" },
@@ -92,7 +114,7 @@ const describeLine = (userId, { kind, at, order_id, order_number, payment_id, me
       [t(kind), method && methodName(method), note].filter(Boolean).join(" · "),
       " ",
       order_id && h("a", { class: "number", href: href("sales", order_id) }, order_number),
-      payment_id && h(Action, { class: "bare", run: () => printAccountPayment(userId, payment_id) }, t("receipt")),
+      actions,
     ),
     h("span", { class: "soft small" }, dateTime(at)),
   );
