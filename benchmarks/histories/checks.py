@@ -23,7 +23,6 @@ from benchmarks.histories.histories import (
     Outcome,
 )
 from benchmarks.histories.indexes import RELEASED, RESERVED, TAKEN, VOIDED, Balance, build_index
-from benchmarks.histories.invoicers import InvoiceRule
 from benchmarks.histories.money_checks import MoneyRule, check_money
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
 
@@ -31,6 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
 
     from benchmarks.histories.indexes import HistoryIndex, Ledger, OrderHistory
+    from benchmarks.histories.invoicers import InvoiceRule
 
 MISSING = ""
 """The status of an order that does not exist."""

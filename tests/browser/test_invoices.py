@@ -54,6 +54,11 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.open("/office#/invoices", language="fr")
         page.see(f"Facture {number}", "Facture d\u2019avoir")
         page.check("invoice-list")
+        page.resize(390)
+        page.check("invoice-list-narrow")
+        page.open(f"/invoices/{number}.html", language="fr", width=800)
+        page.see("Total hors taxes", "10,00", "Garage")
+        page.screenshot("invoice-page")
 
 
 def test_a_shop_sees_no_invoices_until_it_has_an_address(page, site):

@@ -8,6 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
+from benchmarks.histories.invoicers import Invoicers
 from store_manager import clocks
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.invoices import InvoiceCheck
@@ -23,6 +24,8 @@ from tests.support.crashes import crash_at_each_write, crash_in
 from tests.support.invoices import BUYER, SELLER, invoicing_shop
 from tests.support.locations import limit_caller
 from tests.support.mail_servers import mail_server, with_settings
+from tests.support.planted_bugs import InProcess
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -161,6 +164,16 @@ def test_callers_at_once_share_no_number_and_leave_no_gap(api, item):
     assert numbers[:4] == numbers[4:]
     assert len(set(numbers)) == sum(is_new for _, is_new in results) == 4
     assert audit(results[0][0].series) == []
+
+
+@pytest.mark.slow
+def test_the_invoicers_of_chaos_keep_their_rules_when_responses_are_lost(api, item, travel):
+    sales = [api.sell(item)["order_id"] for _ in range(3)]
+    with travel.to(datetime(2030, 6, 5)):  # noqa: DTZ001
+        invoicers = Invoicers([InProcess(api.app), InProcess(api.app, lost_every=2)], sales)
+        with invoicers.working():
+            until(lambda: len({each["number"] for each in invoicers.told}) == len(sales))
+    assert [found for found in invoicers.check() if found[1].startswith("2030-06") or found[1] in sales] == []
 
 
 def test_a_crash_at_any_write_leaves_no_gap(api, item, database, travel):
