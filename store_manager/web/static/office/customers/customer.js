@@ -88,6 +88,8 @@ export function Customer({ id }) {
         { class: "card columns facts" },
         fact("phone", shown.phone),
         fact("email", shown.email),
+        shown.street &&
+          fact("address", [shown.street, shown.postcode, shown.city, shown.country].filter(Boolean).join(", ")),
         fact("exempt", shown.tax_exemption && [shown.tax_exemption, shown.exempt_from && ` (${shown.exempt_from})`]),
         may("find_gift_card") && fact("credit", creditLink || money(balance)),
         points && Boolean(points.points || shop()?.loyalty) && fact("points", describePoints(points)),
