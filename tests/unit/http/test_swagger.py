@@ -18,6 +18,8 @@ METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
     "GET /invoices/{number}.html": "text/html",
+    "GET /users/{user_id}/account/statement.html": "text/html",
+    "GET /users/{user_id}/account/payments/{payment_id}/receipt.html": "text/html",
     "GET /invoices/{number}.xml": "application/xml",
     "POST /orders/quote.html": "text/html",
     "GET /purchase-orders/{purchase_order_id}/order.html": "text/html",
