@@ -40,6 +40,8 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         for values, stock in catalogue.list_articles():
             [product] = products.find_page(limit=1, cursor=None, sku=values["sku"]).items
             assert getattr(balances.find(product.product_id), "on_hand", None) == stock
+        [pack] = products.find_page(limit=1, cursor=None, sku=catalogue.PACK["sku"]).items
+        assert products.get(pack.pack_of).sku == catalogue.PACK_BASE
         assert len({order.name_for("PENDING") for order in orders}) == 3
         assert {one.name for order in orders for one in order.terms.promotions} == {
             "Gel pens, 3 for 2",
