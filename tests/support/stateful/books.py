@@ -53,7 +53,7 @@ class Keeper:
         self.random, self.sales, self.batches = random, [], []
         product = {"sku": self.sku, "name": self.sku, "price": "10.00", "cost": "1.00"}
         self.key = made(client.post("/products", json=product))["product_id"]
-        self.supplier = made(client.post("/suppliers", json={"name": self.sku}))["name"]
+        self.supplier_id = made(client.post("/suppliers", json={"name": self.sku}))["supplier_id"]
         for self.location in LOCATIONS:
             self.adjust(20, "RECEIVED", unit_cost="4.00")
 
@@ -144,7 +144,25 @@ class Keeper:
             and self.send("POST", f"{path}/dispatch")
             and self.send("POST", f"{path}/arrivals", items=self.items(2))
         )
-        return sent and (self.pick(0, 1) or self.send("POST", f"{path}/closing"))
+        if sent and self.pick(0, 1, 1) and self.send("POST", f"{path}/closing") and self.pick(0, 1):
+            self.judge()
+            self.send("POST", f"{path}/arrivals", items=self.items(1))
+
+    def buy(self):
+        items = self.items(9, unit_cost=self.pick(*UNIT_COSTS))
+        order = self.send("POST", "/purchase-orders", supplier_id=self.supplier_id, location=self.location, items=items)
+        path = f"/purchase-orders/{order['purchase_order_id']}"
+        assert self.send("POST", f"{path}/dispatch")
+        assert self.send("POST", f"{path}/arrivals", items=self.items(7), freight="1.01")
+        self.pick(self.sell, self.write_off, self.count)()
+        steps = {
+            "returns": {"items": self.items(2)},
+            "corrections": {"items": self.items(1)},
+            "freight": {"freight": 3},
+        }
+        for name in self.random.sample(list(steps), 2):
+            self.judge()
+            self.send("POST", f"{path}/{name}", **steps[name])
 
     def run_batch(self, path, line):
         batch = self.send("POST", f"/batches/{path}", lines=[line])
@@ -156,7 +174,7 @@ class Keeper:
         self.run_batch("adjustments", line | {"location": self.location})
 
     def import_a_purchase(self):
-        line = {"number": uuid4().hex, "supplier": self.supplier, "location": self.location}
+        line = {"number": uuid4().hex, "supplier": self.sku, "location": self.location}
         self.run_batch("purchases", line | {"items": self.items(10, received=10, unit_cost=self.pick(*UNIT_COSTS))})
 
     def undo(self):
@@ -179,7 +197,7 @@ class Keeper:
     ACTIONS = (
         *LAST_ACTIONS,
         *(count_by_mistake, find, sell, sell_offline, sell_before_a_count, take_back_without_receipt),
-        *(deliver_in_a_batch, import_a_purchase, undo_after_a_sale),
+        *(buy, deliver_in_a_batch, import_a_purchase, undo_after_a_sale),
     )
 
 
