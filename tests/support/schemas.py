@@ -90,12 +90,15 @@ def drop_tables(database: Database, *models: type[StoreModel]) -> None:
 
 
 def make_value(cql_type: str, user_types: dict[str, Any]) -> Any:
-    """Return a value of a type: that of `ROWS`, or a user type or list of such values."""
+    """Return a value of a type: that of `ROWS`, or a user type, list, map or tuple of such values."""
     if cql_type in ROWS:
         return ROWS[cql_type]
     outer, _, inner = cql_type.removesuffix(">").partition("<")
     if not inner:
         return tuple(make_value(field, user_types) for field in user_types[outer].field_types)
+    if outer in ("map", "tuple"):
+        parts = tuple(make_value(part, user_types) for part in inner.split(", ", 1 if outer == "map" else -1))
+        return dict([parts]) if outer == "map" else parts
     return make_value(inner, user_types) if outer == "frozen" else [make_value(inner, user_types)]
 
 
