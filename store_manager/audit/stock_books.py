@@ -10,17 +10,20 @@ from collections import defaultdict
 from datetime import UTC, date
 from decimal import Decimal
 from functools import cached_property, partial
+from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager.audit.findings import Check, Code, Finding, Severity, inspect_repeatedly, inspect_unchanged
+from store_manager.audit.orders import find_missing_data
 from store_manager.dao import chunks, products, scans, stocks
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.locations import ALL
+from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILLED
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
-from store_manager.money import ZERO
+from store_manager.money import ZERO, round_amount
 from store_manager.services.common import upgrades
 from store_manager.services.indexes.tallies import EPOCH, Dimension, tally_order, to_money
 from store_manager.services.reports import write_offs
@@ -35,6 +38,7 @@ from store_manager.services.stock.values import Lot
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
+    from store_manager.audit.findings import GracePeriod
     from store_manager.dao.scans import ScanPage
     from store_manager.models.orders import Order
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
@@ -53,7 +57,7 @@ class _History(NamedTuple):
         return (
             [one.sequence for one in moved] == list(range(stock.version, 0, -1))
             and sum(one.delta or 0 for one in moved) == stock.on_hand
-            and sum(one.value_delta or ZERO for one in moved) == (stock.value or ZERO)
+            and sum((one.value_delta or ZERO for one in moved), ZERO) == (stock.value or ZERO)
         )
 
 
@@ -69,14 +73,50 @@ class _Reports:
         return write_offs.WriteOffs(Scope(ALL), _ALL_DAYS)
 
 
+class MarginSums:
+    """By product, the cost that the margins have for orders that are over, with their write-offs."""
+
+    def __init__(self) -> None:
+        self.costs: dict[UUID, Decimal] = defaultdict(Decimal)
+        self._rounding: dict[UUID, Decimal] = defaultdict(Decimal)
+        self._lock = Lock()
+
+    def add(self, order: Order) -> set[UUID]:
+        """Add a settled order, and return the products of which it knows the value that has moved."""
+        head = order.head
+        if head.status != FULFILLED:
+            return set()
+        known, rounding = {key for key, goods in value_goods(order).items() if goods.value is not None}, ZERO
+        # Version 1.1.0 gave a return without a receipt another cost than the stock.
+        has_no_receipt = order.terms.is_sale and order.returns and not any(order.demand.values())
+        if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
+            known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
+            rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
+        tally = tally_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
+        with self._lock:
+            for key in known:
+                if sold := tally.get(key.hex):
+                    self.costs[key] += to_money(sold.cost) + to_money(sold.written_off)
+                    self._rounding[key] += rounding
+        return known
+
+    def explains(self, product_id: UUID, value: Decimal) -> bool:
+        """Tell whether the margins have this cost for a product."""
+        return abs(self.costs.get(product_id, ZERO) - value) <= self._rounding.get(product_id, ZERO)
+
+
+def _step_of(order: Order) -> Decimal:
+    return Decimal(1).scaleb(int(round_amount(ZERO, order.head.currency).as_tuple().exponent))
+
+
 class StockBooksCheck(Check[Product, UUID]):
     """Checks the books of every product, at all its locations together."""
 
     name = "stock_books"
 
-    @cached_property
-    def _first_reports(self) -> _Reports:
-        return _Reports()
+    def __init__(self, grace: GracePeriod) -> None:
+        super().__init__(grace)
+        self.margins, self._first_reports = MarginSums(), _Reports()
 
     def pages(self) -> Iterator[ScanPage[Product]]:
         """Yield the products."""
@@ -85,7 +125,9 @@ class StockBooksCheck(Check[Product, UUID]):
     def select_suspects(self, items: list[Product]) -> Iterable[UUID]:
         """Return the products whose books don't close by the transfers that were read first."""
         return [
-            one.product_id for one in items if self._judge(one.product_id, self._first_reports, _read(one.product_id))
+            one.product_id
+            for one in items
+            if self._judge(one.product_id, self._first_reports, self.margins, _read(one.product_id))
         ]
 
     def inspect(self, key: UUID) -> list[Finding]:
@@ -94,11 +136,13 @@ class StockBooksCheck(Check[Product, UUID]):
             lambda: inspect_unchanged(
                 partial(_read, key),
                 lambda heads: tuple(one.version for one in heads),
-                partial(self._judge, key, _Reports()),
+                partial(self._judge, key, _Reports(), None),
             )
         )
 
-    def _judge(self, product_id: UUID, reports: _Reports, heads: list[Stock]) -> list[Finding]:
+    def _judge(
+        self, product_id: UUID, reports: _Reports, scanned: MarginSums | None, heads: list[Stock]
+    ) -> list[Finding]:
         if not heads or self.grace.judge_severity(*(one.updated_at for one in heads)) is Severity.IN_FLIGHT:
             return []
         histories = [_History(one, list(balances.read_back(one, since=None))) for one in heads]
@@ -110,7 +154,7 @@ class StockBooksCheck(Check[Product, UUID]):
             for one in histories
             for problem in (*_compare_reports(one.stock, product, reports), *_find_false_surplus(one))
         ]
-        return [*found, *_compare_margins(product, histories)]
+        return [*found, *_compare_margins(product_id, histories, scanned)]
 
 
 def _read(product_id: UUID) -> list[Stock]:
@@ -145,8 +189,11 @@ def _find_false_surplus(history: _History) -> Iterator[str]:
             return
 
 
-def _compare_margins(product: Product, histories: list[_History]) -> Iterator[Finding]:
-    """Compare the cost of the orders that are over, and whose value is known. An undo's part is for all of them."""
+def _compare_margins(product_id: UUID, histories: list[_History], scanned: MarginSums | None) -> Iterator[Finding]:
+    """Compare the cost of the orders that are over, and whose value is known. An undo's part is for all of them.
+
+    The orders are read only if the sum of those that were `scanned` differs.
+    """
     left: dict[UUID | None, Lot] = defaultdict(Lot)
     undos = []
     for stock, movements in histories:
@@ -154,31 +201,19 @@ def _compare_margins(product: Product, histories: list[_History]) -> Iterator[Fi
             if part := flows.split(one).get(Flow.COST_OF_SALES):
                 left[one.order_id] = left[one.order_id].plus(part.negated())
                 undos += [] if one.order_id else [partial(undoing.correct_sales, stock.place, one)]
-    corrected, in_stock, in_margins, rounding = left.pop(None, Lot()), ZERO, ZERO, ZERO
-    judged = 0
-    for some in chunks.split([key for key in left if key], sum_rows.MAX_KEYS):
-        comparable = [key for key, order in scans.find_orders(some).items() if _is_comparable(order)]
-        for order in sum_rows.find_orders(comparable) if comparable else ():
-            value = left[order.head.order_id].value
-            if value is not None:
-                sold = tally_order(order, EPOCH)[Dimension.PRODUCT].get(product.product_id.hex)
-                in_margins += to_money(sold.cost) + to_money(sold.written_off) if sold else ZERO
-                in_stock, judged = in_stock + value, judged + 1
-                if not order.head.stock_values:  # the stock has rounded each line's cost, and the margins have not
-                    rounding += len(order.lines) * Decimal(1).scaleb(int(value.as_tuple().exponent)) / 2
-    in_stock += corrected.value or ZERO
-    if abs(in_stock - in_margins) > rounding and not (undos and judged < len(left)):
+    in_stock = left.pop(None, Lot()).value or ZERO
+    known = {key: lot.value for key, lot in left.items() if key and lot.value is not None}
+    if scanned and scanned.explains(product_id, in_stock + sum(known.values())):
+        return
+    margins, judged = MarginSums(), 0
+    for some in chunks.split(known, sum_rows.MAX_KEYS):
+        for key, order in scans.find_orders(some).items():
+            if order.head.settled and not any(find_missing_data(order)) and product_id in margins.add(order):
+                in_stock, judged = in_stock + known[key], judged + 1
+    if not margins.explains(product_id, in_stock) and not (undos and judged < len(left)):
         yield Finding(
             Code.COST_OF_SALES_WRONG,
-            f"Sales took {in_stock} from the stock, but the margins show {in_margins.normalize():f}",
-            f"products {product.product_id}",
+            f"Sales took {in_stock} from the stock, but the margins show {margins.costs[product_id].normalize():f}",
+            f"products {product_id}",
             repair=(lambda: [finish() for finish in undos]) if undos else None,
         )
-
-
-def _is_comparable(order: Order) -> bool:
-    """Version 1.1.0 gave a return without a receipt another cost than the stock."""
-    head = order.head
-    if head.status != FULFILLED or not head.settled:
-        return False
-    return bool(head.stock_values) or not upgrades.TO_1_2.was_unfinished_at(head.created_at)

@@ -79,7 +79,7 @@ ORDER_COLUMNS = (
         "payment_reference",
         "stock_version",
     ),
-    "stock_values",
+    *("stock_values", "sku", "name"),
 )
 """The columns of an order that the audit checks."""
 
