@@ -676,7 +676,8 @@ def _find_requests(item: Json, swagger: Json) -> Iterator[tuple[str, Json]]:
     if "request" in item:
         request = item["request"]
         parts = ("{" + part[1:] + "}" if part.startswith(":") else part for part in request["url"]["path"])
-        yield swagger["paths"]["/" + "/".join(parts)][request["method"].lower()]["operationId"], request
+        path = "/" + "/".join(parts).replace("{{", "{").replace("}}", "}")
+        yield swagger["paths"][path][request["method"].lower()]["operationId"], request
     for inner in item.get("item", ()):
         yield from _find_requests(inner, swagger)
 
@@ -759,7 +760,8 @@ def _collection(info: Json, folders: list[Json]) -> Json:
         "auth": {"type": "bearer", "bearer": key},
         "event": [{"listen": "prerequest", "script": {"type": "text/javascript", "exec": guard}}],
         "item": folders,
-        "variable": [{"key": name, "value": ""} for name in ("access_key", *variables)],
+        # In `/invoices/{{number}}.html`, Postman can only fill in a variable of the collection.
+        "variable": [{"key": name, "value": NO_INVOICE.get(name, "")} for name in ("access_key", "number", *variables)],
     }
 
 

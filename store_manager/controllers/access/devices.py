@@ -9,13 +9,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
-from flask_restx import fields as restx
 
 from store_manager.controllers.access.keys import LINK, Link, draw_qr, store_url
 from store_manager.controllers.money.money_fields import collection_of
 from store_manager.errors import AccessKeyNotFound, Conflict
 from store_manager.http.contexts import store
-from store_manager.http.fields import FlagField, IdField, TextField, TimeField
+from store_manager.http.fields import FlagField, IdField, NestedOrNull, TextField, TimeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
 from store_manager.http.representations import Input, Representation, shown_fields
 from store_manager.models.access_keys import DEVICE, AccessKey
@@ -64,11 +63,10 @@ DEVICE_LINK = Representation(
     {
         "device_id": IdField(attribute="key.key_id", description="The device's id", required=True),
         **{name: LINK.model[name] for name in ("ends_at", "url", "qr")},
-        "first_page": restx.Nested(
+        "first_page": NestedOrNull(
             FIRST_PAGE.model,
             description="Where a device installs the shop's root certificate first; null if `setup` has made none",
             required=True,
-            allow_null=True,
         ),
     },
 )

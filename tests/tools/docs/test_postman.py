@@ -35,7 +35,7 @@ def requests() -> list[dict[str, Any]]:
 
 def call_of(request: dict[str, Any]) -> tuple[str, str]:
     parts = ("{" + part[1:] + "}" if part.startswith(":") else part for part in request["url"]["path"])
-    return request["method"].lower(), "/" + "/".join(parts)
+    return request["method"].lower(), "/" + "/".join(parts).replace("{{", "{").replace("}}", "}")
 
 
 def calls_of(swagger: dict[str, Any]) -> Iterator[tuple[str, str]]:
