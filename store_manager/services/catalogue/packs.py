@@ -13,6 +13,7 @@ from store_manager.errors import FieldError
 from store_manager.models.claims import ACTIVE
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.common import upgrades
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -22,7 +23,7 @@ _OF_THE_BASE = ("tax_class", "cost", "purchase_cost", "low_stock_at", "reorder_p
 
 
 def find_errors(product: Product, before: Product | None) -> Iterator[FieldError]:
-    """Yield what is wrong with a new or changed pack. Raises `UpgradeUnfinished` for a new one."""
+    """Yield what is wrong with a new or changed pack. Raises `UpgradeUnfinished`, `OperationNotAllowed`."""
     if (product.pack_of is None) != (product.pack_units is None):
         yield FieldError("pack_units", "and `pack_of` must be given together")
     if product.pack_of is None:
@@ -35,6 +36,7 @@ def find_errors(product: Product, before: Product | None) -> Iterator[FieldError
             yield FieldError(name, "can't be set for a pack: that of its base product applies")
     if before is None:
         upgrades.TO_1_2.require_finished("A pack")  # a server of 1.1.0 would sell it without taking stock
+        locations.require_everywhere()  # its price sells the stock of every location
         base = products.find(product.pack_of)
         if base is None or base.state != ACTIVE:
             yield FieldError("pack_of", f"no such product, or it is retired: {product.pack_of}")

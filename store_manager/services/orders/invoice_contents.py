@@ -87,7 +87,9 @@ def _build_line(order: Order, item: Item) -> InvoiceLine:
         price = round_to_step(Fraction(price) * 100 / Fraction(percent), _PRICE_STEP)
     net = item.amount - sum(item.taxes.values())
     taken_off = round_amount(Fraction(price) * quantity / price_per, currency) - net
-    is_rounding = not pricing.discount and taken_off <= len(item.taxes) * minor_unit(currency)
+    # Each tax is rounded once, and the price without tax once for each unit.
+    rounding = len(item.taxes) * minor_unit(currency) + _PRICE_STEP * quantity / price_per / 2
+    is_rounding = not pricing.discount and taken_off <= rounding
     return InvoiceLine(
         sku=item.row.sku,
         name=item.row.name,

@@ -136,6 +136,12 @@ def test_packs_and_weights_are_shown_as_they_were_sold(api, item):
     assert "<td>350 g</td> <td>20.00 / kg</td> <td>7.00</td>" in page
 
 
+@pytest.mark.usefixtures("france")
+def test_the_rounding_of_a_price_without_tax_is_no_discount(api):
+    invoice = issue(api, api.sell(new_item("0.05", 1000, on_hand=1000)))  # 0.0417 each, and 41.67 in all
+    assert "AllowanceCharge" not in api.request("GET", f"/invoices/{invoice['number']}.xml").text
+
+
 def test_what_went_on_account_is_due_after_the_days_to_pay(api, item):
     user_id = api.call("POST", "/users", **BUYER)["user_id"]
     api.call("PUT", f"/users/{user_id}/account", limit=100, due_days=45)

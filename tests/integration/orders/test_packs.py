@@ -6,6 +6,7 @@ import pytest
 
 from store_manager import clocks
 from tests.support.counters import CARD
+from tests.support.locations import limit_caller
 from tests.support.promotions import remove_promotions
 from tests.support.tills import configured_shop, pick
 
@@ -185,6 +186,14 @@ def test_a_pack_has_its_price_and_takes_its_units_at_another_location(api, can):
         assert api.sell(item(pack), location="north")["lines"][0]["total"] == "11.00"
         api.sell(item(pack), location="north", status=409)
         assert available(api, can) == 30
+
+
+def test_the_manager_of_one_branch_creates_no_pack_because_it_prices_the_goods_of_all(api, can, monkeypatch):
+    with configured_shop():
+        api.call("POST", "/locations", location="north", name="North")
+        with monkeypatch.context() as patch:
+            limit_caller(patch, "north")
+            pack_of(api, can, 403, price="0.01")
 
 
 def test_a_pack_is_created_by_a_batch(api, can):
