@@ -83,7 +83,7 @@ def check_goods(history: History) -> Iterator[Found]:
     operations = {one.attempts[0].operation: one for one in history.operations}
     moves = list_moves(goods)
     for stock in goods.stocks:
-        yield from _check_ledger(stock)
+        yield from _check_ledger(stock, goods)
     yield from _check_imports(goods, history.operations)
     for selling in history.operations:
         if selling.kind is OperationKind.SELL:
@@ -137,12 +137,13 @@ def _returns_of(sale: Json | None) -> list[Json]:
     return list(sale["returns"]) if sale else []
 
 
-def _check_ledger(stock: Json) -> Iterator[Found]:
+def _check_ledger(stock: Json, goods: Goods) -> Iterator[Found]:
     subject, held = f"{stock['product_id']} at {stock['location']}", Lot()
     rows = sorted(stock["movements"], key=itemgetter("version"))
     for row in rows:
         lot = _lot(row, "delta", "value_delta")
-        if lot.units < 0:
+        goes_to_supplier = "purchase_order_id" in goods.documents.get(row["consignment_id"], {})  # at its order's cost
+        if lot.units < 0 and not goes_to_supplier:
             yield from _compare(GoodsRule.AVERAGE, f"{subject}, version {row['version']}", -lot, held.part(-lot.units))
         held += lot
         if held.units < 0 or held.cents < 0 or (held.cents and not held.units):

@@ -74,11 +74,12 @@ class _Reports:
 
 
 class MarginSums:
-    """By product, the cost that the margins have for orders that are over, with their write-offs."""
+    """By product, the cost that the margins have for orders that are over, with their write-offs, and their locations."""
 
     def __init__(self) -> None:
         self.costs: dict[UUID, Decimal] = defaultdict(Decimal)
         self._rounding: dict[UUID, Decimal] = defaultdict(Decimal)
+        self.locations: set[str] = set()
         self._lock = Lock()
 
     def add(self, order: Order) -> set[UUID]:
@@ -94,6 +95,7 @@ class MarginSums:
             rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
         tally = tally_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
         with self._lock:
+            self.locations.update(filter(None, (order.location, *(one.location for one in order.returns))))
             for key in known:
                 if sold := tally.get(key.hex):
                     self.costs[key] += to_money(sold.cost) + to_money(sold.written_off)
@@ -127,18 +129,24 @@ class StockBooksCheck(Check[Product, UUID]):
         return [
             one.product_id
             for one in items
-            if self._judge(one.product_id, self._first_reports, self.margins, _read(one.product_id))
+            if self._judge(one.product_id, self._first_reports, self.margins, self._read(one.product_id))
         ]
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with the books of a product."""
         return inspect_repeatedly(
             lambda: inspect_unchanged(
-                partial(_read, key),
+                partial(self._read, key),
                 lambda heads: tuple(one.version for one in heads),
                 partial(self._judge, key, _Reports(), None),
             )
         )
+
+    def _read(self, product_id: UUID) -> list[Stock]:
+        """Return a product's stocks, also at a location that only orders still name."""
+        locations = sorted({*Scope(ALL).locations, *self.margins.locations})
+        found = stocks.find_many(stock_ids := [stock_id_of(product_id, location) for location in locations])
+        return [one for one in map(found.get, stock_ids) if one and one.version and one.drained is not None]
 
     def _judge(
         self, product_id: UUID, reports: _Reports, scanned: MarginSums | None, heads: list[Stock]
@@ -155,12 +163,6 @@ class StockBooksCheck(Check[Product, UUID]):
             for problem in (*_compare_reports(one.stock, product, reports), *_find_false_surplus(one))
         ]
         return [*found, *_compare_margins(product_id, histories, scanned)]
-
-
-def _read(product_id: UUID) -> list[Stock]:
-    stock_ids = [stock_id_of(product_id, location) for location in Scope(ALL).locations]
-    found = stocks.find_many(stock_ids)
-    return [found[key] for key in stock_ids if key in found and found[key].version and found[key].drained is not None]
 
 
 def _compare_reports(stock: Stock, product: Product, reports: _Reports) -> Iterator[str]:

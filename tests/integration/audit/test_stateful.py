@@ -12,6 +12,16 @@ from tests.support.audits import find_wrong
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.stateful import clerk, machine
 
+LEADS_TO = {
+    "find_lost_goods": ("transfer", "close_a_document"),
+    **dict.fromkeys(("ask_for_a_replacement", "return_to_the_supplier"), ("buy", "receive_a_purchase")),
+    "crash in complete_sale": ("sell",),
+    **dict.fromkeys(("spent", "refunded", "taken_back"), ("sell", "take_back")),
+    **dict.fromkeys(("hand_over", "give_up"), ("place", "pay")),
+    **dict.fromkeys(("pay_debt", "write_off_debt"), ("set_limit", "sell_on_account")),
+}
+"""The actions that something rare needs first."""
+
 
 @pytest.fixture(scope="module")
 def own(database, settings, cassandra):
@@ -38,7 +48,9 @@ def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
     with used(own):
         results = Counter()
         for seed in range(3, 15):
-            results += machine.run(own, database, shops=2, seed=seed, is_quick=True)
+            names = {name for name, _ in list_unseen(results)} if results else set()
+            preferred = names.union(*(LEADS_TO.get(name, ()) for name in names))
+            results += machine.run(own, database, shops=2, seed=seed, is_quick=True, preferred=preferred)
             if not list_unseen(results):
                 break
         assert find_wrong() == []

@@ -69,3 +69,15 @@ def test_the_repair_finishes_an_interrupted_undo(new_keeper, monkeypatch):
     assert finding.code is Code.COST_OF_SALES_WRONG
     finding.repair()
     assert (audit(keeper), keeper.judge()["cost_of_sales"]) == ([], -800)
+
+
+def test_a_return_at_a_location_that_the_settings_lack_is_no_finding(settings, database):
+    [client] = sign_in(create_app(settings, database), "Ada")
+    with chain_of_shops():
+        keeper = books.Keeper(client, Random(1))
+        keeper.location = "main"
+        order_id = keeper.sell(2)["order_id"]
+        assert keeper.send("POST", f"/orders/{order_id}/returns", items=keeper.items(1), location="north")
+    check = StockBooksCheck(GracePeriod(timedelta(seconds=-1)))
+    check.margins.add(orders.find(UUID(order_id)))
+    assert check.inspect(UUID(keeper.key)) == []

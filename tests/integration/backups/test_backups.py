@@ -210,9 +210,9 @@ def whole_documents_with_a_return_a_recall_and_a_loss_follow_the_read_of_their_s
     transfers.receive(transfer, units(1), location="main")
     transfers.close(transfer)
     yield RESTORED
-    assert (held(goods), held(goods, "north")) == ((7, "15.40"), (3, "6.60"))
-    assert transfers.TRANSFERS.get(transfer).lines[goods].lost == (2, Decimal("4.40"))
-    assert purchases.PURCHASE_ORDERS.get(order).lines[goods].returned == (1, Decimal("2.20"))
+    assert (held(goods), held(goods, "north")) == ((7, "14.20"), (3, "6.09"))
+    assert transfers.TRANSFERS.get(transfer).lines[goods].lost == (2, Decimal("4.05"))
+    assert purchases.PURCHASE_ORDERS.get(order).lines[goods].returned == (1, Decimal("4.60"))
 
 
 @story

@@ -41,10 +41,11 @@ CODE = "SPRING"
 ACTIONS = []
 
 
-def run(settings, database, *, shops=6, steps=50, seed=1, is_quick=False):
+def run(settings, database, *, shops=6, steps=50, seed=1, is_quick=False, preferred=()):
     """Run the machine on new shops. Return how often each action had each error code, or None for a success.
 
     The books are judged after every action, or if the run `is_quick`, at the end of each shop.
+    The actions with a `preferred` name come more often.
     The code SEEN counts the orders with a promotion, and those with each kind of points.
 
     A failure is not shrunk, which would take minutes. Hypothesis prints the requests that led to it.
@@ -63,7 +64,7 @@ def run(settings, database, *, shops=6, steps=50, seed=1, is_quick=False):
     # Hypothesis also draws constants from all imported modules. The requests would then depend on the other tests.
     with patch.object(HypothesisProvider, "_maybe_draw_constant", lambda *_, **__: None):
         run_state_machine_as_test(
-            hypothesis.seed(seed)(lambda: StoreMachine(callers, results, is_quick)), settings=options
+            hypothesis.seed(seed)(lambda: StoreMachine(callers, results, is_quick, preferred)), settings=options
         )
     return results
 
@@ -133,8 +134,9 @@ def prices_of(shown):
 
 
 class StoreMachine(RuleBasedStateMachine):
-    def __init__(self, callers, results, is_quick):
+    def __init__(self, callers, results, is_quick, preferred):
         super().__init__()
+        self.preferred = preferred
         self.callers, self.results, self.is_quick = callers, results, is_quick
         self.order_ids, self.batch_ids, self.document_paths, self.keyed_requests = [], [], [], []
         self.offsets, self.skus, self.judged = Random(0), {}, {}
@@ -191,7 +193,9 @@ class StoreMachine(RuleBasedStateMachine):
     @rule()
     def act(self):
         self.is_between_steps = False
-        self.action = self.pick(*(method for method, when in ACTIONS if when(self)))
+        possible = [method for method, when in ACTIONS if when(self)]
+        preferred = [method for method in possible if method.__name__ in self.preferred]
+        self.action = self.pick(*(preferred if preferred and self.one_in(2) else possible))
         known = len(self.keyed_requests)
         self.action(self)
         if len(self.keyed_requests) > known and self.one_in(4):
