@@ -74,7 +74,7 @@ class _Reports:
 
 
 class MarginSums:
-    """By product, the cost that the margins have for orders that are over, with their write-offs, and their locations."""
+    """By product, the margins' cost and write-offs of the orders that are over. It also notes their locations."""
 
     def __init__(self) -> None:
         self.costs: dict[UUID, Decimal] = defaultdict(Decimal)
