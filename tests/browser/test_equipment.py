@@ -9,7 +9,7 @@ from selenium.webdriver import Keys
 
 from store_manager.services.printers import escpos
 from tests.support.cameras import photograph
-from tests.support.clerks import booked, open_counter, pay, scan, total_is
+from tests.support.clerks import booked, items, open_counter, pay, scan, total_is
 from tests.support.printers import PULSE, printer_of, text_of
 from tests.support.sites import unique_word
 from tests.support.tills import configured_shop
@@ -106,6 +106,70 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
         page.see(SOLD, "The drawer may not have opened. The store can")
 
 
+def choose_network_printer(page):
+    open_counter(page)
+    go(page, "equipment")
+    page.fill("Print by", "Network printer")
+
+
+@pytest.mark.usefixtures("till")
+def test_a_network_printer_without_the_server_raises_no_doubt_about_the_sale(page, site):
+    tea = site.product()
+    choose_network_printer(page)
+    page.click("Print a test page")
+    page.see("The store knows no network printer")
+    go(page, "sale")
+    page.see("Basket")
+    site.line.is_cut = True
+    scan(page, tea["barcode"])
+    pay(page, "Cash", "20")
+    page.click("Print the slip")
+    page.click("Try the printer again")
+    page.see("The drawer may not have opened.", "Press again to retry")
+    assert page.text().count("The network printer needs the store") == 2
+    assert "may or may not be saved" not in page.text()
+
+
+def test_an_exchange_does_not_pay_out_the_refund_of_a_colleague(page, site, till):
+    tea = site.product(price="10.00")
+    order = site.post("/sales", {"items": items(tea, 2), "payments": [{"method": "CASH"}], "till": till})
+    with printer_of(site.app, till) as printer:
+        choose_network_printer(page)
+        go(page, f"orders/{order['order_id']}")
+        page.click("Exchange")
+        page.fill(tea["name"], "1")
+        page.field("Scan the new items").send_keys(tea["barcode"], Keys.ENTER)
+        page.see_no("Scan a product, or tap its tile.")
+        page.driver.execute_script(
+            """const send = fetch;
+            window.fetch = (address, options) => address.endsWith("/exchanges")
+              ? new Promise((resolve) => (window.approve = resolve)).then(() => send(address, options))
+              : send(address, options);"""
+        )
+        page.click("Book the exchange")
+        page.wait(lambda: page.driver.execute_script("return 'approve' in window"), "the exchange")
+        site.post(f"/orders/{order['order_id']}/returns", {"items": items(tea), "till": till})
+        page.driver.execute_script("approve()")
+        page.click("Print the return")
+        page.wait(lambda: printer.papers, "the receipt")
+        assert ("Give back" in page.text(), printer.pulses) == (False, 0)
+
+
+def test_the_office_opens_the_drawer_of_the_till_that_the_device_has_now(page, site, till):
+    other, code = unique_word(), site.post("/gift-cards")["code"]
+    site.patch("/shop", {"tills": [{"till": till}, {"till": other}]})
+    site.post("/sales", {"gift_cards": [{"code": code, "amount": 25}], "payments": [{"method": "CASH"}], "till": other})
+    with printer_of(site.app, other) as printer:
+        choose_network_printer(page)
+        page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", other)
+        page.open("/office#/gift-cards")
+        page.fill("Code of the card", code + Keys.ENTER)
+        page.click("Pay out")
+        assert page.field("From the till").get_property("value") == other
+        page.click("Book the payout")
+        page.wait(lambda: printer.pulses == 1, "the pulse")
+
+
 @pytest.fixture
 def ports(page):
     added = page.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": PORTS})
@@ -176,6 +240,13 @@ def test_a_gift_card_counts_as_printed_only_after_the_write_and_the_display_hide
         page.see("Chez Zoé", "Gift card $50.00", "Total $50.00", "Change $10.00")
         assert code not in page.text()
         page.check("display")
+        display = page.driver.current_window_handle
+        page.driver.switch_to.window(counter)
+        try:
+            go(page, "orders")  # for the next customer
+        finally:
+            page.driver.switch_to.window(display)
+        page.see("Welcome")
     finally:
         page.driver.close()
         page.driver.switch_to.window(counter)

@@ -10,8 +10,8 @@ import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { min } from "./amounts.js";
+import { deviceTill } from "./device-till.js";
 import { openDrawerFor } from "./equipment/drawer.js";
-import { printerHooks } from "./equipment/printer.js";
 import { decimalOf, methodName, methodOptions, moneyOf, unitsOf } from "./orders/labels.js";
 import { printAccountPayment } from "./orders/printing.js";
 
@@ -43,7 +43,7 @@ export const describeAccount = ({ debt, available }) =>
  */
 export function PaymentDialog({ account: { user_id, debt }, till: ownTill, onClose }) {
   const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
-  const form = useForm({ amount: "", method: "CASH", till: tills[0]?.[0] });
+  const form = useForm({ amount: "", method: "CASH", till: tills[0] && (deviceTill() ?? tills[0][0]) });
   const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
 
   /** @param {import("../ui/form.js").Values} values */
@@ -60,7 +60,7 @@ export function PaymentDialog({ account: { user_id, debt }, till: ownTill, onClo
     const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
       explainChangedDebt,
     );
-    if (till && till === printerHooks.till()) {
+    if (till && till === deviceTill()) {
       openDrawerFor([body]);
     }
     setDone({ payment, change: given > owed ? given - unitsOf(payment.collected) : 0n });

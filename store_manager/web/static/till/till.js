@@ -2,11 +2,12 @@
 
 import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
+import { deviceTill, TILL_KEY, usableTills } from "../shared/device-till.js";
 import { Keystrokes } from "../shared/keystrokes.js";
 import { newKey, ROOT } from "../ui/api.js";
 import { Mistake } from "../ui/errors.js";
 import { money } from "../ui/formats.js";
-import { allLocations, currentLocation, isChain, loadLocations, MAIN, worksAt } from "../ui/locations.js";
+import { allLocations, currentLocation, isChain, loadLocations, MAIN } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { isLocked, loadShop, may, mustSignIn, session, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
@@ -143,14 +144,11 @@ export class Till {
 
   /** The tills at which the caller can sell. */
   get choices() {
-    return (shop()?.tills ?? []).filter(({ location = MAIN }) => worksAt(location) && !findPlace(location)?.closed);
+    return usableTills();
   }
 
-  /** The code of this device's till. The only till that the caller can use needs no choice. */
   get code() {
-    const chosen = localStorage.getItem(`${NAME}/code`);
-    const { choices } = this;
-    return (shop()?.tills.find((one) => one.till === chosen) ?? (choices.length === 1 ? choices[0] : undefined))?.till;
+    return deviceTill();
   }
 
   /** Whose prices, taxes and stock apply: the till's location, or without a till the one that this browser works at. */
@@ -171,7 +169,7 @@ export class Till {
     if (isMove && (this.cart.tenders.length > 0 || this.cart.basket.order)) {
       return this.say(t("finish_before_moving"), "bad");
     }
-    localStorage.setItem(`${NAME}/code`, code);
+    localStorage.setItem(TILL_KEY, code);
     if (isMove) {
       this.cart.setPaying(false);
     }
@@ -524,7 +522,7 @@ export class Till {
   async forgetStore() {
     await this.outbox.retryOfOtherStores();
     await Promise.all([this.#database.clear("copies"), this.#database.clear("parked")]);
-    localStorage.removeItem(`${NAME}/code`);
+    localStorage.removeItem(TILL_KEY);
     localStorage.removeItem(`${NAME}/lock`);
     sessionStorage.removeItem(NAME);
   }

@@ -1,7 +1,7 @@
 // Gift cards and store credit: the balance, its history, a payout, a void and a new code.
 
+import { deviceTill } from "../../shared/device-till.js";
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
-import { printerHooks } from "../../shared/equipment/printer.js";
 import { decimalOf, methodName, methodOptions } from "../../shared/orders/labels.js";
 import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
@@ -144,12 +144,12 @@ function Void({ id, onClose }) {
 /** @param {{ id: string, balance: string, onClose: (done?: Schema<"Payout">) => unknown }} props */
 export function Payout({ id, balance, onClose }) {
   const tills = (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]);
-  const form = useForm({ amount: decimalInput(balance), method: "CASH", till: tills[0]?.[0] });
+  const form = useForm({ amount: decimalInput(balance), method: "CASH", till: deviceTill() ?? tills[0]?.[0] });
   /** @param {Values} values */
   async function onSubmit({ amount, method, till }) {
     const body = { amount, method, till: till ?? undefined };
     const payout = await callOnce("POST", "/gift-cards/{card_id}/payouts", { path: { card_id: id }, body });
-    if (till && till === printerHooks.till()) {
+    if (till && till === deviceTill()) {
       openDrawerFor([body]);
     }
     await onClose(payout);

@@ -8,7 +8,6 @@
  * @property {boolean} printsEverySale
  * @property {boolean} hasDrawer
  * @property {string} [device] The USB device or serial port, as `ports.js` names it.
- * @property {string} [till] The till at which these were chosen, for pages that have none.
  */
 
 const KEY = "store-manager.equipment";

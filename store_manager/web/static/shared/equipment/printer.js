@@ -1,11 +1,12 @@
 // Sends jobs to this device's receipt printer, one after the other. No job is ever repeated by itself.
 
-import { call } from "../../ui/api.js";
+import { call, Unanswered } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { explain, Mistake } from "../../ui/errors.js";
 import { notify } from "../../ui/notice.js";
 import { isLocked } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { deviceTill } from "../device-till.js";
 import { choices, columns, paper, printsDirectly } from "./choices.js";
 import { encode, loadEncoder } from "./escpos.js";
 import { readLayout } from "./layout.js";
@@ -20,8 +21,6 @@ export const SERVER_OPTIONS = { quiet: true, timeoutMs: 8000 };
 const MAX_WAIT_MS = 10_000;
 
 export const printerHooks = {
-  /** The code of this device's till. @type {() => string | undefined} */
-  till: () => choices().till,
   /** Told of a failure that no button waits for. @type {(text: string) => void} */
   report: (text) => notify(text, "bad"),
 };
@@ -37,12 +36,17 @@ export function inTurn(job) {
     performance.now() - queuedAt < MAX_WAIT_MS ? job() : Promise.reject(new Mistake(texts("errors")("PRINTER_BUSY"))),
   );
   queue = done.catch(() => {});
-  return done;
+  return done.catch(explainSilence);
+}
+
+/** The usual text for a lost response would make a clerk ring the sale up again. @param {unknown} error @returns {never} */
+function explainSilence(error) {
+  throw error instanceof Unanswered && !error.code?.startsWith("PRINTER_") ? new Mistake(t("no_server")) : error;
 }
 
 /** Return the code of the till. Throws `Mistake` without one. */
 export function requireTill() {
-  const till = printerHooks.till();
+  const till = deviceTill();
   if (!till) {
     throw new Mistake(t("no_till"));
   }

@@ -18,7 +18,6 @@ const SEND_OPENINGS_MS = 10_000;
 
 /** @param {Till} till */
 export function attachEquipment(till) {
-  printerHooks.till = () => till.code;
   printerHooks.report = (text) => till.say(text, "bad");
   feedDisplay(till);
   setInterval(() => till.isOnline && sendOpenings(), SEND_OPENINGS_MS);

@@ -3,6 +3,7 @@
 import { priceText } from "../../shared/measures.js";
 import { ROOT } from "../../ui/api.js";
 import { money, quantity as quantityText } from "../../ui/formats.js";
+import { parseRoute } from "../../ui/routes.js";
 import { session, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { taxLabel } from "../last-sale.js";
@@ -20,7 +21,10 @@ const t = texts("counter");
 /** @param {Till} till @returns {Bill | undefined} */
 function describeBill(till) {
   const { cart, lastSale } = till;
-  const slip = cart.isEmpty ? lastSale?.slip : slipOf(cart.basket, cart.priced, [], till.places);
+  // In another view, the clerk serves somebody else.
+  const [view = "sale"] = parseRoute(location.hash).parts;
+  const last = view === "sale" ? lastSale?.slip : undefined;
+  const slip = cart.isEmpty ? last : slipOf(cart.basket, cart.priced, [], till.places);
   if (!slip) {
     return undefined;
   }
@@ -73,6 +77,7 @@ export function feedDisplay(till) {
     if (data === "display opened") {
       sent = JSON.stringify(welcome());
       till.listeners.add(sendSoon);
+      addEventListener("hashchange", sendSoon);
       send();
     }
   };

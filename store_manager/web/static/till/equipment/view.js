@@ -36,7 +36,7 @@ export function EquipmentView({ till }) {
   const sheet = useRef(/** @type {HTMLElement | null} */ (null));
   /** @param {Partial<Choices>} changes */
   function change(changes) {
-    choose({ ...changes, till: till.code });
+    choose(changes);
     till.changed();
   }
   /** @param {"printsEverySale" | "hasDrawer"} name @param {string} label */

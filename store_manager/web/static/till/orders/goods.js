@@ -109,6 +109,15 @@ const withTiles = (till, cart, form) =>
     h("div", { class: "card order-step" }, form),
   );
 
+/**
+ * Leave out what a colleague has booked meanwhile, as during an approval. The entries of one step have the same time.
+ * @param {Order["entries"]} added
+ */
+function entriesOfExchange(added) {
+  const own = added.findLast(({ reference }) => reference === "Exchange") ?? added.at(-1);
+  return added.filter(({ at }) => at === own?.at);
+}
+
 /** @param {{ till: Till, order: Order, onEnd: (outcome: Outcome | null) => Promise<void> }} props */
 export function Exchange({ till, order, onEnd }) {
   const cart = useCart(till);
@@ -174,7 +183,7 @@ export function Exchange({ till, order, onEnd }) {
           body,
           summary,
         });
-        const entries = after.entries.slice(order.entries.length);
+        const entries = entriesOfExchange(after.entries.slice(order.entries.length));
         openDrawerFor([...entries, ...sale.entries]);
         await onEnd({
           kind: "good",
