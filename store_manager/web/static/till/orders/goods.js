@@ -114,7 +114,7 @@ const withTiles = (till, cart, form) =>
  * @param {Order["entries"]} added
  */
 function entriesOfExchange(added) {
-  const own = added.findLast(({ reference }) => reference === "Exchange") ?? added.at(-1);
+  const own = added.filter(({ reference }) => reference === "Exchange").at(-1) ?? added.at(-1);
   return added.filter(({ at }) => at === own?.at);
 }
 
