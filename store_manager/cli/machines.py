@@ -90,7 +90,7 @@ def root_certificate(shop_address: str, storage: Path, *, replace: bool) -> None
     if is_new:
         click.echo(f"Created a root certificate for {shop}: install it on each device.")
     if not shop_roots.is_limited_to(root, shop):
-        click.echo("Warning: this root can vouch for any website. Replace it as docs/how-to/upgrade.md says.")
+        click.echo("Warning: this root can vouch for any website. See docs/how-to/upgrade-an-older-version.md.")
     click.echo(f"SHA-256 of the shop's root certificate: {root.fingerprint}")
 
 

@@ -71,7 +71,7 @@ def translate(error: Exception, kind: Kind, attempts: int, shortage: Shortage | 
     if {lacks_schema(cause) for cause in causes_of(error)} == {True}:
         return SchemaBehind("The keyspace lacks a table or column that the store uses: run `store-manager schema sync`")
     if {type(cause) for cause in causes_of(error)} == {Unauthorized}:
-        return DatabaseUnavailable("The service's database user lacks a permission: see docs/how-to/deploy.md")
+        return DatabaseUnavailable("The service's database user lacks a permission: see docs/how-to/service.md")
     return error if _is_bug(error) else _translate_outcome(error, kind, attempts, shortage)
 
 

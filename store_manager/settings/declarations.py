@@ -246,7 +246,7 @@ class Settings:
     )
     backup_every_hours: int = _declare(1, "Interval of those backups", between(1, 8760, int), unit="h")
     backup_keep: int = _declare(
-        30, "How many of the newest stay; the first backup of as many days stays too", between(1, 10_000, int)
+        30, "How many are kept. One backup a day is also kept, for that many days", between(1, 10_000, int)
     )
     backup_public_keys: tuple[str, ...] = _declare(
         (),

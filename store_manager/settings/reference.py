@@ -12,7 +12,7 @@ _INTRODUCTION = """\
 # Settings
 
 Set them in the environment, or in the file `.env` of the working directory; the environment wins.
-[Deploy](../how-to/deploy.md#a-service-on-your-own-nodes) shows those that a server needs. `store-manager settings`
+[Deploy](../how-to/service.md) shows those that a server needs. `store-manager settings`
 prints the effective values.
 
 An empty value is the default. Commas separate the items of a list. Certificates and keys are PEM files.

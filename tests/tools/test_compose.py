@@ -37,9 +37,13 @@ def test_one_service_builds_the_image_and_the_store_and_the_backup_wait_for_it(f
         assert "schema" in services[name]["depends_on"]
 
 
-@pytest.mark.parametrize("page", ["how-to/upgrade.md", "fr/upgrade.md"])
 @pytest.mark.parametrize(
-    ("image", "file"), [("store-manager", "shop.yml"), ("store-manager-machine", "machine/compose.yml")]
+    ("page", "image", "file"),
+    [
+        ("how-to/upgrade.md", "store-manager", "shop.yml"),
+        ("fr/upgrade.md", "store-manager", "shop.yml"),
+        ("how-to/upgrade-a-cluster.md", "store-manager-machine", "machine/compose.yml"),
+    ],
 )
 def test_an_upgrade_renews_every_image_and_restarts_the_proxy(page, image, file):
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")

@@ -43,6 +43,7 @@ TWINS = [
     ("docs/adr/adr001.md", "docs/adr/adr001.en.md"),
     ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
+    ("docs/fr/deploy.md", "docs/how-to/deploy.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
     ("docs/fr/trade-customers.md", "docs/how-to/trade-customers.md"),
@@ -277,19 +278,14 @@ def test_every_call_of_the_readme_exists(operations: set[str]) -> None:
     assert calls <= known
 
 
-@pytest.mark.parametrize(
-    ("french", "english"),
-    [
-        ("fr/deploy.md", ("how-to/deploy.md", "how-to/three-machines.md")),
-        *((f"fr/{name}.md", (f"how-to/{name}.md",)) for name in ("restore", "troubleshooting", "upgrade")),
-    ],
-)
-def test_a_french_page_shows_the_commands_of_the_english_ones(french: str, english: tuple[str, ...]) -> None:
-    def commands(name: str) -> set[str]:
-        return {re.sub(r" +# .*", "", block.text) for block in read_blocks(DOCS / name) if block.kind == "sh"}
+@pytest.mark.parametrize("name", ["deploy", "restore", "troubleshooting", "upgrade"])
+def test_a_french_page_shows_the_commands_of_the_english_one(name: str) -> None:
+    def commands(folder: str) -> set[str]:
+        blocks = read_blocks(DOCS / folder / f"{name}.md")
+        return {re.sub(r" +# .*", "", block.text) for block in blocks if block.kind == "sh"}
 
-    assert commands(french)
-    assert commands(french) <= set().union(*map(commands, english))
+    assert commands("fr")
+    assert commands("fr") == commands("how-to")
 
 
 @pytest.mark.parametrize("tutorial", sorted((DOCS / "tutorials").glob("*.md")), ids=named)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import tomllib
 from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
@@ -21,7 +22,6 @@ from store_manager.cli import main
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.http.contexts import EXTENSION
-from store_manager.http.operations import NEEDS
 from store_manager.models import AccessKey, OrderRow, Product
 from store_manager.models.access_keys import KEY, SESSION
 from store_manager.models.orders import Order
@@ -107,22 +107,18 @@ def bearer(secret: str) -> dict[str, str]:
     return {"Authorization": f"Bearer {secret}"}
 
 
-def documented_roles() -> dict[str, set[str]]:
-    """What each role may use, as the page says it."""
-    page = (ROOT / "docs" / "reference" / "security.md").read_text(encoding="utf-8")
-    section = page.partition("## Roles")[2].partition("\n## ")[0]
-    rows = re.findall(r"^\| (no key|each|`\w+`) \| (.*) \|$", section, re.MULTILINE)
+def listed_roles() -> dict[str, set[str]]:
+    """What each role may use, as `roles.toml` says it."""
     found: dict[str, set[str]] = {}
-    for role, may in rows:
-        named = set(re.findall(r"`(\w+)`", may))
-        found[role.strip("`")] = (named & NEEDS.keys()).union(*(found[one] for one in named & found.keys()))
+    for role, named in tomllib.loads(Path(__file__).with_name("roles.toml").read_text(encoding="utf-8")).items():
+        found[role] = set().union(*(found.get(name, {name}) for name in named))
     return found
 
 
-def test_every_role_may_use_what_the_page_says_and_nothing_else(app: Flask, calls: dict[str, tuple[str, str]]) -> None:
-    documented = documented_roles()
-    free, common = documented.pop("no key"), documented.pop("each")
-    expected = documented | {"owner": set(calls), "packer": documented["monitor"] | {"fulfil_order"}}
+def test_every_role_may_use_what_is_listed_and_nothing_else(app: Flask, calls: dict[str, tuple[str, str]]) -> None:
+    listed = listed_roles()
+    free, common = listed.pop("no_key"), listed.pop("each")
+    expected = listed | {"owner": set(calls), "packer": listed["monitor"] | {"fulfil_order"}}
     client = app.test_client()
     for role, secret in SECRETS.items():
         answers = {
@@ -150,7 +146,7 @@ def test_every_role_may_use_what_the_page_says_and_nothing_else(app: Flask, call
 def test_whoever_has_no_valid_key_learns_the_same_from_every_call(
     app: Flask, calls: dict[str, tuple[str, str]], headers: dict[str, str]
 ) -> None:
-    free, client = documented_roles()["no key"], app.test_client()
+    free, client = listed_roles()["no_key"], app.test_client()
     for name, (method, path) in calls.items():
         answer: Any = client.open(path, method=method, headers=headers)
         if name in free:
