@@ -120,6 +120,7 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     address = place.address_of(name)
     if target.is_recorded:
         backup_records.record_backup(began_at, address, is_empty=is_empty)
+        backup_records.record_duration(clocks.now() - began_at)
     if not target.name:
         _delete_old(target, keyspace, name, [one for one in existing if one != name])
     return Saved(address, manifest, writer.size_bytes, list_unsaved_tables(database))

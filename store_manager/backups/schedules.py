@@ -1,9 +1,10 @@
-"""Makes a backup whenever one is due. The files of the place decide that, so a restart changes nothing."""
+"""Makes a backup whenever one is due. The place and the store decide that, so a restart changes nothing."""
 
 from __future__ import annotations
 
 from contextlib import closing, suppress
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from store_manager.backups import generations, saving
@@ -13,12 +14,14 @@ from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from datetime import timedelta
 
     from store_manager.settings import Settings
 
 CHECK_EVERY_S = 300
 """How often a schedule looks whether a backup is due, and so how soon it tries again after a failure."""
+
+DURATIONS_PER_INTERVAL, MAX_STRETCHED_INTERVAL = 10, timedelta(days=1)
+"""Backups take at most a tenth of the time. But there is one every day, because the tills keep only three days."""
 
 
 @dataclass(frozen=True)
@@ -32,9 +35,14 @@ class Schedule:
     def save_if_due(self, on_progress: Callable[[str, int], object]) -> saving.Saved | None:
         """Make a backup if one is due. A failure is recorded for the back office, and raised."""
         try:
-            if not generations.is_due(self.target.place.list_names(), self.settings.cassandra_keyspace, self.interval):
+            names, keyspace = self.target.place.list_names(), self.settings.cassandra_keyspace
+            if not generations.is_due(names, keyspace, self.interval):
                 return None
             with closing(connections.connect(self.settings)) as database:
+                duration = backup_records.find_duration() if saving.is_possible(database) else timedelta(0)
+                stretched = min(DURATIONS_PER_INTERVAL * duration, MAX_STRETCHED_INTERVAL)
+                if not generations.is_due(names, keyspace, stretched):
+                    return None
                 return saving.save(database, self.target, on_progress=on_progress)
         except StoreError as error:
             with suppress(StoreError), closing(connections.connect(self.settings)):

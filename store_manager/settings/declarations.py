@@ -244,7 +244,12 @@ class Settings:
     backup_to: str = _declare(
         "", "Folder or `s3://BUCKET/FOLDER` into which `run` backs up; empty: no scheduled backups", TEXT
     )
-    backup_every_hours: int = _declare(1, "Interval of those backups", between(1, 8760, int), unit="h")
+    backup_every_hours: int = _declare(
+        1,
+        "Interval of those backups; slow ones wait ten times their duration, up to a day",
+        between(1, 8760, int),
+        unit="h",
+    )
     backup_keep: int = _declare(
         30, "How many are kept. One backup a day is also kept, for that many days", between(1, 10_000, int)
     )

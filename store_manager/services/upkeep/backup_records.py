@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from store_manager import clocks
 from store_manager.dao import metadata
@@ -16,6 +16,9 @@ LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
 
 EMPTY_FILE = "empty_backup_file"
 """Where the last good backup is, if the shop had no products, orders or customers yet."""
+
+DURATION = "last_backup_duration_s"
+"""How long the last full backup took."""
 
 LAST_DOWNLOAD = "last_backup_download"
 """When a backup was last made for a download. Nobody knows where that one is kept, so it ends no alarm."""
@@ -38,6 +41,16 @@ def record_backup(began_at: datetime, file: str = "", *, is_empty: bool = False)
     metadata.record(LAST_FILE, file)
     metadata.record(EMPTY_FILE, file if is_empty else "")
     metadata.record(FAILURE, "")
+
+
+def record_duration(duration: timedelta) -> None:
+    """Record how long a full backup has taken."""
+    metadata.record(DURATION, str(duration.total_seconds()))
+
+
+def find_duration() -> timedelta:
+    """Return how long the last full backup took, or zero if that is not known."""
+    return timedelta(seconds=float(metadata.find(DURATION) or 0))
 
 
 def was_empty(file: str) -> bool:

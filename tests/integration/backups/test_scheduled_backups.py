@@ -65,6 +65,16 @@ def test_a_schedule_reports_its_failure_and_then_makes_a_backup_that_age_decrypt
     assert files.verify(tmp_path / "plain").rows == saved.manifest.rows > 0
 
 
+@pytest.mark.parametrize(("minutes", "due_after_minutes"), [(1, 60), (30, 300), (180, 24 * 60)])
+def test_the_interval_follows_the_duration_up_to_a_day(keyed, tmp_path, travel, minutes, due_after_minutes):
+    schedule = Schedule(keyed, own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), timedelta(hours=1))
+    assert schedule.save_if_due(lambda _step, rows: rows or travel.by(minutes=minutes))
+    travel.by(minutes=due_after_minutes - minutes - 2)
+    assert schedule.save_if_due(quiet) is None
+    travel.by(minutes=3)
+    assert schedule.save_if_due(quiet)
+
+
 def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_moved(keyed, tmp_path):
     schedule = Schedule(keyed, own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), timedelta(hours=1))
     newer = {tmp_path / f"{keyed.cassandra_keyspace}-2020-01-0{day}T000000Z.backup" for day in (2, 3)}
