@@ -173,6 +173,11 @@ class Step(NamedTuple):
         return self.row.action in OUTFLOWS
 
     @property
+    def takes_back(self) -> bool:
+        """Whether its items never came: it is a correction, or the undo of an import."""
+        return self.row.action == CORRECTION or (self.row.step_key or "").endswith((UNDONE, WITHDRAWN))
+
+    @property
     def moving(self) -> tuple[ConsignmentRow, ...]:
         """The items that change a stock."""
         return tuple(one for one in self.items if one.quantity or one.requested) if self.row.location else ()
@@ -192,6 +197,8 @@ class Line:
     """What is still to arrive. Of a purchase order, the value is unknown until then."""
     free: int = 0
     damaged: int = 0
+    lacking: int = 0
+    """The ordered units that have not arrived, even if the order is closed."""
 
     @property
     def packs(self) -> int | None:
@@ -266,6 +273,30 @@ class Consignment:
         """The value of the lines, which only those of a purchase order have."""
         return sum_goods(line.row for line in self.lines.values()).value
 
+    @property
+    def arrival_versions(self) -> dict[UUID, int]:
+        """By product, the version of the stock that its latest arrival has made."""
+        items = (item for step in self.steps if step.row.action == ARRIVAL for item in step.items)
+        return {item.product_id: item.stock_version for item in items if item.stock_version}
+
+    def list_arrivals(self, product_id: UUID) -> list[tuple[ConsignmentRow, int]]:
+        """Return a product's items of arrivals, oldest first, each with its units that were not taken back, if any."""
+        came: list[tuple[ConsignmentRow, int]] = []
+        for step, item in ((each, one) for each in self.steps for one in each.items if one.product_id == product_id):
+            if step.row.action == ARRIVAL and item.quantity:
+                came.append((item, item.quantity))
+            elif step.takes_back:
+                left = item.quantity
+                if step.row.action != CORRECTION:  # an undo takes its own arrival, which need not be the latest
+                    mark = step.row.step_key.split()[-2][-32:]
+                    came.sort(key=lambda one: (self.steps[one[0].step - 1].row.step_key or "").endswith(mark))
+                while left and came:
+                    last, units = came.pop()
+                    came += [(last, units - left)] if units > left else []
+                    left = max(left - units, 0)
+                came.sort(key=lambda one: one[0].step)
+        return came
+
     def with_rows(self, changed: Iterable[ConsignmentRow]) -> Consignment:
         """Return the consignment with these rows in the place of those with the same step and line."""
         new = {(row.step, row.line): row for row in changed}
@@ -282,9 +313,9 @@ class Consignment:
         free, damaged = count("free", ARRIVAL) - count("free", CORRECTION), count("damaged", ARRIVAL)
         if self.head.source:
             lost = lost.less(total(_TURNED_UP))
-            outstanding = sent.less(arrived).less(lost)
+            outstanding, lacking = sent.less(arrived).less(lost), 0
         else:
             arrived = arrived.less(total(CORRECTION)).less(Goods(0, ZERO - (total(FREIGHT).value or ZERO)))
-            missing = row.quantity - arrived.units + free + total(UNDONE, _REPLACED).units
-            outstanding = Goods(max(missing, 0) if self.head.status == SENT else 0, None)
-        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding, free, damaged)
+            lacking = max(row.quantity - arrived.units + free + total(UNDONE, _REPLACED).units, 0)
+            outstanding = Goods(lacking if self.head.status == SENT else 0, None)
+        return Line(row, sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding, free, damaged, lacking)

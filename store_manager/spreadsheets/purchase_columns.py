@@ -57,6 +57,7 @@ OWN_ORDERS = Program(
         "cost": "items unit cost",
         "received": "items arrived",
         "rejected": "items returned",
+        "free": "items free",
         "price": "",
     },
     kind=PURCHASES,

@@ -297,3 +297,53 @@ def test_a_delivery_with_a_cost_and_a_count_go_to_the_chosen_location(page, site
     page.click("Book the counts")
     page.see("1 count was booked.")
     assert [held(site, tea), held(site, tea, "north")] == [(10, "10.00"), (1, "2.50")]
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_lost_box_turns_up(page, site):
+    tea = site.product(cost="2.00")
+    key = dispatched(site, "/transfers", to="north", items=[item(tea, 5)], **{"from": "main"})
+    site.post(f"/transfers/{key}/closing")
+    page.open(f"/office#/transfers/{key}", width=390, language="fr")
+    page.click("La marchandise perdue est retrouvée")
+    page.fill(f"Quantité de {tea['name']}", "3")
+    page.check("turned-up-fr")
+    page.click("Enregistrer la réception")
+    page.see("Valeur perdue 4,00")
+    assert held(site, tea, "north") == (3, "6.00")
+
+
+def test_a_supplier_replaces_goods_on_a_new_day_and_gets_a_new_name(page, site):
+    name = unique_word()
+    tea, supplier_id = (
+        site.product(quantity=None, supplier=name),
+        site.post("/suppliers", {"name": name})["supplier_id"],
+    )
+    key = dispatched(site, "/purchase-orders", supplier_id=supplier_id, items=[item(tea, 4, unit_cost="2.75")])
+    site.post(f"/purchase-orders/{key}/arrivals", {"items": [item(tea, 4)]})
+    page.open(f"/office#/purchases/{key}")
+    page.click("Return to the supplier")
+    page.fill(f"Quantity of {tea['name']}", "3")
+    page.click("The supplier will replace these goods")
+    page.check("replacement")
+    page.click("Book the return")
+    page.click("Change the expected day")
+    day = page.wait(lambda: page.driver.find_elements("css selector", "dialog input[type=date]"), "the day")[0]
+    page.driver.execute_script(
+        "arguments[0].value = '2099-01-02'; arguments[0].dispatchEvent(new Event('input', {bubbles: true}))", day
+    )
+    page.click("Save")
+    page.see("2099")
+    page.check("new-day")
+    order = site.get(f"/purchase-orders/{key}")
+    assert (order["expected_on"], order["items"][0]["outstanding"]) == ("2099-01-02", 3)
+    page.click(name)
+    page.click("Edit")
+    page.fill("Name", f"New {name}")
+    page.click("Save")
+    page.see(f"New {name}")
+    page.check("renamed")
+    page.click("New purchase order")
+    scan(page, tea)
+    page.wait(lambda: page.field(f"Unit cost of {tea['name']}").get_attribute("value") == "2.75", "the last price")
+    page.check("last-price")

@@ -1,10 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addUnits, amountOf, stageOf, withTerms } from "../../store_manager/web/static/office/consignments/lines.js";
+import {
+  addUnits,
+  amountOf,
+  lastPrices,
+  stageOf,
+  withTerms,
+} from "../../store_manager/web/static/office/consignments/lines.js";
 import { Tally } from "../../store_manager/web/static/office/goods/tally.js";
 import { Refused, Unanswered } from "../../store_manager/web/static/ui/api.js";
 
 const tea = { product_id: "t", supplier: "Thés  du monde", pack_size: 12, purchase_cost: "2.035", cost: "2.50" };
+
+test("a cost that was corrected is not the last price", () => {
+  const step = (action, quantity, unit_cost) => ({
+    action,
+    made_at: "2026-01-01",
+    items: [{ product_id: "t", quantity, unit_cost, free: null }],
+  });
+  const steps = [step("ARRIVAL", 5, "4.00"), step("ARRIVAL", 5, "400.00"), step("CORRECTION", 5, null)];
+  assert.equal(lastPrices([{ steps, items: [{ product_id: "t", arrived: 5, returned: 0 }] }]).get("t"), "4.00");
+});
 
 test("a product's pack size and purchase cost hold only for its own supplier", () => {
   const terms = ["THES DU MONDE", "Acme"].map((name) => withTerms({ product: tea, quantity: "24" }, [name]));

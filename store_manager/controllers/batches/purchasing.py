@@ -64,6 +64,9 @@ _RECEIVED = WholeField(
     limits={"minimum": 0, "maximum": MAX_QUANTITY},
     example=24,
 )
+_FREE = WholeField(
+    description="How many of the received units cost nothing", limits={"minimum": 0, "maximum": MAX_QUANTITY}, example=2
+)
 
 SUPPLIER_BATCH = input_of(
     "Supplier",
@@ -88,7 +91,9 @@ PURCHASE_BATCH = input_of(
         ),
         **shared.DRAFT_FIELDS,
         **_FREIGHT,
-        **shared.items_field(_item_of("ImportedPurchaseItem", "Ordered units", {"received": _RECEIVED}), "The order"),
+        **shared.items_field(
+            _item_of("ImportedPurchaseItem", "Ordered units", {"received": _RECEIVED, "free": _FREE}), "The order"
+        ),
     },
     example={
         "number": "PO-17",

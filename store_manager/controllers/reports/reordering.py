@@ -19,6 +19,7 @@ from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, shown_fields
 from store_manager.models import Product
 from store_manager.models.consignments import MAX_LINES
+from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.consignments.purchases import PURCHASE_ORDERS
 from store_manager.services.reports import reordering
@@ -94,9 +95,11 @@ DRAFT = Input(
 )
 
 
-def _recent_days(given: dict[str, Any]) -> DayRange:
-    location = locations.resolve_allowed(given.get("location"), allows_closed=True)
-    timezone = locations.timezone_of(location, store().timezone)
+def _recent_days(given: dict[str, Any], *, allows_chain: bool = False) -> DayRange:
+    is_chain = allows_chain and given.get("location") == ALL
+    location = ALL if is_chain else locations.resolve(given.get("location"), allows_closed=True)
+    locations.require_allowed(location)
+    timezone = locations.timezone_of(MAIN if is_chain else location, store().timezone)
     today = clocks.day_of(clocks.now(), timezone)
     return DayRange(today - timedelta(days=given.get("days", DEFAULT_DAYS) - 1), today, timezone, location)
 
@@ -117,8 +120,8 @@ class Suggestions(StoreResource):
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
-        """List what to order for a location, in whole packs, newest product first."""
-        recent = _recent_days(query)
+        """List what to order for a location or for `all`, in whole packs, newest product first."""
+        recent = _recent_days(query, allows_chain=True)
         page = reordering.find_page(recent, query["supplier_id"], limit=query["limit"], cursor=query["cursor"])
         return answer(PAGE, page)
 

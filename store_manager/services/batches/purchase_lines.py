@@ -157,7 +157,7 @@ class PurchaseKind(_OrderKind):
             if order.head.status == DRAFT and _status_of(given) != DRAFT:
                 return purchases.dispatch(line.planned_id, version, key)
             arrived = _count_arrived(order)
-            if arrivals := split_arrivals(_list_missing(given["items"], arrived)):
+            if arrivals := split_arrivals(_list_missing(given["items"], order)):
                 freight = None if arrived else given.get("freight")
                 return _receive(batch, order, arrivals[0], key, freight)
             if order.head.status == SENT and _status_of(given) == CLOSED:
@@ -181,7 +181,11 @@ class PurchaseKind(_OrderKind):
 def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
     given, status = line.given, _status_of(line.given)
     arrived = _count_arrived(order) if order else Counter()
-    missing = sum(item.quantity or 0 for item in _list_missing(given["items"], arrived))
+    missing = sum((item.quantity or 0) + item.free for item in _list_missing(given["items"], order))
+    if any(item.get("free", 0) > item.get("received", 0) for item in given["items"]):
+        raise field_error("free", "must be at most `received`")
+    if any(item.get("free") for item in given["items"]):
+        upgrades.TO_1_2.require_finished("An arrival of free goods")
     if missing and status == DRAFT:
         raise field_error("status", "can't be DRAFT if goods were received")
     if given.get("freight") and not any(item.get("received") for item in given["items"]):
@@ -205,9 +209,9 @@ def _status_of(given: dict[str, Any]) -> str:
     """Return the status that a line asks for. The last ordered unit closes an order."""
     received, ordered = Counter[UUID](), Counter[UUID]()
     for item in given["items"]:
-        received[item["product_id"]] += item.get("received") or 0
+        received[item["product_id"]] += (item.get("received") or 0) - item.get("free", 0)
         ordered[item["product_id"]] += item["quantity"]
-    status: str = given.get("status") or (SENT if received.total() else DRAFT)
+    status: str = given.get("status") or (SENT if any(item.get("received") for item in given["items"]) else DRAFT)
     return CLOSED if status == SENT and received >= ordered else status
 
 
@@ -227,15 +231,19 @@ def _list_ordered(items: Sequence[dict[str, Any]]) -> list[Item]:
     return ordered
 
 
-def _list_missing(items: Sequence[dict[str, Any]], arrived: Counter[UUID]) -> list[Item]:
+def _list_missing(items: Sequence[dict[str, Any]], order: Consignment | None) -> list[Item]:
     """Return the received units of these items that the order does not have yet."""
-    left, missing = arrived.copy(), []
+    left, missing = _count_arrived(order) if order else Counter[UUID](), []
+    left_free = Counter({key: line.free for key, line in order.lines.items()} if order else {})
     for item in items:
         product_id, received = item["product_id"], item.get("received") or 0
         booked = min(left[product_id], received)
         left[product_id] -= booked
+        booked_free = min(left_free[product_id], item.get("free", 0))
+        left_free[product_id] -= booked_free
         if received > booked:
-            missing.append(Item(product_id, received - booked, unit_cost=item.get("unit_cost")))
+            free = min(item.get("free", 0) - booked_free, received - booked)
+            missing.append(Item(product_id, received - booked - free, unit_cost=item.get("unit_cost"), free=free))
     return missing
 
 
@@ -313,9 +321,8 @@ def _list_delivered(given: dict[str, Any]) -> list[Item]:
 
 def _require_expected(order: Consignment, items: list[Item], *, allow_more: bool) -> Counter[UUID]:
     """Return the units by product. Raises `TooManyUnits`. Units of an undone delivery are expected again."""
-    units, arrived = count_line_units(order, items), _count_arrived(order)
-    rows = [order.lines[key].row for key in units]
-    surplus = [row.sku for row in rows if arrived[row.product_id] + units[row.product_id] > row.quantity]
+    units = count_line_units(order, items)
+    surplus = [order.lines[key].row.sku for key in units if units[key] > order.lines[key].lacking]
     if surplus and not allow_more:
         raise TooManyUnits(f"More of {', '.join(surplus)} would arrive than was ordered. To accept that, allow more.")
     return units

@@ -6,7 +6,6 @@ from decimal import Decimal
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from store_manager.models.consignments import ARRIVAL
 from store_manager.services.catalogue import suppliers
 from store_manager.services.consignments import finding
 from store_manager.services.stock import balances
@@ -43,11 +42,12 @@ class UsualCosts:
     @cached_property
     def _last_paid(self) -> dict[tuple[UUID, int], Decimal]:
         orders = finding.list_latest_orders(self._supplier.supplier_id, LATEST_ORDERS) if self._supplier else []
-        arrivals = [(step, order) for order in orders for step in order.steps if step.row.action == ARRIVAL]
-        return {
-            (item.product_id, line.row.price_per): item.unit_cost
-            for step, order in sorted(arrivals, key=lambda pair: pair[0].row.made_at)
-            for item in step.items
-            if item.unit_cost and item.quantity > (item.free or 0)
-            if (line := order.lines[item.product_id]).arrived.units > line.returned.units
-        }
+        paid = [
+            (order.steps[item.step - 1].row.made_at, (key, line.row.price_per), item.unit_cost)
+            for order in orders
+            for key, line in order.lines.items()
+            if line.arrived.units > line.returned.units
+            for item, units in order.list_arrivals(key)
+            if item.unit_cost and units > (item.free or 0)
+        ]
+        return {key: cost for _, key, cost in sorted(paid, key=lambda one: one[0])}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections import Counter, defaultdict
+from collections import Counter
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
@@ -227,19 +227,24 @@ def return_items(
             if order.was_closed_by_hand:
                 PURCHASE_ORDERS.require_status(order, "replaced", SENT)
         worth = values or {one.product_id: _cost_of(order.lines[one.product_id], one.requested) for one in leaving}
-        leaving = [one.replace(value=worth[one.product_id]) for one in leaving]
+        leaving = [
+            one.replace(value=_within_kept(order.lines[one.product_id], one.requested, worth[one.product_id]))
+            for one in leaving
+        ]
         planned = Plan(RETURN, order.head.status, location, leaving, note, expects_more=replace)
         return _reopening(order, planned) if replace else planned
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
 
-def _plan_leaving(order: Consignment, items: Sequence[Item], message: str) -> tuple[str, list[ConsignmentRow]]:
+def _plan_leaving(
+    order: Consignment, items: Sequence[Item], message: str, came_at: Mapping[UUID, int] | None = None
+) -> tuple[str, list[ConsignmentRow]]:
     location, units = locations.resolve(order.head.destination), steps.count_line_units(order, items)
     named = [item.product_id for item in items]
     kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
     steps.require_at_most(named, units, kept, TooManyUnits, message)
-    return location, steps.plan_outflow(location, units, named)
+    return location, steps.plan_outflow(location, units, named, came_at)
 
 
 def _cost_of(line: Line, units: int) -> Decimal | None:
@@ -267,40 +272,41 @@ def correct(
 ) -> Consignment:
     """Take back units that were booked but never came, the latest first. They are expected again.
 
-    Raises `UpgradeUnfinished`, and as `return_items`.
+    A count since their arrival stands. Raises `UpgradeUnfinished`, and as `return_items`.
     """
 
     def plan(order: Consignment) -> Plan:
         upgrades.TO_1_2.require_finished("The correction of an arrival")
         PURCHASE_ORDERS.require_status(order, "corrected", SENT, CLOSED)
-        location, leaving = _plan_leaving(order, items, "More units would be taken back than have arrived.")
-        return _reopening(order, Plan(CORRECTION, order.head.status, location, _value_latest(order, leaving), note))
+        message = "More units would be taken back than have arrived."
+        location, leaving = _plan_leaving(order, items, message, order.arrival_versions)
+        leaving = [_value_latest(order, one) for one in leaving]
+        return _reopening(order, Plan(CORRECTION, order.head.status, location, leaving, note))
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
 
-def _value_latest(order: Consignment, leaving: Sequence[ConsignmentRow]) -> list[ConsignmentRow]:
-    """Return the items with the value that the latest units came with, and with how many of them were free."""
-    lots: dict[UUID, list[tuple[Lot, bool]]] = defaultdict(list)
+def _value_latest(order: Consignment, item: ConsignmentRow) -> ConsignmentRow:
+    """Return an item with the cost of the latest units, and with how many of them were free.
 
-    def take(item: ConsignmentRow, units: int) -> ConsignmentRow:
-        value, free, own = money.ZERO, 0, lots[item.product_id]
-        while units:
-            lot, is_free = own.pop()
-            part = lot.part(min(units, lot.units))
-            own += [(lot.plus(part.negated()), is_free)] if part.units < lot.units else []
-            units, value, free = units - part.units, value + (part.value or 0), free + part.units * is_free
-        return item.replace(value=value, free=free or None)
+    Freight was paid for the units that did come. So it leaves only with the last unit of its arrival.
+    """
+    line, left, value, free = order.lines[item.product_id], item.requested, money.ZERO, 0
+    for came, units in reversed(order.list_arrivals(item.product_id)):
+        taken, gifts = min(left, units), came.free or 0
+        paid = Lot(came.quantity - gifts, came.value - (came.freight or 0))
+        before, after = (paid.part(max(one - gifts, 0)).value or money.ZERO for one in (units, units - taken))
+        value += before - after + ((came.freight or 0) if taken == units else 0)
+        left, free = left - taken, free + min(units, gifts) - min(units - taken, gifts)
+    return item.replace(value=_within_kept(line, item.requested, value), free=free or None)
 
-    for step in order.steps:
-        for item in step.items:
-            if step.row.action == CORRECTION:
-                take(item, item.quantity)
-            elif step.row.action == ARRIVAL:
-                paid = Lot(item.quantity - (item.free or 0), item.value)
-                free = Lot(item.free or 0, money.ZERO if paid.units else item.value)
-                lots[item.product_id] += [(lot, lot is free) for lot in (free, paid) if lot.units]
-    return [take(item, item.requested) for item in leaving]
+
+def _within_kept(line: Line, units: int, value: Decimal | None) -> Decimal | None:
+    """Return at most what the kept goods of a line are worth. Their last unit takes all, also late freight."""
+    kept = line.arrived.less(line.returned)
+    if value is None or kept.value is None or kept.value < 0:
+        return value
+    return kept.value if units == kept.units else min(value, kept.value)
 
 
 def add_freight(

@@ -5,6 +5,7 @@ Settling is idempotent, so any process can finish it after a crash.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
@@ -15,9 +16,7 @@ from store_manager.models.consignments import (
     CORRECTION,
     DISPATCH,
     FREIGHT,
-    UNDONE,
     VOID,
-    WITHDRAWN,
     Consignment,
     ConsignmentRow,
 )
@@ -26,6 +25,7 @@ from store_manager.services.stock import consignment_moves
 from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from decimal import Decimal
     from uuid import UUID
 
@@ -38,7 +38,7 @@ def settle(consignment: Consignment) -> Consignment:
         if consignment.head.settled:
             return consignment
         last = consignment.steps[-1] if consignment.steps else None
-        moved = move_stock(last) if last else []
+        moved = move_stock(last, consignment.arrival_versions) if last else []
         finding.update_lists(consignment.with_rows(moved))
         # Only the stock knows what has left it, so callers then see other numbers, and get another ETag.
         if settled := consignments.mark_settled(
@@ -49,7 +49,7 @@ def settle(consignment: Consignment) -> Consignment:
     raise OutcomeUnknown("The step was made, but the stock may not have followed yet.")
 
 
-def move_stock(step: Step) -> list[ConsignmentRow]:
+def move_stock(step: Step, arrival_versions: Mapping[UUID, int] | None = None) -> list[ConsignmentRow]:
     """Apply a step to the stock, and return its items with what their movements say. Idempotent."""
     row, items = step.row, step.moving
     if not items:
@@ -57,8 +57,9 @@ def move_stock(step: Step) -> list[ConsignmentRow]:
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
-        is_undo = row.action == CORRECTION or (row.step_key or "").endswith((UNDONE, WITHDRAWN))
-        moved = (consignment_moves.take_back if is_undo else consignment_moves.send)(
+        came_at = arrival_versions if arrival_versions and row.action == CORRECTION else {}
+        move = partial(consignment_moves.take_back, came_at=came_at) if step.takes_back else consignment_moves.send
+        moved = move(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
         items = tuple(

@@ -46,6 +46,7 @@ from store_manager.services.consignments import settling
 from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
 from store_manager.services.shop import currencies, locations
+from store_manager.services.stock.rules import Balance
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterable, Mapping, Sequence
@@ -291,12 +292,18 @@ def completes(consignment: Consignment, units: Mapping[UUID, int]) -> bool:
     return all(line.outstanding.units <= units.get(key, 0) for key, line in consignment.lines.items())
 
 
-def plan_outflow(location: str, units: Mapping[UUID, int], named: Iterable[UUID]) -> list[ConsignmentRow]:
+def plan_outflow(
+    location: str, units: Mapping[UUID, int], named: Iterable[UUID], came_at: Mapping[UUID, int] | None = None
+) -> list[ConsignmentRow]:
     """Return the items that take these units from a location. Raises `StockShort` if a read shows too few.
 
     Nothing is reserved, so a sale may still come first. Settling then records how many units have left.
+    `came_at` is that of `Operation`, by product.
     """
     heads = stocks.find_many(stock_id_of(key, location) for key in units)
-    available = Counter({head.place.product_id: head.available for head in heads.values()})
+    available = Counter[UUID]()
+    for head in heads.values():
+        key = head.place.product_id
+        available[key] = head.available + Balance.of(head).count_written_off((came_at or {}).get(key))
     require_at_most(named, units, available, StockShort, f"There is not enough stock at {location}; nothing was sent.")
     return [ConsignmentRow(product_id=key, quantity=0, requested=requested) for key, requested in units.items()]

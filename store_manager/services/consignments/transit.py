@@ -9,6 +9,7 @@ from uuid import UUID
 
 from store_manager import clocks
 from store_manager.models.consignments import CLOSING, PURCHASE_ORDER, TRANSFER, sum_goods
+from store_manager.models.locations import ALL
 from store_manager.money import ZERO
 from store_manager.services.consignments import finding
 
@@ -33,7 +34,7 @@ def count_incoming(location: str) -> Counter[UUID]:
     """Return by product the units that were sent to a location or ordered for it, and have not arrived."""
     incoming = Counter[UUID]()
     for one in chain(finding.list_open(TRANSFER), finding.list_open(PURCHASE_ORDER)):
-        if one.head.destination == location:
+        if location in (one.head.destination, ALL):
             incoming += Counter({key: line.outstanding.units for key, line in one.lines.items()})
     return incoming
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import consignments, listings, products
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
+from store_manager.models.locations import ALL
 from store_manager.models.suppliers import Supplier
 from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import is_on_sale
@@ -19,6 +20,7 @@ from store_manager.services.consignments.steps import Item
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.reports import sales
 from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
+from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
@@ -69,11 +71,14 @@ class Suggestion:
 
 
 class _Planner:
-    """Makes the suggestions for the location of `recent`. It reads the sales and the incoming units at most once."""
+    """Makes the suggestions for the location of `recent`, or the chain. It reads sales and incoming units once."""
 
     def __init__(self, recent: DayRange, supplier_id: UUID | None) -> None:
         self._recent, self._supplier_id = recent, supplier_id
-        self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), recent.location))
+        chain = [one.location for one in shop.current().all_locations]
+        self._locations = chain if recent.location == ALL else [recent.location]
+        self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), self._locations[0]))
+        self._sold_at = cache(self._count_sold)
         if supplier_id:
             suppliers.require_active(supplier_id)
 
@@ -81,9 +86,9 @@ class _Planner:
     def _incoming(self) -> Counter[UUID]:
         return transit.count_incoming(self._recent.location)
 
-    @cached_property
-    def _sold(self) -> dict[object, int]:
-        return {key: sold.units for key, sold in sales.sum_sales(Dimension.PRODUCT, self._recent).items()}
+    def _count_sold(self, location: str) -> dict[object, int]:
+        days = replace(self._recent, location=location)
+        return {key: sold.units for key, sold in sales.sum_sales(Dimension.PRODUCT, days).items()}
 
     @cached_property
     def _sent(self) -> Counter[UUID]:
@@ -104,12 +109,13 @@ class _Planner:
             return {}
         # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
         incoming = self._incoming
-        stocks = balances.find_many([one.product_id for one in found], self._recent.location)
+        stocks = [balances.find_many([one.product_id for one in found], place) for place in self._locations]
         made = {}
         for product in found:
             key = product.product_id
             supplier = active.get(product.supplier)
-            made[key] = self._decide(product, supplier, stocks[key].available if key in stocks else 0, incoming[key])
+            available = sum(some[key].available for some in stocks if key in some)
+            made[key] = self._decide(product, supplier, available, incoming[key])
         return {
             key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product))
             for key, one in made.items()
@@ -117,17 +123,19 @@ class _Planner:
         }
 
     def _decide(self, product: Product, supplier: Supplier | None, available: int, incoming: int) -> Suggestion:
-        location, basis = self._recent.location, dict[str, Any]()
-        if location in (product.reorder_points or ()):
-            levels = Levels(product.reorder_points[location], product.reorder_targets[location])
-        else:
-            terms = supplier or Supplier()
+        """Add up the product's own levels, and those that follow from the sales of the other locations."""
+        own, basis = [one for one in self._locations if one in (product.reorder_points or ())], dict[str, Any]()
+        parts = [Levels(product.reorder_points[one], product.reorder_targets[one]) for one in own]
+        if len(own) < len(self._locations):
+            terms, key = supplier or Supplier(), product.product_id.hex
             basis = {name: getattr(terms, name) for name in ("lead_days", "safety_days", "cover_days")}
-            basis["sold"] = self._sold.get(product.product_id.hex, 0)
+            basis["sold"] = sum(self._sold_at(one).get(key, 0) for one in self._locations if one not in own)
             basis["days"] = (self._recent.end - self._recent.start).days + 1
             sent = self._sent[product.product_id]
-            levels = levels_from_sales(**basis | {"sold": basis["sold"] + sent})
+            parts.append(levels_from_sales(**basis | {"sold": basis["sold"] + sent}))
             basis["sent"] = sent
+        levels = Levels(sum(one.point for one in parts), sum(one.target for one in parts))
+        product = product.replace(supplier=supplier.name) if supplier and supplier.former_names else product
         packs = count_packs(levels, available, incoming, product.pack_size or 1)
         return Suggestion(product, supplier and supplier.supplier_id, packs, available, incoming, levels, **basis)
 

@@ -18,7 +18,7 @@ from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances, undoing
 from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.rules import Action, Balance, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -126,15 +126,16 @@ def take_back(
     location: str,
     *,
     values: Mapping[UUID, Decimal | None],
+    came_at: Mapping[UUID, int],
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Do what `send` does, and leave each stock's value as if these goods had never arrived.
 
-    A stock that keeps changing loses just the `values`. Raises `OutcomeUnknown`.
+    A stock that keeps changing, or whose count has written them off, loses just the `values`. Raises `OutcomeUnknown`.
     """
     operations = {
-        product_id: replace(operation, flow=Flow.PURCHASES)
+        product_id: replace(operation, flow=Flow.PURCHASES, came_at=came_at.get(product_id))
         for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
     }
     waiting = {} if _may_be_forgotten(since) else operations
@@ -142,6 +143,7 @@ def take_back(
         planned = {
             key: undoing.plan(stock, waiting[key], balances.read_back(stock, since=None))
             for key, stock in balances.find_many(waiting, location).items()
+            if not Balance.of(stock).count_written_off(came_at.get(key))
         }
         done = balances.run_together(balances.locate(planned, location))
         waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}

@@ -82,6 +82,7 @@ class Operation:
     once even if a drain has deleted its row.
     `flow` is given if the reason does not tell it. An `undo` holds only for the `expected_version`. The `average` is
     for units that come into an empty stock. The writer replaces it by the stock's own, if there is one.
+    `came_at` is the version that booked units which never came. A sending of those leaves a later count as it is.
     """
 
     action: Action
@@ -105,6 +106,7 @@ class Operation:
     flow: Flow | None = None
     undo: Undo | None = None
     average: Lot | None = None
+    came_at: int | None = None
     product: Product | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -151,6 +153,10 @@ class Balance:
     def available(self) -> int:
         """Units that can still be sold."""
         return self.on_hand - self.reserved
+
+    def count_written_off(self, came_at: int | None) -> int:
+        """Return the missing units, if the stock was counted after this version."""
+        return self.missing.units if came_at is not None and self.counted > came_at else 0
 
 
 @dataclass(frozen=True)
@@ -201,7 +207,8 @@ class Decision:
     `refusal` is done, now or before. `state` and `held` are to be recorded for the operation. `value` is that
     of the units that it took or brought, now or before. `opening_value` is what it has valued the other units at.
     A taking makes two versions, and `reserving` is the first. So does a delivery of which units were sold ahead, and
-    `already_sold` is the second. `parts` are those that the reason does not tell.
+    `already_sold` is the second. A correction first reverses a count's write-off, also in `reserving`.
+    `parts` are those that the reason does not tell.
     """
 
     operation: Operation
@@ -258,6 +265,10 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
         if balance.drained > operation.history.max_drained:
             return Decision(operation, balance, Refusal.FORGOTTEN)
         reservation = operation.history.last
+    if (units := min(operation.quantity, balance.count_written_off(operation.came_at))) > 0:
+        finding = Operation(Action.ADJUST, operation.operation_id, units, reason="FOUND", made_by=operation.made_by)
+        found = _with_value(balance, _accept(balance, finding, delta=units))
+        return replace(decide(found.after, replace(operation, came_at=None), reservation), reserving=found)
     decision = _decide_units(balance, operation, reservation)
     if decision.changes:
         return _with_already_sold(_with_value(balance, decision))

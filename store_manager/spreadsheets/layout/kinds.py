@@ -55,7 +55,7 @@ _CUSTOMER_FIELDS = ("name", "first_name", "email", "phone", "tax_exemption", "ex
 _OFFER_FIELDS = ("name", "supplier", "supplier_sku", "lead_days", "contact", "email", "phone", "address")
 _PURCHASE_FIELDS = (
     *("name", "variant_id", "order", "supplier", "order_status", "location", "expected_on"),
-    *("quantity", "received", "rejected", "discount_rate", "freight"),
+    *("quantity", "received", "rejected", "free", "discount_rate", "freight"),
 )
 _CARD_FIELDS = ("card_code", "opening_balance", "currency", "card_status", "cancelled_at", "expires_at")
 KINDS = {

@@ -11,7 +11,7 @@ from store_manager.services.common.texts import fold
 from store_manager.spreadsheets.formats.encodings import mend
 
 PURCHASING_FIELDS = (
-    *("order_status", "expected_on", "variant_id", "rejected", "discount_rate", "freight"),
+    *("order_status", "expected_on", "variant_id", "rejected", "free", "discount_rate", "freight"),
     *("lead_days", "contact", "address", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets"),
 )
 """Only some kinds of files know these by their names."""

@@ -149,9 +149,10 @@ class PurchaseReader(_OrderReader):
         if item and not units and not row.line.refused:
             raise Skip("no_value")
         received = self._read_received(row, status, units)
+        counts = {"received": received, "free": min(self.count(row, "free"), received)}
         row.values.clear()
         row.put("number", row.get("order") if "order" in self.layout.fields else self.hints.reference)
-        row.put("items", item and [item | {"quantity": units} | ({"received": received} if received else {})])
+        row.put("items", item and [item | {"quantity": units} | {name: one for name, one in counts.items() if one}])
         row.put("status", SENT if status == _PARTLY else status)
         row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
         if "supplier" not in row.values:

@@ -31,7 +31,7 @@ AMOUNTS = (
 )
 COUNTS = (
     *("on_hand", "received", "quantity", "low_stock_at", "price_per", "new_count", "cases", "case_size"),
-    *("rejected", "lead_days", "pack_size", "pack_units", "discount_rate", "points"),
+    *("rejected", "free", "lead_days", "pack_size", "pack_units", "discount_rate", "points"),
 )
 TIMES = ("sale_from", "sale_until", "counted_at", "sold_at", "expires_at", "expected_on")
 FLAGS = (

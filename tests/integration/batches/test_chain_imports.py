@@ -176,6 +176,20 @@ def test_past_sales_count_once_at_their_shops_also_after_an_import_without_shops
     assert (locations_of(f"{word}a"), locations_of(f"{word}b")) == ([], ["main"])
 
 
+def test_free_units_of_an_exported_purchase_order_stay_free(client, command, mug, word):
+    supplier = client.post("/suppliers", json={"name": word}).json["supplier_id"]
+    item = {"product_id": mug, "quantity": 10, "unit_cost": "6"}
+    order = client.post("/purchase-orders", json={"supplier_id": supplier, "items": [item]}).json
+    url = f"/purchase-orders/{order['purchase_order_id']}"
+    client.post(f"{url}/dispatch")
+    client.post(f"{url}/arrivals", json={"items": [item | {"quantity": 8, "free": 2}]})
+    content = client.get(f"/purchase-orders?supplier_id={supplier}", headers={"Accept": "text/csv"}).text
+    command("import", "--yes", content=content.replace(order["number"], word))  # as from another store
+    assert held(client, mug) == (20, "96.00")
+    orders = client.get(f"/purchase-orders?supplier_id={supplier}").json["purchase_orders"]
+    assert [one["items"][0]["outstanding"] for one in orders] == [2, 2]
+
+
 def test_exported_purchase_orders_come_in_with_their_quantities_but_never_twice(client, command, mug, word):
     supplier = client.post("/suppliers", json={"name": word}).json["supplier_id"]
     items = [{"product_id": mug, "quantity": 4, "unit_cost": "2.50"}]

@@ -110,6 +110,91 @@ def test_late_freight_reaches_the_units_that_are_left(api):
     }
 
 
+def test_freight_stays_with_the_units_that_came(api):
+    tea = new_goods(10)
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    order.post("arrivals", item(tea, 10), freight=3)
+    order.post("freight", freight=10)
+    assert line(order.post("corrections", item(tea, 9)), "arrived_value") == ("17.00",)
+    assert line(order.post("corrections", item(tea, 1)), "arrived_value") == ("0.00",)
+    assert held(tea) == (10, "10.00")
+    assert "revaluations" not in books(api, tea, order)
+
+
+def test_a_correction_takes_back_no_more_than_the_shop_has_kept(api):
+    tea = new_goods(cost=None)
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    order.post("arrivals", item(tea, 5))
+    order.post("arrivals", item(tea, 5, unit_cost=6))
+    order.post("returns", item(tea, 5))
+    order.post("corrections", item(tea, 5))
+    assert books(api, tea, order) == {"purchases": "25.00", "supplier_returns": "-25.00"}
+
+
+@pytest.mark.parametrize(("before", "came"), [(0, 1), (20, 1), (20, 0), (0, 0)])
+def test_a_count_stands_when_the_arrival_before_it_is_corrected(api, before, came):
+    tea = new_goods(before, cost="4.00")
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    order.post("arrivals", item(tea, 10))
+    api.call("PUT", f"/stocks/{tea}", quantity=before + came)
+    assert line(order.post("corrections", item(tea, 10 - came)), "arrived", "outstanding") == (came, 10 - came)
+    assert held(tea) == (before + came, f"{4 * (before + came)}.00")
+    assert not {"losses", "revaluations"} & set(books(api, tea, order))
+
+
+def import_arrival(api, order, *items):
+    lines = [{"number": order.draft["number"], "items": items}]
+    batch = api.call("POST", "/batches/arrivals", lines=lines, status=207)
+    assert batch["lines"][0]["problem"] is None
+    return f"/batches/{batch['batch_id']}"
+
+
+def test_a_file_brings_the_units_that_are_outstanding(api):
+    tea = new_goods(cost=None)
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    order.post("arrivals", item(tea, 10, free=2))
+    order.post("corrections", item(tea, 4))
+    order.post("returns", item(tea, 3), replace=True)
+    import_arrival(api, order, item(tea, 7))
+    assert (order.read()["status"], held(tea)[0]) == ("CLOSED", 12)
+
+
+def test_an_undone_arrival_leaves_neither_its_cost_nor_its_freight(api):
+    tea = new_goods(10)
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    batch = import_arrival(api, order, item(tea, 5))
+    order.post("freight", freight=10)
+    api.call("DELETE", batch, status=207)
+    assert held(tea) == (10, "10.00")
+    order.post("arrivals", item(tea, 5))
+    api.call("DELETE", import_arrival(api, order, item(tea, 5, unit_cost=400)), status=207)
+    order.post("corrections", item(tea, 2))
+    assert held(tea) == (13, "22.00")
+    assert "revaluations" not in books(api, tea, order)
+
+
+def test_a_cost_that_was_corrected_is_not_the_last_price(api):
+    tea, supplier_id = new_goods(cost=None), new_supplier(api)
+    order = purchase(api, item(tea, 10, unit_cost=4), supplier_id=supplier_id).sent()
+    order.post("arrivals", item(tea, 5))
+    order.post("arrivals", item(tea, 5, unit_cost=400))
+    order.post("corrections", item(tea, 5))
+    assert line(purchase(api, item(tea, 1), supplier_id=supplier_id).draft, "unit_cost") == ("4.00",)
+
+
+def test_the_chain_reorders_what_all_its_locations_lack(api):
+    supplier_id = new_supplier(api)
+    levels = {"reorder_points": {"north": 20}, "reorder_targets": {"north": 50}}
+    tea = new_goods(40, supplier=api.get(f"/suppliers/{supplier_id}")["name"], **levels)
+    api.sell(item(tea, 30))
+    transfer(api, item(tea, 6)).sent().post("arrivals", item(tea, 2))
+    purchase(api, item(tea, 5), location="north").sent()
+    [one] = api.get(f"/reorder-suggestions?supplier_id={supplier_id}&location=all")["suggestions"]
+    names = ("available", "incoming", "sold", "sent", "point", "target", "quantity")
+    assert [one[name] for name in names] == [6, 9, 30, 0, 20 + 14, 50 + 44, 79]
+    api.call("POST", "/reorder-suggestions/draft", supplier_id=supplier_id, location="all", status=400)
+
+
 def test_both_shops_see_a_loss_until_the_box_turns_up(api):
     tea = new_goods(10, cost="4.00")
     box = transfer(api, item(tea, 5)).sent()
@@ -150,7 +235,7 @@ def test_a_warehouse_reorders_what_it_sent_at_the_last_price_from_a_renamed_supp
     for name in (old, f"New {old}"):
         api.call("PATCH", f"/products/{tea}", supplier=name)
         [one] = api.get(f"/reorder-suggestions?supplier_id={supplier_id}")["suggestions"]
-        assert (one["sent"], one["quantity"], one["unit_cost"]) == (10, 15, "4.00")
+        assert (one["sent"], one["quantity"], one["unit_cost"], one["supplier"]) == (10, 15, "4.00", f"New {old}")
     assert line(api.call("POST", "/reorder-suggestions/draft", supplier_id=supplier_id), "unit_cost") == ("4.00",)
     assert api.call("PATCH", url, name=old)["former_names"] == [f"New {old}"]
 

@@ -82,6 +82,7 @@ def purchases(shop):
     item = {"product_id": shop.product(), "quantity": 5, "received": 1, "unit_cost": 2}
     vary = {"number": f"{shop.word}b", "supplier": "Nobody", "location": "north", "status": "CLOSED", "note": "By van"}
     vary |= {"expected_on": "2030-01-01", "freight": 3, "items.quantity": 6, "items.received": 2, "items.unit_cost": 3}
+    vary |= {"items.free": 1}
     line = {"number": shop.word, "supplier": shop.word, "items": [item]}
     return batch("purchases", line, vary, orders_of_a_supplier(shop))
 

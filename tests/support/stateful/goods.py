@@ -37,6 +37,7 @@ class Stock(Lot):
     changes: list = field(default_factory=list)  # those that were not undone
     missing: Lot = field(default_factory=Lot)  # written off, and may turn up
     sold_ahead: int = 0
+    counts: int = 0
     moves: int = 0
     is_value_predicted: bool = True
 
@@ -125,7 +126,8 @@ class Transfer(Document):
 class Purchase(Document):
     unit_cost: str
     was_closed: bool = False  # by a person, not by its last unit
-    came: dict = field(default_factory=dict)  # by product, the lots of its arrivals that were not corrected
+    came: dict = field(default_factory=dict)  # by product, for each arrival: what came, what stays, and the freight
+    counts: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
     SHOWN = ("arrived", "returned")
 
     def receive(self, shop, body):
@@ -138,8 +140,10 @@ class Purchase(Document):
             arrived = self.lot("arrived", product_id)
             require(body.get("allow_more") or units <= self.outstanding(product_id), TOO_MANY)
             arrived.add(units, value + freight)
-            self.came.setdefault(product_id, []).append(Lot(units, value + freight))
-            shop.stock(product_id, self.location).deliver(units, value + freight)
+            self.came.setdefault(product_id, []).append((Lot(units, value), Lot(units, value), freight))
+            stock = shop.stock(product_id, self.location)
+            stock.deliver(units, value + freight)
+            self.counts[product_id] = stock.counts
         if not any(map(self.outstanding, self.ordered)):
             self.status = "CLOSED"
 
@@ -153,11 +157,11 @@ class Purchase(Document):
     def cost_of(self, key, units):
         return (self.kept(key) if self.kept(key).value >= 0 else replace(self.lot("arrived", key))).take(units)
 
-    def leaving(self, shop, body):
+    def leaving(self, shop, body, found=lambda _: 0):
         require(self.status != "DRAFT", STATE_CONFLICT)
         back = units_of(body["items"]).items()
         require(all(units <= self.kept(key).units for key, units in back), TOO_MANY)
-        require(all(units <= shop.available(key, self.location) for key, units in back), "STOCK_SHORT")
+        require(all(units <= shop.available(key, self.location) + found(key) for key, units in back), "STOCK_SHORT")
         return back
 
     def reopen(self):
@@ -175,12 +179,19 @@ class Purchase(Document):
         self.reopen()
 
     def correct(self, shop, body):
-        for key, units in self.leaving(shop, body):
-            left = units
-            for lot in reversed(self.came[key]):
-                taken = min(left, lot.units)
-                self.lot("arrived", key).add(-taken, -lot.take(taken))
-                left -= taken
+        def written_off(key):
+            stock = shop.stock(key, self.location)
+            return stock.missing.units if stock.counts > self.counts[key] else 0
+
+        for key, units in self.leaving(shop, body, written_off):
+            left, value, kept = units, 0, self.kept(key)
+            for came, lot, freight in reversed(self.came[key]):
+                if taken := min(left, lot.units):
+                    part = lot.value - replace(came).take(lot.units - taken)
+                    lot.add(-taken, -part)
+                    left, value = left - taken, value + part + (0 if lot.units else freight)
+            self.lot("arrived", key).add(-units, -(kept.value if units == kept.units else min(value, kept.value)))
+            shop.stock(key, self.location).correct(min(units, written_off(key)))
             shop.send_away(key, self.location, units)
             shop.stock(key, self.location).is_value_predicted = False
         self.reopen()

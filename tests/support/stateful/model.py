@@ -210,7 +210,7 @@ class Shop:
         if kind == "counts":
             if delta > 0:  # what was sold ahead had been missing
                 stock.missing.take(min(stock.sold_ahead, stock.missing.units))
-            stock.was_counted, stock.sold_ahead = True, 0
+            stock.was_counted, stock.sold_ahead, stock.counts = True, 0, stock.counts + 1
         outcome, turned_up = "changed" if delta else "unchanged", max(missing - stock.missing.units, 0)
         stock.changes.append(
             Change(kind, product_id, before, stock.units, outcome, None, value, delta, turned_up, stock.moves)

@@ -69,13 +69,20 @@ export function withTerms(line, supplierNames, lastPaid) {
 export function lastPrices(orders) {
   const paid = orders.flatMap(({ steps, items }) => {
     const kept = new Set(items.filter((line) => line.arrived > line.returned).map((line) => line.product_id));
-    return steps.flatMap((step) =>
-      step.items
-        .filter(
-          (item) => kept.has(item.product_id) && Number(item.unit_cost) && Number(item.quantity) > Number(item.free),
-        )
-        .map((item) => ({ ...item, at: String(step.made_at) })),
-    );
+    /** @type {Map<string, number>} The units that later steps have corrected, by product. */
+    const corrected = new Map();
+    return [...steps]
+      .reverse()
+      .flatMap((step) =>
+        step.items.flatMap((item) => {
+          const [units, gone] = [Number(item.quantity), corrected.get(item.product_id) ?? 0];
+          const change = step.action === "CORRECTION" ? units : step.action === "ARRIVAL" ? -units : 0;
+          corrected.set(item.product_id, Math.max(gone + change, 0));
+          const isPaid = kept.has(item.product_id) && Number(item.unit_cost) && units - gone > Number(item.free);
+          return isPaid ? [{ ...item, at: String(step.made_at) }] : [];
+        }),
+      )
+      .reverse();
   });
   return new Map(paid.sort((a, b) => a.at.localeCompare(b.at)).map((one) => [one.product_id, String(one.unit_cost)]));
 }
