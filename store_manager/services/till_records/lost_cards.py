@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import gift_cards as card_rows
 from store_manager.models.changes import CODE_REPLACED
 from store_manager.models.gift_cards import LIMIT, NEW_CODE, OPENING, CardOperation
-from store_manager.models.till_records import CARD_SHORT
+from store_manager.models.till_records import CARD_SHORT, LIMIT_RAISED
 from store_manager.money import ZERO
 from store_manager.services.indexes import change_log
 from store_manager.services.money import accounts, card_bookings, gift_cards, payouts
@@ -91,7 +91,7 @@ def apply_to_account(user_id: UUID, operation: CardOperation) -> set[str]:
         raised = accounts.change_limit(known, known.limit + lacking).replace(at=operation.at)
         gift_cards.apply_once(known.card_id, ADVANCE + key, lambda _: raised, **terms)
     gift_cards.apply_once(known.card_id, key, lambda _: operation.replace(), **terms)
-    return {CARD_SHORT} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()
+    return {LIMIT_RAISED} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()
 
 
 def apply(card_id: UUID, operation: CardOperation) -> set[str]:

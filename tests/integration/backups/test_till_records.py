@@ -279,6 +279,11 @@ def test_an_account_has_the_same_debt_and_terms_as_before_the_loss(story):
     ]
 
 
+def test_a_limit_that_had_to_be_raised_is_reported_with_the_sale_and_its_return(story):
+    raised = [one for one in with_outcome(story, "BOOKED") if "LIMIT_RAISED" in one["remarks"]]
+    assert [(one["till"], one["receipt_number"]) for one in raised] == [("side", 15), ("side", 16)]
+
+
 def test_a_restore_keeps_the_id_of_the_store_also_if_the_backup_has_none(story):
     lost, empty, restored = story.store_ids
     assert restored == lost != empty
