@@ -94,7 +94,8 @@ def phone(link: str) -> Iterator[Chrome]:
         page.get(link)
         until(lambda: page.find_elements(By.CSS_SELECTOR, "main button"))
         page.find_element(By.CSS_SELECTOR, "main button").click()
-        until(lambda: page.find_elements(By.CSS_SELECTOR, "main a[href*='/counter']"))
+        # A first owner is offered the set-up of a till, with a link past it.
+        until(lambda: page.find_elements(By.CSS_SELECTOR, "main a[href*='/counter'], main a[href*='/office']"))
         yield page
     finally:
         page.quit()
