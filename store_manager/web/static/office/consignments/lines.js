@@ -75,9 +75,9 @@ export function lastPrices(orders) {
       .reverse()
       .flatMap((step) =>
         step.items.flatMap((item) => {
-          const [units, gone] = [Number(item.quantity), corrected.get(item.product_id) ?? 0];
+          const [units, gone] = [Number(item.quantity), corrected.get(String(item.product_id)) ?? 0];
           const change = step.action === "CORRECTION" ? units : step.action === "ARRIVAL" ? -units : 0;
-          corrected.set(item.product_id, Math.max(gone + change, 0));
+          corrected.set(String(item.product_id), Math.max(gone + change, 0));
           const isPaid = kept.has(item.product_id) && Number(item.unit_cost) && units - gone > Number(item.free);
           return isPaid ? [{ ...item, at: String(step.made_at) }] : [];
         }),
