@@ -164,7 +164,7 @@ def _overvalue(planted):
         (_receive_with(lambda units, value: (units, value + Decimal("0.01"))), Code.CONSIGNMENT_MOVEMENT_WRONG),
         (_receive_twice, Code.CONSIGNMENT_MOVEMENT_WRONG),
         (_overvalue, Code.CONSIGNMENT_WRONG),
-        (lambda planted: planted.setattr(settling, "move_stock", lambda _: []), Code.CONSIGNMENT_UNMOVED),
+        (lambda planted: planted.setattr(settling, "move_stock", lambda *_: []), Code.CONSIGNMENT_UNMOVED),
         (lambda planted: planted.setattr(settling, "settle", lambda one: one), Code.CONSIGNMENT_LEFT),
     ],
 )

@@ -108,7 +108,7 @@ def test_photos_offline_sales_expiry_and_undo_have_events_for_the_roles_that_may
     assert news(lambda: None) == {stock}
 
 
-@pytest.mark.parametrize(("skipped", "result"), [("move_stock", lambda _: []), ("settle", lambda one: one)])
+@pytest.mark.parametrize(("skipped", "result"), [("move_stock", lambda *_: []), ("settle", lambda one: one)])
 def test_a_purchase_order_and_its_repair_by_the_audit_have_events(api, news, monkeypatch, skipped, result):
     item = new_item()
     news()
