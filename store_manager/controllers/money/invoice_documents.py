@@ -14,7 +14,7 @@ from store_manager.controllers.money.money_fields import write_rate
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.errors import Conflict
 from store_manager.http.html import read_texts
-from store_manager.models.invoices import QUOTE
+from store_manager.models.invoices import CREDIT_NOTE, QUOTE
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -57,13 +57,16 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
         exact = max(places, -int(value.normalize().as_tuple().exponent))
         return f"{value:,.{exact}f}".translate(separators)
 
+    notes = _list_notes(invoice, language)
+    if invoice.kind == CREDIT_NOTE:  # the buyer has nothing to pay; France's rules demand these notes only of its XML
+        notes = [(subject, text) for subject, text in notes if subject not in _FRENCH_NOTES]
     return render_template(
         "invoice.html",
         invoice=invoice,
         language=language,
         paper=paper or ("letter" if invoice.seller.country in _LETTER_COUNTRIES else "a4"),
         texts=texts,
-        notes=_list_notes(invoice, language),
+        notes=notes,
         large_units=LARGE_UNITS,
         money=write_amount,
         quantity=partial(write_quantity, language=language),

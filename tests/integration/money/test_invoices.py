@@ -84,6 +84,15 @@ def test_missing_details_are_named_and_use_no_number(api, item):
     assert issue(api, sale)["sequence"] == before["sequence"] + 1
 
 
+def test_a_french_credit_note_prints_no_terms_of_payment(api, item):
+    sale = api.sell(item)
+    invoice = issue(api, sale)
+    api.on(sale, "returns", items=[one(item)])
+    note = api.on(sale, "invoices", entry=2)
+    assert ["pénalités de retard" in page_of(api, each, "") for each in (invoice, note)] == [True, False]
+    assert "pénalités de retard" in api.request("GET", f"/invoices/{note['number']}.xml").text
+
+
 def test_each_refund_has_a_credit_note_that_names_the_invoice(api, item):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
