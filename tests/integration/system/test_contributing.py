@@ -45,7 +45,7 @@ CHOSEN = "aisles or prices or models or reference or sample"
 GUARDS = (
     "tests/tools/benchmarks/test_partition_sizes.py",
     "tests/tools/docs/test_docs.py::test_the_architecture_documents_name_every_table",
-    "tests/tools/docs/test_docs.py::test_the_tables_of_the_api_have_every_call",
+    "tests/tools/docs/test_docs.py::test_the_table_of_the_api_has_every_resource",
     "tests/tools/docs/test_postman.py",
     "tests/unit/access/test_access.py::test_every_role_may_use_what_is_listed_and_nothing_else",
     "tests/unit/access/test_access.py::test_a_store_without_keys_asks_nobody",

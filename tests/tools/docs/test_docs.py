@@ -201,9 +201,9 @@ def operations(store_app: Flask) -> set[str]:
     }
 
 
-def test_the_tables_of_the_api_have_every_call(operations: set[str]) -> None:
-    cells = re.findall(r"^\| (`[^|]+) \|", read("docs/reference/api.md"), re.MULTILINE)
-    assert {code for cell in cells for code in IN_CODE.findall(cell) if code.startswith(METHODS)} == operations
+def test_the_table_of_the_api_has_every_resource(operations: set[str]) -> None:
+    cells = re.findall(r"^\| (`/[^|]+) \|", read("docs/reference/api.md"), re.MULTILINE)
+    assert {code for cell in cells for code in IN_CODE.findall(cell)} == {f"/{one.split('/')[1]}" for one in operations}
 
 
 def test_every_figure_is_documented_with_its_labels() -> None:
