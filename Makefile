@@ -134,7 +134,7 @@ DOCS_EXTRA := import tomllib; print(*tomllib.load(open("pyproject.toml", "rb"))[
 .PHONY: lock
 lock: $(INSTALLED)  ## Renew requirements*.lock after a change of pyproject.toml
 	@$(LOCK) --all-build-deps --extra=jmx --output-file=requirements.lock pyproject.toml
-	@$(LOCK) --all-build-deps --extra=lab --extra=management --extra=dev --constraint=requirements.lock --output-file=requirements-dev.lock pyproject.toml
+	@$(LOCK) --all-build-deps --extra=lab --extra=management --extra=parquet --extra=dev --constraint=requirements.lock --output-file=requirements-dev.lock pyproject.toml
 	@$(BIN)/python -c '$(DOCS_EXTRA)' | $(LOCK) --output-file=requirements-docs.lock -
 	@echo 'psycopg[binary,pool]' | $(LOCK) --output-file=$(SHOPS)/bare_server.lock -
 	@echo saxonche | $(LOCK) --output-file=tests/drills/saxon.lock -

@@ -31,7 +31,7 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "keys": ("keys", "Create, list and revoke access keys."),
     "sample": ("sample", "Load sample data: five products, or a whole shop."),
     "import": ("spreadsheets", "Import products, stock, prices or customers from a spreadsheet."),
-    "export": ("spreadsheets", "Export products, stock, prices or customers to a spreadsheet."),
+    "export": ("spreadsheets", "Export products, stock, prices, customers or sales."),
     "recover": ("recover", "Finish orders that a crash interrupted."),
     "audit": ("audit", "Check every invariant of a running store."),
     "backup": ("backups", "Back up a running store into one file."),

@@ -9,15 +9,16 @@ from collections import Counter
 from contextlib import ExitStack, closing, contextmanager
 from datetime import UTC
 from functools import partial
+from importlib.util import find_spec
 from pathlib import Path
 from shlex import quote
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
 
 from store_manager import logs
-from store_manager.cli import import_questions
+from store_manager.cli import CommandMissing, import_questions
 from store_manager.cli.import_reports import count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.database import connections
@@ -34,7 +35,7 @@ from store_manager.services.customers import users
 from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import locations, regions, shop
 from store_manager.services.stock import stock_lists
-from store_manager.services.upkeep import currency_changes
+from store_manager.services.upkeep import backup_records, currency_changes
 from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
@@ -436,13 +437,43 @@ def _undo_one(batch_id: Any) -> Batch:
 
 
 @click.command()
-@click.argument("what", type=click.Choice(list(own_exports.COLUMNS)))
-@click.argument("file", type=click.File("wb", atomic=True), default="-")
-def export(what: str, file: BinaryIO) -> None:
+@click.argument("what", type=click.Choice([*own_exports.COLUMNS, "sales"]))
+@click.argument("target", metavar="[FILE|FOLDER]", type=click.Path(readable=False, allow_dash=True), default="-")
+@click.pass_context
+def export(context: click.Context, what: str, target: str) -> None:
     """Write WHAT into FILE: .xlsx for a workbook, else CSV; without FILE, print it.
 
     `store-manager import` reads it back to the same values.
+
+    `export sales FOLDER` writes a Parquet file for each month instead. Later runs write only the months that changed.
     """
+    if what == "sales":
+        _export_sales(target)
+    else:
+        _export_sheet(what, cast("BinaryIO", click.File("wb", atomic=True).convert(target, None, context)))
+
+
+def _export_sales(folder: str) -> None:
+    if folder in ("-", "") or Path(folder).suffix.lower() in (".csv", ".xlsx", ".parquet"):
+        raise click.UsageError("Name a folder: the sales are written as a Parquet file for each month")
+    if find_spec("duckdb") is None:
+        raise CommandMissing(
+            "`export sales` needs DuckDB, which this installation lacks: install store-manager[parquet]"
+        )
+    from store_manager.spreadsheets import sales_folders  # noqa: PLC0415 - it needs the extra
+
+    settings, counts = load(), Counter[str]()
+    with _connected(settings):
+        backup_records.require_finished_restore()
+        for name, outcome in sales_folders.update(Path(folder), regions.timezone_of(settings)):
+            counts[outcome] += 1
+            if outcome != sales_folders.UNCHANGED:
+                click.echo(f"{name}: {outcome}")
+    summary = ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items())
+    click.echo(f"Months in {folder}: {summary}" if counts else "The store has no sales yet.")
+
+
+def _export_sheet(what: str, file: BinaryIO) -> None:
     is_workbook = str(getattr(file, "name", "")).lower().endswith(".xlsx")
     read_rows, key = _SOURCES[what]
     with _connected(load()):

@@ -1,0 +1,137 @@
+"""What each order sold of each product, month by month. The lines add up to the reports."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import UTC, date, datetime
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager import clocks
+from store_manager.dao import chunks, sales_sums
+from store_manager.models.locations import MAIN
+from store_manager.models.orders import SALE_STATUSES
+from store_manager.services.common import restores
+from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW
+from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money
+from store_manager.services.reports.sales import DayRange, sum_with_write_offs
+from store_manager.services.shop import locations, shop
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+    from datetime import tzinfo
+    from decimal import Decimal
+
+    from store_manager.models.orders import Order
+
+
+class SalesLine(NamedTuple):
+    """What one order sold of one product, less what came back. Packs count as units of their base product."""
+
+    order_id: UUID
+    order_number: str
+    day: date
+    """The day in the reports on the whole chain."""
+    local_time: datetime
+    """The time on the location's clock."""
+    utc_time: datetime
+    location: str
+    clerk: str | None
+    customer_id: UUID | None
+    product_id: UUID
+    sku: str
+    name: str
+    quantity: int
+    unit: str | None
+    is_sale: bool
+    """Whether the line makes its order count in the reports' number of orders."""
+    currency: str
+    revenue: Decimal
+    costed_revenue: Decimal
+    cost: Decimal | None
+    written_off: Decimal
+
+
+@dataclass
+class Month:
+    """A calendar month of the main location. `timezones` has the time zone of each location."""
+
+    first: date
+    timezones: Mapping[str, tzinfo]
+    is_final: bool = False
+    """Whether the lines that were read stay right for as long as `read_version` returns what it did before."""
+
+    @property
+    def days(self) -> DayRange:
+        """The days of the month, in the whole chain."""
+        last = (self.first + 31 * periods.DAY).replace(day=1) - periods.DAY
+        return DayRange(self.first, last, self.timezones[MAIN])
+
+    def read_version(self) -> str:
+        """Return a text that changes when the month's lines do. Call it before `read_lines`.
+
+        It relies on the rules of `services.indexes.sales_sums`. The totals reveal a restored snapshot of the nodes,
+        which the store does not record.
+        """
+        now, (start, end) = clocks.now(), self.days.bounds
+        changed_at = max(map(_find_last_change, periods.cut(start, end)))
+        self.is_final = now > max(end + CLOSED_AFTER + MAX_CLOCK_SKEW, changed_at)
+        sold = tallies.total(sum_with_write_offs(Dimension.TIME, self.days).values())
+        zones = sorted((code, str(zone)) for code, zone in self.timezones.items() if zone != self.timezones[MAIN])
+        return f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}"
+
+    def read_lines(self) -> Iterator[SalesLine]:
+        """Yield the lines in the order of their time. An order that is not settled makes the month not final."""
+        start, end = self.days.bounds
+        for day in sorted(sales_sums.find_days(start.date(), end.date())):
+            placed_at = dict(sales_sums.list_orders([day], start, end, sales_sums.NO_LIMIT))
+            for ids in chunks.split(sorted(placed_at, key=lambda key: (placed_at[key], key)), sales_sums.MAX_KEYS):
+                found = {order.head.order_id: order for order in sales_sums.find_orders(ids)}
+                for order in filter(None, map(found.get, ids)):
+                    self.is_final &= bool(order.head.settled)
+                    if order.head.status in SALE_STATUSES:
+                        yield from self._list_lines(order, placed_at[order.head.order_id])
+
+    def _list_lines(self, order: Order, placed_at: datetime) -> Iterator[SalesLine]:
+        head, sums = order.head, tallies.tally_order(order, placed_at)
+        timezone = self.timezones.get(order.location, self.timezones[MAIN])
+        for key, sold in sums[Dimension.PRODUCT].items():
+            [by_clerk] = sums[Dimension.CLERK].values()
+            sku, name, *unit = sold.label
+            yield SalesLine(
+                order_id=head.order_id,
+                order_number=order.number,
+                day=clocks.day_of(placed_at, self.timezones[MAIN]),
+                local_time=placed_at.replace(tzinfo=UTC).astimezone(timezone).replace(tzinfo=None),
+                utc_time=placed_at,
+                location=order.location,
+                clerk=by_clerk.label,
+                customer_id=head.user_id,
+                product_id=UUID(key),
+                sku=sku,
+                name=name,
+                quantity=sold.units,
+                unit=unit[0] if unit else None,
+                is_sale=bool(sold.orders),
+                currency=head.currency,
+                revenue=to_money(sold.revenue),
+                costed_revenue=to_money(sold.costed_revenue),
+                cost=None if sold.cost is None else to_money(sold.cost),
+                written_off=to_money(sold.written_off),
+            )
+
+
+def list_months(store_timezone: tzinfo) -> list[Month]:
+    """Return the months that may have orders, oldest first."""
+    timezones = {one.location: locations.timezone_of(one.location, store_timezone) for one in shop.read().all_locations}
+    firsts = set()
+    for day in sales_sums.find_days(date.min, date.max):
+        start, end = clocks.bounds_of_day(day, UTC)
+        firsts |= {clocks.day_of(at, timezones[MAIN]).replace(day=1) for at in (start, end - periods.QUARTER_HOUR)}
+    return [Month(first, timezones) for first in sorted(firsts)]
+
+
+def _find_last_change(period: periods.Period) -> datetime:
+    stored = sales_sums.find(period.length, [period.span], Dimension.TIME, period.start, period.end)
+    return max((row.changed_at or EPOCH for row in stored.get(period.start, [])), default=EPOCH)
