@@ -7,6 +7,29 @@ job_style() {
     begin_aside check_postman
     make --no-print-directory lint
     end_aside
+    check_openapi
+    check_workflows
+}
+
+check_openapi() {
+    say 'The OpenAPI document'
+    npm --prefix .ci/redocly ci --ignore-scripts --no-progress --loglevel=error
+    .venv/bin/python -m tests.support.openapi "$work/openapi.json" --as-served
+    REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true \
+        .ci/redocly/node_modules/.bin/redocly lint --config .ci/redocly/redocly.yaml "$work/openapi.json"
+}
+
+check_workflows() { # Debian has no actionlint
+    say 'The workflows'
+    local PATH=$PATH:$work/actionlint/bin
+    if ! command -v actionlint >/dev/null && command -v micromamba >/dev/null; then
+        micromamba create --quiet --yes --prefix "$work/actionlint" --override-channels --channel conda-forge actionlint=1.7.12
+    fi
+    if command -v actionlint >/dev/null; then
+        actionlint .github/workflows/*.yml
+    else
+        summary+=('The workflows were not checked: install actionlint or micromamba')
+    fi
 }
 
 check_postman() {

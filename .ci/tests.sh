@@ -8,6 +8,7 @@ job_tests() {
     archive_classes
     run_tests quick --cassandra=embedded
     run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
+        tests/drills/drill_clients.py::test_a_generated_typescript_client_sells \
         "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
 }
 

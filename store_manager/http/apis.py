@@ -9,7 +9,7 @@ from flask import Flask, Response, render_template, url_for
 from flask_restx import Api
 
 from store_manager import __version__
-from store_manager.http import openapi
+from store_manager.http import groups, openapi
 from store_manager.http.access import SCHEME
 from store_manager.http.html import Page
 
@@ -70,7 +70,8 @@ class StoreApi(Api):
         """The Swagger document, with the path under which a proxy offers the API to this caller."""
         document = super().__schema__
         _declare_files(document["paths"])
-        return {**document, "basePath": self.base_path.rstrip("/") or "/"}
+        base_path = self.base_path.rstrip("/") or "/"
+        return {**document, "basePath": base_path, "x-tagGroups": groups.group(document["tags"])}
 
     def render_root(self) -> Response:
         """Answer `/` with the start page. Programs find the Swagger document by its `Link` header."""
@@ -96,6 +97,7 @@ def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
         version=__version__,
         title="Store Manager",
         description=DESCRIPTION,
+        license="MIT",
         doc="/swagger",
         authorizations=AUTHORIZATIONS,
     )

@@ -23,6 +23,7 @@ def convert(swagger: Json) -> Json:
         "info": swagger["info"],
         "servers": [{"url": swagger["basePath"]}],
         "tags": swagger["tags"],
+        "x-tagGroups": swagger["x-tagGroups"],
         "paths": {path: _convert_path(item) for path, item in swagger["paths"].items()},
         "components": {
             "schemas": {name: _convert_schema(schema) for name, schema in swagger["definitions"].items()},
@@ -62,6 +63,8 @@ def _describe_callback(model: str) -> Json:
     headers = ("webhook-id", "webhook-timestamp", "webhook-signature")
     content = {JSON_TYPE: {"schema": {"$ref": f"#/components/schemas/{model}"}}}
     return {
+        "summary": "Receive events",
+        "security": [],  # the signature takes the place of a key
         "parameters": [
             {"name": name, "in": "header", "required": True, "schema": {"type": "string"}} for name in headers
         ],

@@ -30,7 +30,7 @@ if __name__ == "__main__":
     target.parent.mkdir(exist_ok=True)
     with capture_logs():
         document = app.test_client().get("/openapi.json").json
-    for schemas, fields in ALWAYS_SET.items():
+    for schemas, fields in () if "--as-served" in sys.argv else ALWAYS_SET.items():
         for schema, field in product(schemas.split(), fields.split()):
             document["components"]["schemas"][schema]["properties"][field].pop("nullable", None)
     target.write_text(json.dumps(document), "utf-8")

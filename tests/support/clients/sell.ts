@@ -1,4 +1,4 @@
-// Places an order and uploads a file, with the types that openapi-typescript generates.
+// Places an order, makes a sale and uploads a file, with the types that openapi-typescript generates.
 
 import createClient from "openapi-fetch";
 import type { paths } from "./store.js";
@@ -9,6 +9,8 @@ const store = createClient<paths>({ baseUrl, headers: { Authorization: `Bearer $
 
 const order = await store.POST("/orders", { body: { items: [{ product_id, quantity: 2 }] } });
 const short = await store.POST("/orders", { body: { items: [{ product_id, quantity: 99 }] } });
+const sale = await store.POST("/sales", { body: { items: [{ product_id, quantity: 1 }], payments: [{ method: "CARD" }] } });
+if (sale.data?.status !== "FULFILLED") throw new Error(JSON.stringify(sale.error));
 const sheet = await store.POST("/spreadsheets", {
   body: "sku,name,price\nTV,Télé,1299.00\n",
   bodySerializer: (file) => file,

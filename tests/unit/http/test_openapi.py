@@ -61,3 +61,11 @@ def test_every_example_fits_its_schema(document):
     ]
     assert examples
     assert misfits == []
+
+
+def test_about_twenty_groups_have_each_tag_once_and_one_has_the_reports(document):
+    groups = {group["name"]: group["tags"] for group in document["x-tagGroups"]}
+    assert sorted(tag for tags in groups.values() for tag in tags) == sorted(tag["name"] for tag in document["tags"])
+    assert len(groups) <= 22
+    assert document["paths"]["/orders/reports/margins"]["get"]["tags"] == ["costs"]  # the module of generated clients
+    assert "costs" in groups["reports"]

@@ -1,0 +1,48 @@
+"""The groups in which the Swagger page shows the operations.
+
+Generated clients name their modules after the tags, so an operation keeps its tag. The documents list the groups as
+`x-tagGroups`, which `web/static/swagger.js` and Redoc read.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
+    "products": ("The products, also in bulk for a till", ("products", "catalogue")),
+    "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
+    "orders": ("Orders, from reservation to hand-over", ("orders",)),
+    "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),
+    "invoices": ("Invoices, credit notes and quotes", ("invoices",)),
+    "tills": ("Tills, their shifts, printers and cash drawers", ("tills", "printers")),
+    "gift-cards": ("Gift cards and store credit", ("gift-cards",)),
+    "promotions": ("Savings that the till gives by itself", ("promotions",)),
+    "users": ("The customers, their points and their accounts", ("users", "points", "accounts")),
+    "reports": (
+        "Sales, margins, stock and the journal",
+        ("reports", "breakdowns", "costs", "promotion-report", "stock reports", "roll-forward", "journal", "changes"),
+    ),
+    "purchases": (
+        "Suppliers, what to order, and purchase orders",
+        ("suppliers", "reorder-suggestions", "purchase-orders"),
+    ),
+    "transfers": ("Goods that go from one location to another", ("transfers",)),
+    "batches": ("Many changes in one request, and spreadsheets", ("batches", "spreadsheets")),
+    "shop": ("The shop's settings and locations", ("shop", "locations")),
+    "mails": ("Receipts, invoices, quotes and purchase orders by e-mail", ("mails",)),
+    "access": ("Access keys, staff, devices and sessions", ("keys", "staff", "devices", "session")),
+    "events": ("What has changed, as a feed or by webhooks", ("events", "webhooks")),
+    "backup": ("Backups, and the tills' records after a restore", ("backup", "restore")),
+    "health": ("The state of the service and its nodes, and the error codes", ("health", "cluster", "problems")),
+}
+"""The description and the tags of each group."""
+
+
+def group(tags: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the groups of a document's tags. A tag that `GROUPS` does not name is a group of its own."""
+    left = {tag["name"]: tag.get("description", "") for tag in tags}
+    groups = []
+    for name, (description, members) in GROUPS.items():
+        if present := [member for member in members if left.pop(member, None) is not None]:
+            groups.append({"name": name, "x-description": description, "tags": present})
+    return groups + [{"name": name, "x-description": description, "tags": [name]} for name, description in left.items()]
