@@ -489,6 +489,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("report_margins", 200, checks=("answer.margins.length > 0",)),
         Step("report_stock_value", 200),
         Step("report_inventory", 200, query={"limit": "20"}, checks=("answer.stocks.length > 0",)),
+        Step("report_unsold", 200, query={"days": "90", "limit": "20"}),
         Step("report_write_offs", 200, query={"limit": "20"}, checks=("answer.write_offs.length > 0",)),
         Step("report_roll_forward", 200, checks=("Number(answer.closing) > 0",)),
         Step("report_roll_forward_stocks", 200, query={"limit": "20"}, checks=("answer.stocks.length > 0",)),

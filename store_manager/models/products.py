@@ -267,8 +267,8 @@ class ProductListingDirectory(ListingDirectory):
 class LowStock(StoreModel):
     """Products with few available units, newest first. Serves: `GET /stocks/reports/low-stock`.
 
-    Scope: the bound that they are below. Plain, idempotent writes. A row may be outdated, so readers read the balance
-    itself.
+    Scope: the bound that they are below, and the location if it is a branch. Plain, idempotent writes. A row may be
+    outdated, so readers read the balance itself.
 
     Partition size: 1/16 of these products, one row each.
     """

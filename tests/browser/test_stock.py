@@ -1,7 +1,10 @@
 """Stock, deliveries and stocktakes in the back office, in a real browser."""
 
+from datetime import timedelta
+
 from selenium.webdriver import Keys
 
+from store_manager import clocks
 from tests.support.import_pages import on_hand
 from tests.support.sites import unique_barcode
 
@@ -115,3 +118,13 @@ def test_a_stocktake_keeps_what_is_sold_between_counting_and_booking(page, site)
     page.click("Undo")
     page.see("It is undone.")
     assert on_hand(site, product) == 60
+
+
+def test_the_buyer_finds_the_goods_that_do_not_sell(page, site, travel):
+    with travel.to(clocks.now() - timedelta(days=45)):
+        idle = site.product(quantity=7, cost="3.00")
+    page.open("/office#/reports/unsold")
+    page.see("All goods have sold, or arrived since.")
+    page.fill("Unsold for", "30 days")
+    assert "$21.00" in page.row(idle["name"])
+    page.check("report-unsold")

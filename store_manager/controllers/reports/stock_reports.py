@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
@@ -11,7 +13,7 @@ from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
 from store_manager.controllers.shop.location_fields import LocationField
-from store_manager.errors import field_error
+from store_manager.errors import ReportNotReady, field_error
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, DayField, FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
@@ -20,7 +22,7 @@ from store_manager.http.representations import Fields, Query, Representation, sh
 from store_manager.models import Product
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.reports import holdings, stock_value, write_offs
+from store_manager.services.reports import holdings, stock_value, unsold, write_offs
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.shop import locations
 
@@ -159,6 +161,29 @@ WRITE_OFFS = Representation(
 )
 WRITE_OFF_QUERY = page_query("WriteOffQuery", {**DAYS_QUERY.model, **_WHERE, **ONE_PRODUCT})
 
+UNSOLD_STOCK = Representation(
+    "UnsoldStock",
+    {
+        **STOCK,
+        **_valued("quantity", "value", "on_hand", "Units on hand"),
+        "estimated": FlagField(attribute="on_hand.is_estimated", description=_ESTIMATED, required=True),
+        "retired": FlagField(attribute="is_retired", description="True if it is no longer on sale", required=True),
+    },
+)
+UNSOLD = Representation(
+    "Unsold",
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        "stocks": list_of(UNSOLD_STOCK, "In no particular order", attribute="entries"),
+        NEXT: INVENTORY.model[NEXT],
+    },
+    rows=("stocks",),
+)
+_DAYS = WholeField(
+    description="Without a sale today and on so many days before", limits={"minimum": 1, "maximum": 3650}, default=90
+)
+UNSOLD_QUERY = page_query("UnsoldQuery", {"days": _DAYS, **_WHERE})
+
 
 def _scope_of(query: dict[str, Any]) -> Scope:
     location = ALL if query["location"] == ALL else locations.resolve(query["location"], allows_closed=True)
@@ -251,3 +276,30 @@ class WriteOffReport(StoreResource):
         days = days_of(query)
         page = write_offs.find_page(_scope_of(query), days, limit=query["limit"], cursor=query["cursor"])
         return answer_report(WRITE_OFFS, days, page.items, page.next)
+
+
+@ns.route("/unsold")
+class UnsoldReport(StoreResource):
+    """The goods that do not sell."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_unsold",
+            {200: Answer("A page of stocks without a sale", UNSOLD)},
+            query=UNSOLD_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the goods that were in stock and not sold for some days, with their value, also of retired products.
+
+        Goods that arrived during those days are left out, unless older units were still there. A sold pack counts for
+        its base product. With `location=all`, a product must be unsold at every location.
+        """
+        recent = days_of(query | {"start": None, "end": None})
+        days = replace(recent, start=recent.end - timedelta(days=query["days"]))
+        page = unsold.find_page(days, limit=query["limit"], cursor=query["cursor"])
+        return answer_report(UNSOLD, days, page.items, page.next)

@@ -147,6 +147,10 @@ LOW_STOCK_QUERY = page_query(
             limits={"minimum": 1, "maximum": MAX_QUANTITY},
             example=DEFAULT_LOW,
         ),
+        "counted": FlagField(
+            description="Only the products that were counted at the location, or only the others. At a branch, true "
+            "is much faster"
+        ),
         **LOCATION,
     },
 )

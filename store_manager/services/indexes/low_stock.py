@@ -3,11 +3,14 @@
 A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
 while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
 
+Each branch has lists of its own, but only of the products that were counted there: a new product costs no row for each
+branch. Servers of 1.1.0 do not write these lists, so they are filled at the end of the upgrade, and read from then on.
+
 Invariant: every product on sale is in each list in which it belongs. It may be in others, too: the report passes it
 over, and removes it there. Two rules keep this true without a lock:
 
-- A product is listed before it has to be: when it is created, before the write by which its units fall below a bound,
-  and before its minimum is raised.
+- A product is listed before it has to be: when it is created or first counted at a branch, before the write by which
+  its units fall below a bound, and before its minimum is raised.
 - A removal has no effect on rows of the last two minutes. Requests are shorter, so it never hides a row that was
   written for a change of which the remover could not know.
 """
@@ -24,13 +27,15 @@ from store_manager.dao import low_stock as rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
-from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import outcomes, parallel
-from store_manager.services.indexes.indexed_resources import IndexedResource
+from store_manager.models.stocks import StockPlace, stock_id_of
+from store_manager.services.common import outcomes, parallel, upgrades
+from store_manager.services.indexes.indexed_resources import BATCHES_AT_ONCE, IndexedResource
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Collection, Iterable
     from datetime import datetime
     from uuid import UUID
 
@@ -43,6 +48,8 @@ DEFAULT_LOW = 10
 OWN = "own"
 STEPS = {str(step): step for step in (1, 10, 100, 1_000)}
 """The other lists, each with its bound. Nearly all products have fewer units than a higher one."""
+BRANCH_STEPS = ("1", "10")
+"""Those that a branch has. So many of its products have fewer than 100 units that a list would save nothing."""
 
 
 def minimum_of(product: Product) -> int:
@@ -50,54 +57,77 @@ def minimum_of(product: Product) -> int:
     return int(DEFAULT_LOW * product.price_per if product.low_stock_at is None else product.low_stock_at)
 
 
-def find_list(below: int | None) -> str | None:
+def find_list(below: int | None, location: str = MAIN) -> str | None:
     """Return the smallest list that has all products with fewer available units, None if only that of all has them.
 
     None stands for each product's own minimum.
     """
-    return OWN if below is None else next((scope for scope, step in STEPS.items() if below <= step), None)
+    if location != MAIN and not upgrades.TO_1_2.is_finished():
+        return None
+    return OWN if below is None else next((name for name in _lists_at(location) if below <= STEPS.get(name, 0)), None)
 
 
-def belongs(product: Product, scope: str, available: int) -> bool:
-    """Tell whether a product with this many available units belongs in a list."""
-    return available < (STEPS.get(scope) or minimum_of(product)) and _has_stock(product)
+def scope_of(name: str, location: str) -> str:
+    """Return the scope in which the list of a location is stored."""
+    return name if location == MAIN else f"{name}@{location}"
+
+
+def belongs(product: Product, name: str, available: int | None) -> bool:
+    """Tell whether a product with this many available units belongs in a list; None is a branch without its stock."""
+    return available is not None and available < (STEPS.get(name) or minimum_of(product)) and _has_stock(product)
 
 
 def _has_stock(product: Product) -> bool:
     return product.state in (DRAFT, ACTIVE) and bool(product.tracked)
 
 
-def _rows_of(product: Product, available: int) -> list[IndexRow]:
-    return rows.rows_of(product, [scope for scope in (OWN, *STEPS) if belongs(product, scope, available)])
+def _lists_at(location: str) -> tuple[str, ...]:
+    return (OWN, *(STEPS if location == MAIN else BRANCH_STEPS))
 
 
-def _rows_between(product: Product, fewer: int, more: int) -> list[IndexRow]:
-    """Return the rows that a product needs with `fewer` available units, but not with `more`."""
-    needed = [scope for scope in (OWN, *STEPS) if belongs(product, scope, fewer) and not belongs(product, scope, more)]
-    return rows.rows_of(product, needed)
+def _branches_of(settings: shop.Shop) -> list[str]:
+    return [one.location for one in settings.all_locations if one.location != MAIN]
+
+
+def _rows_of(product: Product, location: str, available: int | None, *, unless: int | None = None) -> list[IndexRow]:
+    """Return the rows that a product needs with these available units, and would not need with those of `unless`."""
+    names = (name for name in _lists_at(location) if belongs(product, name, available))
+    return rows.rows_of(product, [scope_of(name, location) for name in names if not belongs(product, name, unless)])
 
 
 class _Stocked(NamedTuple):
-    """A product and its available units. The product's `updated_at` is the last change of either."""
+    """A product and its available units by location. The product's `updated_at` is the last change of any of them."""
 
     product: Product
-    available: int
+    available: dict[str, int]
+
+    def list_rows(self) -> list[IndexRow]:
+        return [row for location, units in self.available.items() for row in _rows_of(self.product, location, units)]
 
 
-def _join(product: Product, stock: Stock | None) -> _Stocked:
-    changed_at = max(filter(None, [product.updated_at, stock and stock.updated_at]), default=None)
-    return _Stocked(product.replace(updated_at=changed_at), stock.available if stock else 0)
+def _join(product: Product, found: Collection[Stock]) -> _Stocked:
+    changed_at = max(filter(None, [product.updated_at, *(stock.updated_at for stock in found)]), default=None)
+    available = {stock.place.location: stock.available for stock in found}
+    return _Stocked(product.replace(updated_at=changed_at), {MAIN: 0} | available)
+
+
+def _list_complete() -> list[str]:
+    """Return the locations whose lists must be complete."""
+    return [MAIN, *(_branches_of(shop.current()) if upgrades.TO_1_2.is_finished() else ())]
 
 
 def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
     product = products.find(key, serial=serial)
-    return None if product is None else _join(product, stocks.find(stock_id_of(key), serial=serial))
+    found = (stocks.find(stock_id_of(key, location), serial=serial) for location in _list_complete())
+    return None if product is None else _join(product, list(filter(None, found)))
 
 
-def _find_many(keys: Iterable[UUID]) -> dict[UUID, _Stocked]:
-    found = products.find_many(keys)
-    counted = stocks.find_many(map(stock_id_of, found))
-    return {key: _join(product, counted.get(stock_id_of(key))) for key, product in found.items()}
+def _find_many(keys: Iterable[UUID], locations: list[str] | None = None) -> dict[UUID, _Stocked]:
+    found, locations = products.find_many(keys), locations or _list_complete()
+    counted: dict[UUID, list[Stock]] = {key: [] for key in found}
+    for stock in stocks.find_many(stock_id_of(key, location) for key in found for location in locations).values():
+        counted[stock.place.product_id].append(stock)
+    return {key: _join(product, counted[key]) for key, product in found.items()}
 
 
 INDEXED = IndexedResource[_Stocked](
@@ -108,7 +138,24 @@ INDEXED = IndexedResource[_Stocked](
     is_settled=lambda one: one.product.state == ACTIVE,
     head_of=lambda one: one.product,
 )
-INDEXED.index(rows.TABLE, lambda one: _rows_of(*one), is_exact=False)
+INDEXED.index(rows.TABLE, _Stocked.list_rows, is_exact=False)
+
+
+def list_at_branches(product_ids: Iterable[UUID]) -> None:
+    """Put products into the lists of the branches in which they belong. Idempotent, and safe while the store sells."""
+    if branches := _branches_of(shop.current()):
+        needed = (
+            row
+            for product, available in _find_many(product_ids, branches).values()
+            for location in branches
+            for row in _rows_of(product, location, available.get(location))
+        )
+        _send([row.addition() for row in needed])
+
+
+def _send(parts: list[BatchPart]) -> None:
+    with outcomes.unknown_as_unavailable():
+        parallel.run_each(indexes.send, indexes.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")
 
 
 def additions_of_new(product: Product, units: int = 0) -> Iterable[BatchPart]:
@@ -117,22 +164,22 @@ def additions_of_new(product: Product, units: int = 0) -> Iterable[BatchPart]:
     They are dated back, so that its first count can remove it at once.
     """
     listed_at = product.created_at - timedelta(seconds=2 * SETTLED_S)
-    return [row.addition(listed_at) for row in _rows_of(product, units)]
+    return [row.addition(listed_at) for row in _rows_of(product, MAIN, units)]
 
 
 def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
-    """Return the statements that remove a product from all lists for good, for a batch."""
+    """Return the statements that remove a product from the main location's lists for good, for a batch."""
     return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in rows.rows_of(product, (OWN, *STEPS))]
 
 
-def add_before_fall(product_id: UUID, product: Product | None, before: int, after: int) -> None:
+def add_before_fall(place: StockPlace, product: Product | None, before: int | None, after: int) -> None:
     """List a product whose available units are about to fall; it is read unless the caller has just read it.
 
-    Raises `DatabaseUnavailable`: then they must not fall.
+    `before` is None for the first version of a branch's stock. Raises `DatabaseUnavailable`: then they must not fall.
     """
     if product is None:
-        product = products.find(product_id)
-    if product is not None and (needed := _rows_between(product, after, before)):
+        product = products.find(place.product_id)
+    if product is not None and (needed := _rows_of(product, place.location, after, unless=before)):
         with outcomes.unknown_as_unavailable():
             rows.add(needed)
 
@@ -142,6 +189,8 @@ def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
         with outcomes.unknown_as_unavailable():
             rows.add(rows.rows_of(product, [OWN]))
+        scopes = [scope_of(OWN, location) for location in _branches_of(shop.read())]
+        _send([row.addition() for row in rows.rows_of(product, scopes)])
 
 
 def add_before_return(before: Product, after: Product) -> None:
@@ -149,13 +198,13 @@ def add_before_return(before: Product, after: Product) -> None:
     if _has_stock(after) and not _has_stock(before):
         # The removal of a retired product is dated ahead, and must not hide these rows.
         at = max(clocks.now(), before.updated_at + timedelta(seconds=SETTLED_S) + clocks.TICK)
-        with outcomes.unknown_as_unavailable():
-            indexes.add([], others=[row.addition(at) for row in _rows_of(after, 0)])
+        locations = [MAIN, *_branches_of(shop.read())]
+        _send([row.addition(at) for location in locations for row in _rows_of(after, location, 0)])
 
 
-def remove_after_rise(product: Product, before: int, after: int, at: datetime) -> None:
+def remove_after_rise(product: Product, location: str, before: int, after: int, at: datetime) -> None:
     """Remove a product, in the background, from the lists in which it belonged until its available units rose."""
-    if outdated := _rows_between(product, before, after):
+    if outdated := _rows_of(product, location, before, unless=after):
         parallel.run_in_background(partial(rows.remove, outdated, known_at=at))
 
 

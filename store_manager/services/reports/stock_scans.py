@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
@@ -35,6 +36,7 @@ FIRST_MOVEMENTS, MAX_MOVEMENTS = 50, 2_000
 _BY_PRODUCT = "p"
 POSITION = rf"{_BY_PRODUCT}?[0-9a-f]{{32}}"
 """The pattern of a position in a cursor: a stock's id, or a product's if the stocks are found by their products."""
+CURSOR = re.compile(POSITION)
 
 
 @dataclass(frozen=True)

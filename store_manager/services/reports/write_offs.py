@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -25,8 +24,6 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.reports.stock_scans import Scope
-
-_CURSOR = re.compile(stock_scans.POSITION)
 
 
 @dataclass(frozen=True)
@@ -83,7 +80,7 @@ class WriteOffs:
 
 def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
     """Return a page of the stocks that lost units on these days."""
-    position = pages.decode_cursor(cursor, _CURSOR)
+    position = pages.decode_cursor(cursor, stock_scans.CURSOR)
     report = WriteOffs(scope, days)
     describe, lost_incoming = report.describe, report.incoming
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit)

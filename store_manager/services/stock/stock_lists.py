@@ -88,24 +88,27 @@ def overview(*, limit: int, cursor: str | None, location: str = MAIN) -> Page[St
     return _find_lines(location, limit=limit, cursor=cursor, keep=lambda _: True)
 
 
-def find_low(*, below: int | None, limit: int, cursor: str | None, location: str = MAIN) -> Page[StockLine]:
+def find_low(
+    *, below: int | None, limit: int, cursor: str | None, location: str = MAIN, counted: bool | None = None
+) -> Page[StockLine]:
     """Return a page of the products on sale with fewer than `below` available units, newest first.
 
-    Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`. Only the main location has lists
-    of such products, so the report of another one reads all products.
+    Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`. The lists of a branch have only the
+    products that were `counted` there, so any other report on a branch reads all products.
     """
-    scope = low_stock.find_list(below) if location == MAIN else None
+    name = low_stock.find_list(below, location) if location == MAIN or counted else None
     at, outdated = clocks.now(), list[Product]()
 
     def keep(line: StockLine) -> bool:
         available = line.stock.available
-        if scope is not None and not low_stock.belongs(line.product, scope, available):
+        if name and not low_stock.belongs(line.product, name, available if line.counted or location == MAIN else None):
             outdated.append(line.product)
         minimum = low_stock.minimum_of(line.product) if below is None else below
-        return available < minimum and bool(line.product.tracked)
+        return available < minimum and bool(line.product.tracked) and counted in (None, line.counted)
 
-    if scope is None:
+    if name is None:
         return _find_lines(location, limit=limit, cursor=cursor, keep=keep)
+    scope = low_stock.scope_of(name, location)
     page = _find_lines(location, limit=limit, cursor=cursor, keep=keep, walk=partial(low_stock_rows.walk, scope))
     low_stock.remove_outdated(outdated, scope, at)
     return page

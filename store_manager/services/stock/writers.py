@@ -270,7 +270,6 @@ def _commit_operations(
     is_serial = False  # whether to read at SERIAL
     failed_versions: set[int] = set()
     place = operations[0].place or StockPlace(stock_id)
-    is_main = place.location == MAIN  # only its stocks are in the lists of low stock
     # A first count needs no read: its batch applies only if there is no stock yet.
     is_known = head is not None or operations[0].expected_version == ABSENT
     for pause_s in conditional.attempts(pause=False):
@@ -302,16 +301,17 @@ def _commit_operations(
             return _Committed(completed, head, lost_races)
         last = decisions[-1].last
         product = next((operation.product for operation in operations if operation.product is not None), None)
-        if is_main and last.available < balance.available:
-            low_stock.add_before_fall(place.product_id, product, balance.available, last.available)
+        is_listed = head is not None or place.location == MAIN  # a branch lists only the stocks that it has
+        if not is_listed or last.available < balance.available:
+            low_stock.add_before_fall(place, product, balance.available if is_listed else None, last.available)
         drained = 0 if head is None else head.drained
         removed = copied if copied is not None and copied.drained == drained else None
         after = build_head(place, last, at, removed.last_version if removed else drained)
         _note_intent(place, balance.version, operations)
         if stocks.commit(head, after, written, removed):
             commits.note(after)
-            if is_main and product is not None and last.available > balance.available:
-                low_stock.remove_after_rise(product, balance.available, last.available, at)
+            if is_listed and product is not None and last.available > balance.available:
+                low_stock.remove_after_rise(product, place.location, balance.available, last.available, at)
             return _Committed(completed, after, lost_races)
         failed_versions.add(balance.version)
         time.sleep(pause_s)

@@ -6,7 +6,7 @@ from functools import partial
 
 from store_manager.dao import conditional, products, scans
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import legacy_search
+from store_manager.services.indexes import legacy_search, low_stock
 
 REMINDER = (
     "The upgrade is not finished, so some new features wait. Once all servers run this version, run "
@@ -20,4 +20,5 @@ def finish() -> None:
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it
             conditional.retry_until_answered(partial(products.copy_details, product))
+        conditional.retry_until_answered(partial(low_stock.list_at_branches, [one.product_id for one in page.items]))
     upgrades.finish()

@@ -66,7 +66,7 @@ def deltas_of(product_id):
 
 def require_whole(product_id):
     product, stock = products.get(product_id), balances.get(product_id)
-    needed = [*products.INDEXED.rows_of(product), *low_stock._rows_of(product, stock.available)]
+    needed = [*products.INDEXED.rows_of(product), *low_stock._rows_of(product, "main", stock.available)]
     assert indexes.find_missing(needed) == []
     assert claim_checks.HolderCheck(A_MINUTE, claim_checks.PRODUCTS).inspect(product_id) == []
     assert StockCheck(A_MINUTE).inspect(product_id) == []

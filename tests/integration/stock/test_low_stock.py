@@ -8,18 +8,21 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes
+from store_manager.dao import indexes, listings
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
 from store_manager.services.catalogue import products
-from store_manager.services.common import parallel
+from store_manager.services.common import parallel, upgrades
 from store_manager.services.indexes import low_stock
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations, stock_lists
+from store_manager.services.upkeep import finishing_upgrades
 from tests.support import shops
 from tests.support.statements import counted
+from tests.support.stockrooms import Stockroom
+from tests.support.upgrades import unfinished_upgrade
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -104,7 +107,7 @@ def test_a_product_that_is_not_low_any_more_is_passed_over_and_taken_off(monkeyp
 def test_a_late_deletion_hides_no_later_fall() -> None:
     product, at = shops.new_product(12), clocks.now()
     sell(product, 5)
-    low_stock.remove_after_rise(product, 0, 12, at)
+    low_stock.remove_after_rise(product, "main", 0, 12, at)
     assert product.product_id in find_low()
 
 
@@ -138,3 +141,45 @@ def test_goods_by_weight_are_low_below_ten_times_the_quantity_that_their_price_i
         balances.adjust(product.product_id, {"delta": -1, "reason": "LOST"})
     products.change(ribbon.product_id, {"low_stock_at": None}, None)
     assert ids <= find_low()
+
+
+def find_low_at_north(api: Stockroom, query: str = "&counted=true") -> set[str]:
+    page = api.call("GET", f"/stocks/reports/low-stock?location=north&limit=100{query}")
+    return {line["product_id"] for line in page["stocks"]}
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_branch_finds_its_low_stock_without_reading_the_other_products(
+    app: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    api = Stockroom(app)
+    few, fallen, raised, restored, plenty, uncounted = ids = [str(shops.new_product(50).product_id) for _ in range(6)]
+    for key, units in ((few, 3), (fallen, 12), (raised, 20), (restored, 12), (plenty, 40)):
+        api.adjust({"product_id": key}, units, "north")
+    api.adjust({"product_id": fallen}, -12, "north", "LOST")
+    for key in (raised, uncounted):
+        api.call("PATCH", f"/products/{key}", low_stock_at=30)
+    api.call("PATCH", f"/products/{restored}", tracked=False)
+    api.adjust({"product_id": restored}, -5, "north", "LOST")
+    api.call("PATCH", f"/products/{restored}", tracked=True)
+    assert find_low_at_north(api) & set(ids) == {few, fallen, raised, restored}
+    assert find_low_at_north(api, "&counted=true&below=1") & set(ids) == {fallen}
+    assert find_low_at_north(api, "&counted=false") & set(ids) == {uncounted}
+    assert find_low_at_north(api, "") & set(ids) == set(ids) - {plenty}
+    assert not {str(key) for key in find_low()} & set(ids)
+    monkeypatch.setattr(listings, "walk", lambda *_, **__: pytest.fail("it reads all products"))
+    assert few in find_low_at_north(api)
+
+
+@pytest.mark.usefixtures("chain")
+def test_what_an_older_server_let_run_low_at_a_branch_is_found_during_and_after_the_upgrade(
+    app: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    api, key = Stockroom(app), str(shops.new_product(50).product_id)
+    with unfinished_upgrade(upgrades.TO_1_2):
+        with monkeypatch.context() as older:
+            older.setattr(low_stock, "add_before_fall", lambda *_: None)
+            api.adjust({"product_id": key}, 3, "north")
+        assert key in find_low_at_north(api)
+        finishing_upgrades.finish()
+        assert key in find_low_at_north(api)

@@ -41,7 +41,7 @@ def audit(item, location="main"):
 def test_each_location_has_its_own_units_and_average(api, monkeypatch):
     item = new_item(on_hand=None)
     key, url = item["product_id"], f"/stocks/{item['product_id']}"
-    monkeypatch.setattr(low_stock, "remove_after_rise", lambda *_: pytest.fail("the main stock did not rise"))
+    monkeypatch.setattr(low_stock, "remove_after_rise", lambda _, at, *__: at == "north" or pytest.fail("main rose"))
     first = api.send("PUT", f"{url}?location=North", quantity=0)
     assert (first.status_code, first.headers["Location"]) == (201, f"{url}?location=north")
     api.adjust(item, 20, "north", unit_cost="2.0355")

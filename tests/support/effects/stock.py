@@ -46,4 +46,4 @@ def report_stocks(shop):
 @case("report_low_stock")
 def report_low_stock(shop):
     with_two_stocks(shop).product(2000)
-    return shop.pages("/stocks/reports/low-stock", {"?below": 5000})
+    return shop.pages("/stocks/reports/low-stock", {"?below": 5000, "?counted": "false"})

@@ -1,6 +1,7 @@
 """Stocks by location, their value, and the reports on it."""
 
 from datetime import timedelta
+from unittest.mock import patch
 
 from store_manager import clocks
 from tests.support.effects import LONG_AGO, Call, Refused, case
@@ -100,6 +101,14 @@ def write_offs(shop):
     call = shop.pages(url, NORTH | {"?product_id": shop.product(), "?from": day(3), "?to": day(-3)})
     call.only = ("write_offs",)
     return call
+
+
+@case("report_unsold")
+def unsold(shop):
+    with patch.object(clocks, "now", return_value=clocks.now() - timedelta(days=100)):
+        stocked_twice(shop)
+        stocked_twice(shop)
+    return shop.pages("/stocks/reports/unsold", NORTH | {"?days": 200})
 
 
 def period_of(product_id):

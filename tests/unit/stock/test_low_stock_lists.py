@@ -14,7 +14,9 @@ from store_manager.dao import low_stock as rows
 from store_manager.dao.listings import Entry, Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.locations import MAIN
 from store_manager.models.products import RETIRED, Product
+from store_manager.models.stocks import StockPlace
 from store_manager.services.common import parallel
 from store_manager.services.indexes import low_stock
 from store_manager.services.stock import stock_lists
@@ -40,15 +42,15 @@ def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
     monkeypatch.setattr(indexes, "run_batch", fail)
     monkeypatch.setattr(rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
     product = make_product(1, ACTIVE)
-    low_stock.add_before_fall(product.product_id, product, 12, 9)
+    low_stock.add_before_fall(StockPlace(product.product_id), product, 12, 9)
     assert written == [("own", ConsistencyLevel.LOCAL_ONE), ("10", ConsistencyLevel.LOCAL_ONE)]
 
 
 def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
     product = Product(product_id=UUID(int=1), state=ACTIVE)
     with counted() as sent:
-        low_stock.add_before_fall(product.product_id, product, 12, 9)
-        low_stock.remove_after_rise(product, 9, 12, clocks.now())
+        low_stock.add_before_fall(StockPlace(product.product_id), product, 12, 9)
+        low_stock.remove_after_rise(product, MAIN, 9, 12, clocks.now())
         low_stock.remove_outdated([product], low_stock.OWN, clocks.now())
     assert sent.statements == 0
 

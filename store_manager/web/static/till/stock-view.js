@@ -49,7 +49,7 @@ function LowStock({ till }) {
     { class: "low stack" },
     h("h2", null, t("low")),
     loaded(low, ({ stocks, next }) => [
-      h("p", { class: "soft" }, t(stocks.length ? (next ? "low_more" : "low_text") : "nothing_low")),
+      h("p", { class: "soft" }, t(next ? "low_more" : stocks.length ? "low_text" : "nothing_low")),
       h(
         "ul",
         { class: "products" },

@@ -25,8 +25,8 @@ const t = texts("home");
 
 const PAGE = 100;
 
-/** A branch has no list of its low stock, so each request examines some hundred products. All locations share these. */
-const MAX_STOCK_REQUESTS = 8;
+/** How many pages of low stock the card reads at each location. Beyond them, it says that it shows a part. */
+const MAX_STOCK_PAGES = 10;
 
 /** @param {string} empty The name of the sentence for no tasks. @returns {(found: Tasks) => ComponentChildren} */
 const showTasks =
@@ -55,7 +55,11 @@ export function LowStock(props) {
   const load = useFigures(props, async () => {
     const places = isChain() ? ownLocations().map((one) => one.location) : [MAIN];
     const shown = places.filter((one) => !props.location || one === props.location);
-    const found = await Promise.all(shown.map((one) => readLow(one, MAX_STOCK_REQUESTS / shown.length)));
+    const found = [];
+    // One after the other, because the tills share the server.
+    for (const one of shown) {
+      found.push(await readLow(one));
+    }
     const lines = found.flatMap((one) => one.lines).sort(byUrgency);
     const tasks = lines.map(({ location, ...line }) => ({
       name: nameOf(line),
@@ -69,8 +73,8 @@ export function LowStock(props) {
   return card({ title: t("low"), address: href("stock"), load, show: showTasks("nothing_low") });
 }
 
-/** A product that was never counted at a location is not running low there. @param {string} location @param {number} maxRequests */
-async function readLow(location, maxRequests) {
+/** A product that was never counted at a location is not running low there. @param {string} location */
+async function readLow(location) {
   /** @type {Schema<"StockLine">[]} */
   const lines = [];
   let cursor = /** @type {string | null} */ (null);
@@ -78,11 +82,11 @@ async function readLow(location, maxRequests) {
   do {
     /** @type {Schema<"StockLinePage">} */
     const page = await call("GET", "/stocks/reports/low-stock", {
-      query: { cursor, limit: PAGE, location: named(location) },
+      query: { cursor, limit: PAGE, location: named(location), counted: true },
     });
-    lines.push(...page.stocks.filter((line) => line.counted));
+    lines.push(...page.stocks);
     cursor = page.next;
-  } while (cursor && ++requests < maxRequests);
+  } while (cursor && ++requests < MAX_STOCK_PAGES);
   return { lines: lines.map((line) => ({ ...line, location })), isPartial: Boolean(cursor) };
 }
 

@@ -1,4 +1,4 @@
-// The reports on each stock: what it held at a moment, and what it has lost.
+// The reports on each stock: what it held at a moment, what it has lost, and whether it sells.
 
 import { call } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
@@ -15,7 +15,7 @@ import { cutNote, tiles, total, useReport } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ReportProps } from "./parts.js" */
-/** @typedef {Schema<"Holding"> | Schema<"WriteOff">} Line */
+/** @typedef {Schema<"Holding"> | Schema<"WriteOff"> | Schema<"UnsoldStock">} Line */
 
 const t = texts("reports");
 
@@ -146,4 +146,32 @@ export function WriteOffs(props) {
       ];
     },
   );
+}
+
+/** @param {ReportProps} props */
+export function Unsold({ days: { location }, option }) {
+  /** @param {string | null} cursor */
+  async function readPage(cursor) {
+    const query = { location, days: Number(option), cursor, limit: PAGE_SIZE };
+    const { stocks, next } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
+    return { rows: stocks, next };
+  }
+  const load = useLoad(() => readAll(readPage), []);
+  return loaded(load, (rows) => {
+    const count = new Set(rows.filter((row) => row.value === null).map((row) => row.product_id)).size;
+    return rows.length === 0
+      ? h(Empty, { title: t("no_unsold") })
+      : [
+          tiles({ at_cost: knownTotal(rows, (row) => row.value) }),
+          count > 0 && h(Notice, { kind: "warn" }, t("without_cost", { count })),
+          drawLines(t("report_unsold"), rows, location, [
+            rows.some((row) => row.retired) && {
+              title: t("on_sale"),
+              isWide: true,
+              cell: (row) => row.retired && t("retired"),
+            },
+            { title: t("on_hand"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
+          ]),
+        ];
+  });
 }

@@ -17,7 +17,7 @@ import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./acc
 import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { Comparison } from "./comparison.js";
-import { Inventory, WriteOffs } from "./goods.js";
+import { Inventory, Unsold, WriteOffs } from "./goods.js";
 import { RollForward } from "./roll-forward.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
@@ -38,6 +38,9 @@ import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from ".
  */
 
 const t = texts("reports");
+
+/** The first one is the default. */
+const UNSOLD_DAYS = [90, 30, 60, 180, 365];
 
 /** @param {...string} names */
 const named =
@@ -142,6 +145,14 @@ const REPORTS = [
     path: "/stocks/reports/write-offs",
     covers: "period",
   },
+  {
+    name: "unsold",
+    needs: "report_unsold",
+    component: Unsold,
+    path: "/stocks/reports/unsold",
+    covers: "now",
+    option: { name: "days", values: () => UNSOLD_DAYS.map((days) => [String(days), t("unsold_days", { days })]) },
+  },
   { name: "taxes", needs: "report_taxes", component: Taxes, path: "/orders/reports/taxes", covers: "period" },
   {
     name: "journal",
@@ -208,6 +219,7 @@ export function View({ parts: [name, till, shift], query: asked }) {
       ...(covers === "period" && days),
       ...(covers === "day" && { day, location: where }),
       ...(covers === "moment" && moment),
+      ...(report.name === "unsold" && { location: where }),
       ...(report.name === "journal" && { cursor: journalCursor(chosen), include }),
       ...(option && option.name !== "till" && { [option.name]: chosen }),
     };

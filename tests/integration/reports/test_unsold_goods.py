@@ -1,0 +1,54 @@
+"""The goods that were not sold for some days."""
+
+import csv
+import io
+from decimal import Decimal
+from uuid import UUID
+
+import pytest
+
+from tests.support.counters import new_item, one, pick
+from tests.support.stockrooms import Stockroom
+
+pytestmark = pytest.mark.usefixtures("database", "chain")
+
+
+def test_goods_are_unsold_if_they_were_there_all_the_time_and_nobody_bought_them(app, travel):
+    api = Stockroom(app)
+    items = {name: new_item(on_hand=10, cost=Decimal(2)) for name in ("idle", "sold", "packed", "retired", "renewed")}
+    items |= {"uncosted": new_item(on_hand=4), "moved": new_item(on_hand=3), "empty": new_item(on_hand=0)}
+    items |= {"untracked": new_item(on_hand=None, tracked=False)}
+    pack = new_item(on_hand=None, pack_of=UUID(items["packed"]["product_id"]), pack_units=6)
+    api.adjust(items["sold"], 5, "north", unit_cost="3.00")
+    api.sell(one(items["idle"]))
+    travel.by(days=9)
+    api.sell(one(items["sold"]))
+    api.sell(one(pack))
+    api.call("DELETE", f"/products/{items['retired']['product_id']}", status=204)
+    api.adjust(items["renewed"], -10, reason="DAMAGED")
+    api.adjust(items["renewed"], 10)
+    api.adjust(items["moved"], -3, reason="CORRECTION")
+    api.adjust(items["moved"], 3, "north")
+    items["new"] = new_item(on_hand=8)
+    names = {item["product_id"]: name for name, item in items.items()}
+
+    def read(query):
+        lines, cursor = [], ""
+        while cursor is not None:
+            page = api.call("GET", f"/stocks/reports/unsold?{query}&limit=2{cursor and f'&cursor={cursor}'}")
+            lines, cursor = lines + page["stocks"], page["next"]
+        return {(names[line["product_id"]], *pick(line, "location quantity value retired")) for line in lines}
+
+    at_main = {
+        ("idle", "main", 9, "18.00", False),
+        ("retired", "main", 10, "20.00", True),
+        ("uncosted", "main", 4, None, False),
+    }
+    assert read("days=7") == at_main
+    assert read("days=7&location=north") == {("sold", "north", 5, "15.00", False)}
+    assert read("days=7&location=all") == at_main | {("moved", "north", 3, None, False)}
+    assert read("days=30") == set()
+    table = app.test_client().get("/stocks/reports/unsold?days=7", headers={"Accept": "text/csv"})
+    rows = csv.DictReader(io.StringIO(table.data.decode("utf-8-sig")))
+    assert sorted(row["value"] for row in rows) == ["", "18.00", "20.00"]
+    api.call("GET", "/stocks/reports/unsold?days=0", status=400)
