@@ -67,7 +67,9 @@ _MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // changes.SH
 
 BOUNDS = {
     **dict.fromkeys(("products", "users", "claims", "order_numbers"), Bound(2, "one key")),
-    **dict.fromkeys(("leases", "recovery_marks", "store_facts", "repairs"), Bound(1, "one key", 10_000)),
+    **dict.fromkeys(
+        ("leases", "recovery_marks", "store_facts", "repairs", "backup_chains"), Bound(1, "one key", 10_000)
+    ),
     "confirmed_layouts": Bound(10, "each kind of file", 10_000),
     "former_costs": Bound(1_000, "the changes of one product's cost", 100),
     "product_photos": Bound(1, "one photo", 1_000_000),

@@ -34,6 +34,7 @@ from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
+from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -116,6 +117,7 @@ def _repair(finding: Finding) -> Finding:
         return finding
     try:
         with context.deadline(REPAIR_TIMEOUT_S), callers.as_service():
+            backup_records.announce_repair(REPAIR_TIMEOUT_S)
             finding.repair()
             left = finding.inspect_again() if finding.inspect_again else []
     except StoreError as error:

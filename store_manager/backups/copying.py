@@ -43,7 +43,9 @@ BEFORE_THE_ORDERS = (
 MAX_ROUNDS = 50
 
 
-class _Stock(NamedTuple):
+class CopiedStock(NamedTuple):
+    """What the backup has of a stock."""
+
     version: int = 0
     drained: int = 0
     available: int = 0
@@ -65,9 +67,10 @@ class StoreCopy:
         self._writer, self._since_us, self._on_progress = writer, since_us, on_progress
         self._tables = tables
         self._recent: dict[UUID, _Needs] = {}
-        self._stocks: defaultdict[UUID, _Stock] = defaultdict(_Stock)
+        self._stocks: defaultdict[UUID, CopiedStock] = defaultdict(CopiedStock)
         self._cards: dict[UUID, tuple[Decimal, set[str]]] = {}
         self._closed_shifts: set[tuple[str, int]] = set()
+        self._first_shifts: dict[str, int] = {}
         self._last_receipts: dict[tuple[str, int], int] = {}
         self._needed_shifts = Counter[str]()
         self._holders: dict[tuple[str, str], UUID] = {}
@@ -94,6 +97,10 @@ class StoreCopy:
             if table not in first:
                 self._copy_table(table)
         self._writer.manifest.recent_orders = list(map(str, self._recent))
+
+    def list_open_shifts(self) -> dict[str, int]:
+        """Return the first shift of each till that the copy does not have as closed."""
+        return {till: self._first_open_shift(till) for till in self._needed_shifts}
 
     def _copy_table(self, table: str) -> None:
         self._on_progress(table, done := 0)
@@ -134,7 +141,7 @@ class StoreCopy:
 
     def _note_stock(self, key: tuple[UUID], rows: list[RowCopy]) -> None:
         head = Counter(rows[0].values)
-        self._stocks[key[0]] = _Stock(head["version"], head["drained"], head["on_hand"] - head["reserved"])
+        self._stocks[key[0]] = CopiedStock(head["version"], head["drained"], head["on_hand"] - head["reserved"])
 
     def _note_order(self, key: tuple[UUID], rows: list[RowCopy]) -> None:
         """Note an order that is unsettled or just written.
@@ -193,7 +200,7 @@ class StoreCopy:
         raise BackupFailed("The copy did not catch up with the store. Run `store-manager audit`, then try again")
 
     def _first_open_shift(self, till: str) -> int:
-        return next(number for number in count(1) if (till, number) not in self._closed_shifts)
+        return next(one for one in count(self._first_shifts.get(till, 1)) if (till, one) not in self._closed_shifts)
 
     def _copy_till(self, till: str) -> None:
         for number in count(self._first_open_shift(till)):

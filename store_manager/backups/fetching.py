@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from contextlib import ExitStack, contextmanager
+from functools import cache, partial
 from typing import TYPE_CHECKING
 
-from store_manager.backups import encryption, files, generations, places
+from store_manager.backups import encryption, files, generations, merging, places
 from store_manager.backups.errors import BackupInvalid
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
+
+    from pyrage.x25519 import Identity
 
     from store_manager.settings import Settings
 
@@ -18,15 +21,35 @@ if TYPE_CHECKING:
 def fetch(address: str, settings: Settings, read_key: Callable[[], bytes]) -> Iterator[files.OpenBackup]:
     """Yield the backup at an address, or the newest one of a folder or bucket. `read_key` is called if it is encrypted.
 
+    An increment is merged with the backups that it needs.
     A damaged backup is an error. An older one is never taken in its place, because it has fewer sales.
     """
     place, name = places.locate(address, settings)
     name = name or _find_newest(place, settings.cassandra_keyspace)
+    read_keys = cache(lambda: encryption.parse_secret_keys(read_key()))
+    open_backup = partial(_open, place, read_keys)
+    with ExitStack() as stack:
+        try:
+            backup = stack.enter_context(open_backup(name))
+            if generations.number_of(name) or files.is_increment(backup.file):
+                merged = stack.enter_context(files.open_scratch())
+                merging.merge(place, name, backup, open_backup, merged)
+                backup = files.OpenBackup(backup.address, merged)
+        except BackupInvalid as error:
+            lacks_key = name.endswith(encryption.SUFFIX) and not read_keys.cache_info().currsize
+            if lacks_key or not generations.number_of(name):
+                raise
+            raise BackupInvalid(f"{error.message}. {merging.describe_last_state(place, name, open_backup)}") from error
+        yield backup
+
+
+@contextmanager
+def _open(place: places.Place, read_keys: Callable[[], list[Identity]], name: str) -> Iterator[files.OpenBackup]:
     with ExitStack() as stack:
         file = stack.enter_context(place.reading(name))
         if encryption.is_encrypted(file):
             encrypted, file = file, stack.enter_context(files.open_scratch())
-            encryption.decrypt(encrypted, file, encryption.parse_secret_keys(read_key()), place.address_of(name))
+            encryption.decrypt(encrypted, file, read_keys(), place.address_of(name))
         yield files.OpenBackup(place.address_of(name), file)
 
 

@@ -3,7 +3,7 @@
 The first line names the format, and the last line is the `Manifest`. Each other line is `[table, key, edition, rows]`.
 A partition that was read again has a higher edition, and only its last edition counts. A row is a `RowCopy`, with
 values as Cassandra's INSERT JSON takes them. The second line of an encrypted backup may be `{"shop": …}`, which a
-restore of the rows passes over.
+restore of the rows passes over. An increment has format 2, so that version 1.1.0 refuses it.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ import tempfile
 import zlib
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from store_manager.dao.copies import RowCopy
 
 FORMAT = b'["store-manager backup",'
-FIRST_LINE = FORMAT + b"1]\n"
+FIRST_LINE, FIRST_LINE_OF_INCREMENT = FORMAT + b"1]\n", FORMAT + b"2]\n"
 SHOP = b'{"shop":'
 PARTIAL = ".partial"
 """The suffix of a file that is still being written."""
@@ -59,6 +59,18 @@ class Manifest:
     """The last edition of each partition that was read again, by table and key."""
     recent_orders: list[str] = field(default_factory=list)
     """The orders that may be ahead of their stocks, cards and tills."""
+    previous: str = ""
+    previous_began_at: str = ""
+    """Of an increment: the name of the backup that it follows, and when that began."""
+    kept_tables: list[str] = field(default_factory=list)
+    """Of an increment: the tables whose earlier rows still count, unless their partition has an edition here."""
+    sold_at: list[str] = field(default_factory=list)
+    booked_at: list[str] = field(default_factory=list)
+    """The quarter-hours whose sums of sales and of the journal may be outdated."""
+
+
+_OF_INCREMENTS = ("previous", "previous_began_at", "kept_tables", "sold_at", "booked_at")
+"""A full backup leaves these fields out, because version 1.1.0 refuses unknown ones."""
 
 
 @dataclass(frozen=True)
@@ -95,6 +107,15 @@ class Writer:
             copied = [({column: _to_json(one) for column, one in values.items()}, *times) for values, *times in rows]
             self._stream.write(orjson.dumps([table, name, edition, copied], option=_OPTIONS))
 
+    def add_from(self, source: Source, manifest: Manifest, is_wanted: Callable[[str, str], bool]) -> None:
+        """Add the lines of another backup that count there, and that are wanted by their table and key."""
+        for table, name, rows in _read_partitions(source, manifest):
+            if is_wanted(table, name):
+                known = self.manifest.columns.setdefault(table, [])
+                known += set(manifest.columns[table]).difference(known)
+                self.manifest.rows += len(rows)
+                self._stream.write(orjson.dumps([table, name, 0, rows], option=_OPTIONS))
+
 
 def _to_json(value: Any) -> object:
     """Return a value of the driver as Cassandra reads it from JSON."""
@@ -129,11 +150,12 @@ def _to_json_fields(fields: dict[str, Any]) -> object:
 def packing(file: IO[bytes], manifest: Manifest, shop: dict[str, str] | None = None) -> Iterator[Writer]:
     """Write a backup into an open file."""
     with io.BufferedWriter(gzip.GzipFile("", "wb", 3, file), 1 << 16) as stream:
-        stream.write(FIRST_LINE)
+        stream.write(FIRST_LINE_OF_INCREMENT if manifest.previous else FIRST_LINE)
         if shop:
             stream.write(orjson.dumps({"shop": shop}, option=_OPTIONS))
         yield Writer(stream, manifest)
-        stream.write(orjson.dumps(manifest, option=_OPTIONS))
+        fields = {name: value for name, value in vars(manifest).items() if value or name not in _OF_INCREMENTS}
+        stream.write(orjson.dumps(fields, option=_OPTIONS))
 
 
 @contextmanager
@@ -190,11 +212,23 @@ def verify(path: Source) -> Manifest:
 
 def read(path: Source, manifest: Manifest) -> Iterator[tuple[str, list[Any]]]:
     """Yield the table and the rows of each line that counts."""
+    return ((table, rows) for table, _, rows in _read_partitions(path, manifest))
+
+
+def _read_partitions(path: Source, manifest: Manifest) -> Iterator[tuple[str, str, list[Any]]]:
     for line in _read_lines(path):
         if line.startswith(b"["):
             table, name, edition, rows = orjson.loads(line)
             if edition == manifest.editions.get(f"{table} {name}", 0):
-                yield table, rows
+                yield table, name, rows
+
+
+def is_increment(file: IO[bytes]) -> bool:
+    """Tell whether an unencrypted file begins as an increment does."""
+    file.seek(0)
+    with suppress(EOFError, zlib.error, OSError), gzip.open(file) as stream:
+        return stream.read(len(FIRST_LINE_OF_INCREMENT)) == FIRST_LINE_OF_INCREMENT
+    return False
 
 
 def read_shop(path: Source) -> dict[str, str] | None:
@@ -209,7 +243,7 @@ def _read_lines(path: Source) -> Iterator[bytes]:
             path.file.seek(0)
         with gzip.open(path.file if isinstance(path, OpenBackup) else path) as stream:
             first = stream.readline(len(FIRST_LINE))
-            if first != FIRST_LINE:
+            if first not in (FIRST_LINE, FIRST_LINE_OF_INCREMENT):
                 reason = "needs a later release" if first.startswith(FORMAT) else "is not a backup"
                 raise BackupInvalid(f"{path} {reason} of Store Manager")
             yield from stream

@@ -7,16 +7,22 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from datetime import datetime
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from datetime import datetime, timedelta
+    from datetime import timedelta
 
 _DATED = "%Y-%m-%dT%H%M%SZ"
-_NAME = re.compile(r"(?P<keyspace>\w+)-(?P<time>(?P<day>\d{4}-\d\d-\d\d)T\d{6}Z)\.backup(\.age)?", re.ASCII)
+_NAME = re.compile(
+    r"(?P<keyspace>\w+)-(?P<time>(?P<day>\d{4}-\d\d-\d\d)T\d{6}Z)"
+    r"\.(backup|increment-(?P<number>\d{4,})-of-(?P<full>\d{4}-\d\d-\d\dT\d{6}Z))(\.age)?",
+    re.ASCII,
+)
+"""The name of an increment has its number and the time of its full backup, so thinning needs no secret key."""
 
 
 @dataclass(frozen=True)
@@ -24,6 +30,7 @@ class Retention:
     """Keeps the newest `count` backups. With `thins`, it also keeps the first backup of the last `count` days.
 
     Only days with a backup count, so a shop that was closed for long, or a wrong clock, deletes no more than usual.
+    A backup also stays while a kept increment needs it.
     """
 
     count: int
@@ -33,12 +40,43 @@ class Retention:
         """Return the `earlier` backups, given newest first, that can go now that `newest` is verified."""
         first_of_day = {_parse(name)["day"]: name for name in (newest, *earlier)} if self.thins else {}
         daily = {first_of_day[day] for day in sorted(first_of_day)[-self.count :]}
-        return [name for name in earlier[self.count - 1 :] if name not in daily]
+        needed = {_full_time_of(name): name for name in sorted({newest, *earlier[: self.count - 1], *daily})}
+        return [name for name in earlier[self.count - 1 :] if name > needed.get(_full_time_of(name), "")]
 
 
 def name_of(keyspace: str, began_at: datetime) -> str:
     """Return the name of an unencrypted backup that began at this time (UTC)."""
     return f"{keyspace}-{began_at:{_DATED}}.backup"
+
+
+def name_after(previous: str, began_at: datetime) -> str:
+    """Return the name of the unencrypted increment that follows a backup."""
+    place_in_chain = f"{number_of(previous) + 1:04}-of-{_full_time_of(previous)}"
+    return f"{keyspace_of(previous)}-{began_at:{_DATED}}.increment-{place_in_chain}"
+
+
+def number_of(name: str) -> int:
+    """Return the number of an increment in its chain, and 0 for any other file."""
+    return int(_parse(name).get("number") or 0)
+
+
+def keyspace_of(name: str) -> str:
+    """Return the keyspace of a dated backup, and nothing for any other file."""
+    return _parse(name).get("keyspace", "")
+
+
+def time_of(name: str) -> datetime:
+    """Return when a dated backup began (naive UTC)."""
+    return datetime.fromisoformat(_parse(name)["time"]).replace(tzinfo=None)
+
+
+def list_chain(name: str, backups: Iterable[str]) -> list[str]:
+    """Return those of a keyspace's backups that have the same full backup as this one, oldest first."""
+    return sorted(one for one in backups if _full_time_of(one) == _full_time_of(name))
+
+
+def _full_time_of(name: str) -> str:
+    return _parse(name)["full"] or _parse(name)["time"]
 
 
 def select(names: Iterable[str], keyspace: str) -> list[str]:

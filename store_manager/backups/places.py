@@ -18,7 +18,7 @@ from obstore.exceptions import BaseError
 from obstore.store import S3Store
 
 from store_manager import clocks
-from store_manager.backups import files
+from store_manager.backups import files, generations
 from store_manager.backups.errors import BackupFailed, StorageFailed
 from store_manager.errors import SettingError
 
@@ -231,7 +231,7 @@ def locate(address: str, settings: Settings) -> tuple[Place, str | None]:
     """Return the place of an address, and the file's name if the address names a file."""
     if is_remote(address):
         folder, _, name = address.rpartition("/")
-        is_file = name.endswith((".backup", ".age")) and not folder.endswith("/")
+        is_file = (name.endswith((".backup", ".age")) or generations.number_of(name) > 0) and not folder.endswith("/")
         return (Bucket(folder, settings), name) if is_file else (Bucket(address, settings), None)
     path = Path(address).expanduser()
     return (Folder(path), None) if path.is_dir() or address.endswith("/") else (Folder(path.parent), path.name)

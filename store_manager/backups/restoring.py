@@ -74,6 +74,8 @@ class Restore:
         self._servers_stopped = servers_stopped
         self._tables = tables.list_copiers()
         self.manifest = files.verify(backup)
+        if self.manifest.previous:
+            raise BackupInvalid(f"{backup} is an increment, and was not merged with the backups that it needs")
         self._require_known_schema(set(skipped))
         self._require_empty()
 
@@ -96,6 +98,7 @@ class Restore:
         upgrades.read()
         on_progress("recent changes", 0)
         with callers.as_service():
+            rolling_forward.outdate_sums(self.manifest.sold_at, self.manifest.booked_at)
             rolling_forward.roll_forward(map(UUID, self.manifest.recent_orders))
             valid = [key for key in keys.list_all() if key.revoked_at is None and key.ends_at > clocks.now()]
             for key in () if keep_keys else valid:

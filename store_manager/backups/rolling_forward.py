@@ -18,12 +18,21 @@ from store_manager.errors import InsufficientBalance, ShiftNotFound
 from store_manager.models.orders import PENDING, Order
 from store_manager.models.stocks import StockPlace
 from store_manager.services.indexes import sales_sums
+from store_manager.services.money import journal
 from store_manager.services.orders import effects, finishing, stock_replay
 from store_manager.services.stock.rules import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
     from uuid import UUID
+
+
+def outdate_sums(sold_at: Iterable[str], booked_at: Iterable[str]) -> None:
+    """Have the sums of these quarter-hours made again: increments have changed them since the full backup."""
+    for moment in map(datetime.fromisoformat, sold_at):
+        sales_sums.note_change(moment)
+    for moment in map(datetime.fromisoformat, booked_at):
+        journal.note_change(moment)
 
 
 def roll_forward(order_ids: Iterable[UUID]) -> None:

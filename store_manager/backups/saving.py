@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.backups import encryption, files, generations, places, tables
+from store_manager.backups import chains, encryption, files, generations, places, tables
 from store_manager.backups.copying import StoreCopy
 from store_manager.backups.errors import BackupFailed, StorageFailed
+from store_manager.backups.following import FullBackupNeeded, IncrementCopy
+from store_manager.dao import backup_chains
 from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
@@ -24,6 +27,7 @@ if TYPE_CHECKING:
     from pyrage.x25519 import Recipient
 
     from store_manager.database.connections import Database
+    from store_manager.models import BackupChain
     from store_manager.settings import Settings
 
 MARGIN_S = 30.0
@@ -46,6 +50,8 @@ class Target:
     retention: generations.Retention | None = None
     is_recorded: bool = True
     shop: dict[str, str] | None = field(default=None, repr=False)
+    increments: str = "never"
+    full_interval: timedelta = timedelta(days=7)
 
     @classmethod
     def at(
@@ -67,7 +73,8 @@ class Target:
                 f"A backup in {place} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
                 setting="BACKUP_PUBLIC_KEYS",
             )
-        return cls(place, name, encryption.parse_public_keys(settings.backup_public_keys), retention, is_recorded)
+        recipients, days = encryption.parse_public_keys(settings.backup_public_keys), settings.backup_full_every_days
+        return cls(place, name, recipients, retention, is_recorded, None, settings.backup_increments, timedelta(days))
 
 
 @dataclass(frozen=True)
@@ -98,21 +105,41 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     """Back up the store. Older backups are deleted only after the new one was read back from its place."""
     if isinstance(target, Path):
         target = Target(places.Folder(target.parent), target.name)
-    keyspace, began_at, present = database.session.keyspace, clocks.now(), tables.list_present(database)
+    keyspace, present = database.session.keyspace, tables.list_present(database)
     if "orders" not in present:
         raise BackupFailed(f"There is no store in keyspace {keyspace}: check CASSANDRA_KEYSPACE")
     if "store_facts" not in present:
         raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
     seals.read_key()  # it must be in the backup, to open the records that tills get later
-    place = target.place
-    name = target.name or generations.name_of(keyspace, began_at) + (encryption.SUFFIX if target.recipients else "")
     existing = _list_existing(target, keyspace)
+    if base := chains.find_base(database, target, existing):
+        with suppress(FullBackupNeeded):
+            return _save(database, target, existing, base, on_progress)
+    return _save(database, target, existing, None, on_progress)
+
+
+def _save(
+    database: Database,
+    target: Target,
+    existing: list[str],
+    base: BackupChain | None,
+    on_progress: Callable[[str, int], object],
+) -> Saved:
+    """Write an increment on top of `base`, or else a full backup."""
+    keyspace, began_at, place = database.session.keyspace, clocks.now(), target.place
+    dated = generations.name_after(base.last_file, began_at) if base else generations.name_of(keyspace, began_at)
+    name = target.name or dated + (encryption.SUFFIX if target.recipients else "")
     skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
     since_us = int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
     manifest = files.Manifest(keyspace, began_at.isoformat())
+    if base:
+        manifest.previous, manifest.previous_began_at = base.last_file, base.began_at.isoformat()
+    chain = chains.begin(database, target, name, since_us, timedelta(seconds=MARGIN_S))
     with _writing(target, name, manifest) as writer:
-        StoreCopy(tables.list_copiers(present), writer, since_us, on_progress).run()
+        arguments = tables.list_copiers(tables.list_present(database)), writer, since_us, on_progress
+        copy = IncrementCopy(*arguments, base) if base else StoreCopy(*arguments)
+        copy.run()
         is_empty = not manifest.columns.keys() & {"products", "orders", "users"}
         if is_empty and existing and not backup_records.was_empty(place.address_of(existing[0])):
             kept = place.address_of(name) if target.name else place
@@ -120,7 +147,13 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     address = place.address_of(name)
     if target.is_recorded:
         backup_records.record_backup(began_at, address, is_empty=is_empty)
-        backup_records.record_duration(clocks.now() - began_at)
+    duration = clocks.now() - began_at
+    if target.is_recorded and not base:
+        backup_records.record_duration(duration)
+    if chain:
+        chain.began_at, chain.open_shifts = began_at, copy.list_open_shifts()
+        chain.duration_s = duration.total_seconds() if base else 0.0
+        backup_chains.save(chain)
     if not target.name:
         _delete_old(target, keyspace, name, [one for one in existing if one != name])
     return Saved(address, manifest, writer.size_bytes, list_unsaved_tables(database))

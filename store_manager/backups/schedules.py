@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from store_manager.backups import generations, saving
+from store_manager.backups import chains, generations, saving
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.services.upkeep import backup_records
@@ -39,7 +39,7 @@ class Schedule:
             if not generations.is_due(names, keyspace, self.interval):
                 return None
             with closing(connections.connect(self.settings)) as database:
-                duration = backup_records.find_duration() if saving.is_possible(database) else timedelta(0)
+                duration = self._expect_duration(database, generations.select(names, keyspace))
                 stretched = min(DURATIONS_PER_INTERVAL * duration, MAX_STRETCHED_INTERVAL)
                 if not generations.is_due(names, keyspace, stretched):
                     return None
@@ -48,3 +48,12 @@ class Schedule:
             with suppress(StoreError), closing(connections.connect(self.settings)):
                 backup_records.record_failure(error.message)
             raise
+
+    def _expect_duration(self, database: connections.Database, existing: list[str]) -> timedelta:
+        """Return how long the last backup took, unless that was a full one and the next is an increment."""
+        if not saving.is_possible(database):
+            return timedelta(0)
+        last = chains.find_last(database, self.target, existing)
+        if last and (generations.number_of(last.last_file) or chains.find_base(database, self.target, existing)):
+            return timedelta(seconds=last.duration_s)
+        return backup_records.find_duration()

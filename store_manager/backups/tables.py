@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao.copies import TableCopier
-from store_manager.models import MODELS, Lease, Repair
+from store_manager.models import MODELS, BackupChain, Lease, Repair
 from store_manager.schema.own_tables import SchemaMigration
 from store_manager.schema.tables import declared_tables
 
@@ -18,7 +18,10 @@ UPKEEP = frozenset(
 )
 """The tables that have rows even in a store that nobody has used."""
 
-LEFT_OUT = (Repair, Lease)
+SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_sums"})
+"""An increment leaves these out. The restored store makes the missing and the outdated sums again."""
+
+LEFT_OUT = (Repair, Lease, BackupChain)
 """These describe the cluster and its servers, not the store."""
 
 

@@ -32,7 +32,8 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
     """Back up a running store into one verified file.
 
     FILE may be a folder or s3://BUCKET/FOLDER, and is BACKUP_TO by default. There, the backup gets a name with the date
-    and time. It contains the customers' data, and is encrypted only if BACKUP_PUBLIC_KEYS is set.
+    and time, and may be an increment (BACKUP_INCREMENTS).
+    It contains the customers' data, and is encrypted only if BACKUP_PUBLIC_KEYS is set.
     """
     logs.configure("ERROR", "console")
     settings = saving.with_long_timeouts(load())

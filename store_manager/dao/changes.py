@@ -75,6 +75,24 @@ def _bucket_of(key: UUID, position: str, *, by_day: bool) -> tuple[date, int]:
     return _month_of(position), key.int % SHARDS
 
 
+def list_partitions_of(scopes: Iterable[str], key: UUID, position: str) -> list[tuple[str, date, int]]:
+    """Return the partitions in which these scopes can list a change: those of its month and of its day."""
+    return [(scope, *_bucket_of(key, position, by_day=by_day)) for scope in scopes for by_day in (False, True)]
+
+
+def list_partitions(scopes: list[str], *, after: str, before: str) -> list[tuple[str, date, int]]:
+    """Return the partitions of these scopes that may have changes between two positions.
+
+    Consistency: the read level. Idempotent. Partitions: each (scope) of `busy_days`.
+    """
+    days = {"first": _day_of(after), "last": _day_of(before)}
+    busy = [one for some in chunks.split(scopes, MAX_POSITIONS) for one in _BUSY_DAYS.all(scopes=some, **days)]
+    months = [(scope, month) for scope in scopes for month in _months_between(after, before)]
+    return [(*one, shard) for one in months for shard in range(SHARDS)] + [
+        (one.scope, one.day, shard) for one in busy for shard in DAY_SHARDS
+    ]
+
+
 def announce_day(scope: str, day: date) -> None:
     """Let readers read the partitions of a day (UTC).
 

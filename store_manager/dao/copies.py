@@ -105,6 +105,30 @@ class TableCopier:
         """
         return [self._copy(row) for row in _read(self._find, key, UNPAGED)]
 
+    def read(self, key: tuple[Any, ...], *, start: object = None, size: int = ROWS_PER_PAGE) -> Iterator[RowCopy]:
+        """Yield the rows whose primary key begins with `key`; with `start`, those whose next column is at least that.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partition: that of `key`.
+        """
+        names = [protect_name(name) for name in self._key + self._clustering]
+        where, values = [f"{name} = ?" for name in names[: len(key)]], key
+        if start is not None:
+            where, values = [*where, f"{names[len(key)]} >= ?"], (*key, start)
+        return self._read_pages(f"WHERE {' AND '.join(where)}", values, size)
+
+    def scan_first_rows(self) -> Iterator[RowCopy]:
+        """Yield the first row of each partition.
+
+        Consistency: LOCAL_QUORUM. Idempotent. Partitions: all of the table.
+        """
+        return self._read_pages("PER PARTITION LIMIT 1", (), ROWS_PER_PAGE)
+
+    def _read_pages(self, clause: str, values: tuple[Any, ...], size: int) -> Iterator[RowCopy]:
+        page: Rows | None = _read(Statement(f"{self._scan.cql} {clause}"), values, size)
+        while page is not None:
+            yield from map(self._copy, page.current_rows)
+            page = retry_until_answered(page.read_next)
+
     def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> BatchPart:
         """Return the insert of a row, for `write`. The values are in the form of JSON."""
         if self._clustering and self._clustering[0] not in values:  # a partition that has only static values

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 SCOPE, CURRENCY = "shop", "currency"
 
 _NEWEST = prepare(ShopVersion.objects.filter(scope=param()).limit(1))
+_LIST = prepare(ShopVersion.objects.filter(scope=param()).limit(None), at_start=False)
 _FIND = prepare(ShopVersion.objects.filter(scope=param(), version=param()))
 _INSERT = prepare(ShopVersion.objects.if_not_exists().insert())
 _FIND_PROMOTIONS = prepare(PromotionList.objects.filter(promotions_id=param()))
@@ -31,6 +32,14 @@ def find_newest(*, serial: bool = False, scope: str = SCOPE) -> ShopVersion | No
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (scope).
     """
     return _NEWEST.one(scope=scope, level=conditional.SERIAL if serial else None)
+
+
+def list_all() -> list[ShopVersion]:
+    """Return all versions, newest first.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return _LIST.all(scope=SCOPE)
 
 
 def find(version: int) -> ShopVersion | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from store_manager.models.access_keys import AccessKey
+from store_manager.models.backup_chains import BackupChain
 from store_manager.models.base import StoreModel
 from store_manager.models.batches import BatchLine
 from store_manager.models.changes import BusyDay, Change
@@ -80,6 +81,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     RecoveryCheckpoint,
     Lease,
     Repair,
+    BackupChain,
     SalesSum,
     LargeSalesSum,
     StoreFact,
@@ -124,6 +126,7 @@ __all__ = [
     "MODELS",
     "AccessKey",
     "Approval",
+    "BackupChain",
     "BatchLine",
     "BusyDay",
     "CardOperation",

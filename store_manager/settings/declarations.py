@@ -253,6 +253,14 @@ class Settings:
     backup_keep: int = _declare(
         30, "How many are kept. One backup a day is also kept, for that many days", between(1, 10_000, int)
     )
+    backup_increments: str = _declare(
+        "auto",
+        "Whether dated backups are increments on top of a full one; `auto`: once a full one takes over five minutes",
+        one_of("auto", "always", "never"),
+    )
+    backup_full_every_days: int = _declare(
+        7, "Days from one full backup to the next, with increments", between(1, 28, int)
+    )
     backup_public_keys: tuple[str, ...] = _declare(
         (),
         "Keys for which every backup is encrypted, from `store-manager backup-key`; a storage needs one",

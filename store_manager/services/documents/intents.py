@@ -18,6 +18,9 @@ if TYPE_CHECKING:
 
     from store_manager.database.queries import BatchPart
 
+INVOICING, REVALUING = "invoicing", "revaluing"
+"""Two scopes that only backups read: to invoice an order, and to correct the cost of its goods."""
+
 WITHDRAWAL_TIMEOUT_S = 10.0
 """No caller waits for a withdrawal."""
 

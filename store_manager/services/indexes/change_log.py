@@ -63,13 +63,13 @@ ROWS_PER_READ = 200
 
 def additions_of(change: Change) -> Iterator[BatchPart]:
     """Yield the statements that list a change, for a batch."""
-    yield from change_rows.additions_of(change, _scopes_of(change.kind, change.made_by), busy_days.count_change)
+    yield from change_rows.additions_of(change, scopes_of(change.kind, change.made_by), busy_days.count_change)
     yield from change_rows.additions_of(change, [str(change.key)])
 
 
 def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> list[BatchPart]:
     """Return the statements that list what an order becomes at this time, for a batch that is sent before."""
-    return change_rows.additions_of_key(order_id, at, _scopes_of(ORDER, made_by), busy_days.count_change)
+    return change_rows.additions_of_key(order_id, at, scopes_of(ORDER, made_by), busy_days.count_change)
 
 
 def additions_of_placing(order: Order) -> list[BatchPart]:
@@ -79,11 +79,11 @@ def additions_of_placing(order: Order) -> list[BatchPart]:
         return additions_of_order(head.order_id, head.created_at, made_by)
     position = listings.position_of(head.order_id, head.created_at)
     row = Change(key=head.order_id, position=position, amount=head.order_total, discount=_sum_first_discounts(order))
-    return list(change_rows.additions_of(row, _scopes_of(ORDER, made_by), busy_days.count_change))
+    return list(change_rows.additions_of(row, scopes_of(ORDER, made_by), busy_days.count_change))
 
 
 @lru_cache(maxsize=1000)
-def _scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
+def scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
     """Return where a change is listed: among all of its kind first, then among those of each person in it."""
     return (kind, *(f"{kind} {identity}" for identity in _identities_in(name)))
 
@@ -155,7 +155,7 @@ def find_page(
     before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + clocks.WORST_SKEW))
     first = now - timedelta(days=KEPT_DAYS)
     after = listings.time_of(max(since or first, first))
-    scopes = [str(thing_id)] if thing_id else [_scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
+    scopes = [str(thing_id)] if thing_id else [scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
     is_sparse = only is not None and thing_id is None
     found, stopped_at = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep, is_sparse=is_sparse)
     order = orders.find(thing_id) if thing_id else None

@@ -72,6 +72,12 @@ def list_bookings(card: GiftCard) -> list[bookings.Booking]:
     return list(filter(None, (booking_of(card, one) for one in card_rows.list_operations(card.card_id))))
 
 
+def list_positions(card_id: UUID) -> list[bookings.Position]:
+    """Return where the journal has the bookings of a card."""
+    card = card_rows.find(card_id)
+    return [one.position for one in list_bookings(card)] if card else []
+
+
 def apply_and_book(card: GiftCard, key: str, build: Callable[[GiftCard], CardOperation], **values: object) -> Booked:
     """Do what `gift_cards.apply_once` does, then book the operation and list it among the changes. Idempotent."""
     with outcomes.unknown_as_unavailable():

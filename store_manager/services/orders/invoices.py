@@ -28,6 +28,7 @@ from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import outcomes, pages, restores, upgrades
+from store_manager.services.documents.intents import INVOICING, Intent
 from store_manager.services.money import accounts, bookings, methods, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle
 from store_manager.services.shop import locations, shop
@@ -144,6 +145,7 @@ def _number(draft: Invoice) -> tuple[Invoice, bool]:
     series = str(draft.issued_on)[:7]
     if restored_at and series <= f"{restored_at + timedelta(days=1):%Y-%m}":  # the local month may be ahead
         series += f"-R{restored_at:%m%d%H%M%S}"
+    Intent(INVOICING, draft.order_id, clocks.now()).write()
     pin = invoices.pin(
         InvoicePin(order_id=draft.order_id, entry=draft.entry, restore=str(restored_at or ""), series=series)
     )

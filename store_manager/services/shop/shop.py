@@ -313,6 +313,11 @@ def _remember(shop: Shop) -> Shop:
     return shop
 
 
+def list_all_tills() -> set[str]:
+    """Return the tills of all versions of the settings."""
+    return {one.till for row in shop_versions.list_all() for one in Shop.decode(row.document).tills}
+
+
 def at_version(version: int) -> Shop:
     """Return the settings as they were. Raises `NotFound`."""
     if version == 0:

@@ -11,6 +11,7 @@ from itertools import tee
 from typing import TYPE_CHECKING
 from uuid import uuid5
 
+from store_manager import clocks
 from store_manager.dao import chunks, conditional, orders, products
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.errors import OutcomeUnknown
@@ -19,6 +20,7 @@ from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT
 from store_manager.money import ZERO
 from store_manager.services.common import outcomes, upgrades
+from store_manager.services.documents.intents import REVALUING, Intent
 from store_manager.services.indexes import sales_sums
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow, Parts, undo_id_of
@@ -206,7 +208,10 @@ def correct_sales(place: StockPlace, undo: StockMovement | LedgerMovement | None
 def _store(order: Order, product_id: UUID, sales: Sales, right: Replay) -> None:
     for _ in conditional.attempts():
         values = _corrected(order, product_id, sales, right).head.stock_values
-        if values == order.head.stock_values or orders.replace_stock_values(order, values):
+        if values == order.head.stock_values:
+            return
+        Intent(REVALUING, order.head.order_id, clocks.now()).write()
+        if orders.replace_stock_values(order, values):
             return
         order = orders.find(order.head.order_id, serial=True) or order
     raise OutcomeUnknown("Other requests keep changing an order of this product.")

@@ -20,6 +20,9 @@ EMPTY_FILE = "empty_backup_file"
 DURATION = "last_backup_duration_s"
 """How long the last full backup took."""
 
+REPAIRED = "audit_repairs_until"
+"""When the last repair of an audit had ended at the latest. Repairs write no intents."""
+
 LAST_DOWNLOAD = "last_backup_download"
 """When a backup was last made for a download. Nobody knows where that one is kept, so it ends no alarm."""
 
@@ -51,6 +54,17 @@ def record_duration(duration: timedelta) -> None:
 def find_duration() -> timedelta:
     """Return how long the last full backup took, or zero if that is not known."""
     return timedelta(seconds=float(metadata.find(DURATION) or 0))
+
+
+def announce_repair(timeout_s: float) -> None:
+    """Record that a repair begins, and may take this long."""
+    metadata.record(REPAIRED, (clocks.now() + timedelta(seconds=timeout_s)).isoformat())
+
+
+def was_repaired_since(moment: datetime) -> bool:
+    """Tell whether an audit may have repaired something after this time (naive UTC)."""
+    until = metadata.find(REPAIRED)
+    return until is not None and datetime.fromisoformat(until) >= moment
 
 
 def was_empty(file: str) -> bool:

@@ -8,7 +8,9 @@ from collections import Counter
 import pytest
 
 from store_manager.app import create_app, roles_of
+from tests.support import shops
 from tests.support.audits import find_wrong
+from tests.support.increments import Chain
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.stateful import clerk, machine
 
@@ -44,14 +46,18 @@ def list_unseen(results):
     return wanted - results.keys()
 
 
-def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database):
+def test_the_store_agrees_with_the_model_and_the_audit_is_clean(own, database, tmp_path):
     with used(own):
-        results = Counter()
+        shops.new_product()  # a store without products gets no second backup
+        results, chain = Counter(), Chain(database, own, tmp_path)
         for seed in range(3, 15):
+            if seed < 6:
+                assert chain.save() == (seed > 3)
             names = {name for name, _ in list_unseen(results)} if results else set()
             preferred = names.union(*(LEADS_TO.get(name, ()) for name in names))
             results += machine.run(own, database, shops=2, seed=seed, is_quick=True, preferred=preferred)
             if not list_unseen(results):
                 break
+        assert chain.compare() == {}
         assert find_wrong() == []
     assert not list_unseen(results)

@@ -6,4 +6,8 @@ from store_manager.schema.tables import declared_tables
 
 
 def test_a_backup_leaves_out_only_the_tables_that_describe_the_cluster():
-    assert {table.name for table in declared_tables(MODELS)} - set(list_copiers()) == {"leases", "repairs"}
+    assert {table.name for table in declared_tables(MODELS)} - set(list_copiers()) == {
+        "leases",
+        "repairs",
+        "backup_chains",
+    }

@@ -1,0 +1,132 @@
+"""A full backup with its increments has the same rows as one full backup, whatever has written them."""
+
+from datetime import UTC, timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager import clocks
+from store_manager.backups import following
+from store_manager.backups.errors import BackupInvalid
+from store_manager.dao import orders
+from store_manager.models.parties import Party
+from store_manager.services.common import restores
+from store_manager.services.customers import users
+from store_manager.services.money import books, gift_cards, shifts
+from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales
+from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.shop import shop
+from store_manager.services.upkeep import backup_records
+from tests.support import backups, crashes, shops
+from tests.support.increments import SECRET, Chain
+from tests.support.invoices import BUYER, SELLER
+from tests.support.keyspaces import own_keyspace, used
+from tests.support.ledgers import balance
+from tests.support.tills import configured_shop
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def counter(database):  # noqa: ARG001
+    with configured_shop(tills=[{"till": (name := uuid4().hex)}]):
+        yield name
+
+
+@pytest.fixture
+def chain(database, settings, tmp_path):
+    shops.new_product()
+    return Chain(database, settings, tmp_path)
+
+
+def new_product():
+    return shops.new_product(20, price=Decimal("10.00"))
+
+
+def sell(product, till, **more):
+    return sales.sell(Basket([Item(product.product_id, 1)], "CAD", **more), [Tender("CASH")], till).head.order_id
+
+
+def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatch):
+    shop.change(SELLER)
+    product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
+    untouched, sold = sell(new_product(), counter), sell(product, counter)
+    placed = placing.place(user.user_id, [Item(product.product_id, 1)], "CAD").head.order_id
+    item = {"sku": product.sku, "quantity": Decimal(1), "price": Decimal(1)}
+    past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), [item])
+    imported_sales.add(imported := imported_sales.find(past)[0], past, "CAD")
+    assert not chain.save()
+
+    lifecycle.cancel(placed)
+    imported_sales.remove(imported)
+    placing.place(user.user_id, [Item(product.product_id, 1)], "CAD")
+    invoices.issue(sold, UTC, buyer=Party(**BUYER))
+    sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
+    shops.drain(monkeypatch, product.product_id)
+    with crashes.crash_in(books, "record_booking"):
+        sell(product, counter)
+    assert chain.save()
+    assert chain.saved.manifest.columns.keys() >= following.FOLLOWED - {"consignments"}
+    assert f"orders {untouched}" not in chain.saved.manifest.editions
+
+    gift_cards.issue()
+    users.delete(shops.new_user().user_id, None)
+    assert chain.compare() == {}
+
+
+def test_a_change_without_an_intent_is_caught(chain, counter):
+    sold = sell(new_product(), counter)
+    chain.save()
+    orders.fence(orders.find(sold))
+    assert chain.compare().keys() == {"orders"}
+
+
+def test_what_intents_do_not_tell_causes_a_full_backup(chain, database, travel):
+    def lose_intents():
+        database.raw.execute(f"TRUNCATE {database.session.keyspace}.order_intents")
+
+    assert [chain.save(), chain.save()] == [False, True]
+    for cause in ((chain.folder / chain.names[0]).unlink, restores.record, lose_intents):
+        cause()
+        assert not chain.save()
+    backup_records.announce_repair(0)
+    assert [chain.save(), chain.save(backup_increments="auto")] == [False, False]
+    backup_records.record_duration(timedelta(minutes=6))
+    assert chain.save(backup_increments="auto")
+    travel.by(days=7)
+    assert not chain.save()
+
+
+def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):
+    for _ in range(4):
+        chain.save()
+    *_, good, bad, _ = chain.names
+    for spoil, fault in (
+        (lambda path: path.write_bytes(path.read_bytes()[:-9]), "truncated"),
+        (lambda path: path.unlink(), "missing"),
+    ):
+        spoil(chain.folder / bad)
+        with pytest.raises(BackupInvalid, match=f"{bad} is {fault}.*last state.*{good}"), chain.fetch():
+            pass
+
+
+def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, settings, cassandra):
+    hot, cold = new_product(), new_product()
+    sell(cold, counter)
+    chain.save()
+    sell(hot, counter)
+
+    def keep_selling(step, rows):
+        if not rows and step in ("journal", "shifts", "stocks", "orders", "recent changes, round 1"):
+            sell(hot, counter)
+            sell(cold, counter)
+
+    assert chain.save(keep_selling)
+    (key := chain.folder / "key").write_text(SECRET)
+    with own_keyspace(database, settings, kept=cassandra.temporary) as target:
+        assert "Audit: 0 wrong" in backups.run(target, "restore", chain.folder, "--key", key, "--yes")
+        with used(target):
+            assert (balance(hot.product_id), balance(cold.product_id)) == ((14, 0), (14, 0))
+            assert shifts.current(counter).last_number == 12
