@@ -3,16 +3,12 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import orjson
 
 from store_manager import clocks
 from store_manager.backups import files, tables
-from store_manager.models import MODELS
-
-if TYPE_CHECKING:
-    from collections.abc import Collection
 
 NOT_COMPARED = tables.SUMS | {"store_facts"}
 """A restore has the sums made again, and each backup records itself among the facts."""
@@ -24,19 +20,17 @@ Rows = dict[bytes, dict[str, Any]]
 
 def read_rows(backup: files.Source) -> dict[str, Rows]:
     """Return the rows that a restore would leave, by table and primary key."""
-    keys = {
-        one.__table_name__: [name for name in one.columns_except() if one.column(name).primary_key] for one in MODELS
-    }
+    copiers = tables.list_copiers()
     found: defaultdict[str, Rows] = defaultdict(dict)
     copies = [(table, row) for table, rows in files.read(backup, files.verify(backup)) for row in rows]
-    for table, (values, _, expires_s) in sorted(copies, key=lambda one: one[1][1]):
+    for table, (values, _, expires_s) in copies:
         if not expires_s or expires_s > clocks.system_time().timestamp() + EXPIRING_S:
-            key = orjson.dumps([values.get(name) for name in keys.get(table, ["name"])])
-            found[table].setdefault(key, {}).update(values)
+            key = orjson.dumps([values.get(name) for name in copiers[table].key_names])
+            found[table][key] = {"twice": values} if key in found[table] else values
     return found
 
 
-def compare(merged: files.Source, full: files.Source, ignored: Collection[str] = ()) -> dict[str, list[str]]:
+def compare(merged: files.Source, full: files.Source) -> dict[str, list[str]]:
     """Return the rows that differ, by table."""
     ours, theirs = read_rows(merged), read_rows(full)
     differences = {
@@ -45,6 +39,6 @@ def compare(merged: files.Source, full: files.Source, ignored: Collection[str] =
             for key in ours[table].keys() | theirs[table].keys()
             if ours[table].get(key) != theirs[table].get(key)
         ]
-        for table in (ours.keys() | theirs.keys()) - NOT_COMPARED - set(ignored)
+        for table in (ours.keys() | theirs.keys()) - NOT_COMPARED
     }
     return {table: rows for table, rows in differences.items() if rows}

@@ -13,6 +13,8 @@ Two invoicers compete for their sales and refunds: no invoice number may be miss
 The tills stand at two locations. Two clerks transfer goods between them and buy from a supplier, and an importer
 creates products with their stocks. What was sent must have arrived, be lost or be in transit, in units and in value.
 
+Increments are backed up among the faults. In the end, they must have the same rows as one full backup.
+
     python -m benchmarks.chaos                              about four minutes
     python -m benchmarks.chaos --orders 100000 --calm 60    for as long as it takes, more than an hour
 
@@ -48,6 +50,7 @@ from rich.progress import BarColumn, Progress, TaskID, TextColumn, TimeElapsedCo
 from rich.table import Table
 
 from benchmarks import harness
+from benchmarks.chaos_backups import Backups
 from benchmarks.faults import CALM_S, Faults
 from benchmarks.histories import followers
 from benchmarks.histories.cashiers import create_checkout, read_books
@@ -176,7 +179,7 @@ def _settings_for(settings: Settings, port: int) -> Settings:
 
 
 def shop_among_faults(
-    testbed: Testbed, plan: Plan, seed: str, journal: Journal
+    testbed: Testbed, plan: Plan, seed: str, journal: Journal, backups: Backups
 ) -> tuple[Shop, Counter[str], Invoicers]:
     """Run the shoppers while faults are injected; return the shop, the number of each fault, and the invoicers."""
     random = Random(seed)  # noqa: S311 - names products, keeps no secret
@@ -193,6 +196,7 @@ def shop_among_faults(
         orders=sys.maxsize,
     )
     with (
+        backups.taken(),
         ThreadPoolExecutor(1, thread_name_prefix="traffic") as pool,
         _show_progress(plan) as display,
         invoicers.working(),
@@ -313,7 +317,8 @@ def run(plan: Plan, seed: str) -> Report:
     path = RUN_DIRECTORY / "history.jsonl"
     with set_up(plan) as testbed, followers.follow(testbed.servers) as following:
         journal = Journal(path)
-        shop, faults, invoicers = shop_among_faults(testbed, plan, seed, journal)
+        backups = Backups(testbed.processes[0].settings, RUN_DIRECTORY / "backups")
+        shop, faults, invoicers = shop_among_faults(testbed, plan, seed, journal, backups)
         settling = wait_until_settled(testbed, journal)
         journal.close(read_store(testbed, shop, journal))
         of_invoices = [Breach(*found) for found in invoicers.check()]
@@ -325,11 +330,16 @@ def run(plan: Plan, seed: str) -> Report:
             gaps = followers.find_gaps(following, testbed.servers[0], paths, RECOVERY_TIMEOUT_S)
         for gap in gaps[:MAX_SHOWN]:
             console.print(gap)
+        with console.status("Backups"):  # before the audit, whose repair would cause a full backup
+            increments, differences = backups.compare()
+        console.print(f"A full backup with {increments} increments differs in {len(differences)} rows")
+        for difference in differences[:MAX_SHOWN]:
+            console.print(difference, markup=False)
         with console.status("Audit"):
             audit = audit_store(testbed.processes[0].settings)
     with console.status("Checking the history"):
         history = read_history(path)
-        return Report(seed, faults, settling, history, check(history) + of_invoices, audit, gaps)
+        return Report(seed, faults, settling, history, check(history) + of_invoices, audit, [*gaps, *differences])
 
 
 @dataclass(frozen=True)
@@ -343,7 +353,7 @@ class Report:
     breaches: list[Breach]
     audit: dict[str, Any]
     gaps: Sequence[str] = ()
-    """Where the copy of a follower differs from the store."""
+    """Where the copy of a follower, or the chain of backups, differs from the store."""
 
     @property
     def is_clean(self) -> bool:

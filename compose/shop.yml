@@ -68,6 +68,8 @@ services:
     environment:
       <<: *settings
       BACKUP_TO: ${BACKUP_TO:-/backups}
+      BACKUP_INCREMENTS: ${BACKUP_INCREMENTS:-auto}
+      BACKUP_FULL_EVERY_DAYS: ${BACKUP_FULL_EVERY_DAYS:-7}
       BACKUP_S3_ENDPOINT: ${BACKUP_S3_ENDPOINT:-}
       BACKUP_S3_REGION: ${BACKUP_S3_REGION:-}
       BACKUP_S3_TLS_CA: ${BACKUP_S3_TLS_CA:-}

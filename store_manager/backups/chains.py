@@ -36,7 +36,6 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
     now = clocks.now()
     until = min(listings.moment_of(position), now)
     chain = BackupChain(
-        place=str(target.place),
         last_file=name,
         basis=_read_basis(database, target),
         complete_until=until - margin,
@@ -48,7 +47,8 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
 
 def find_last(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
     """Return the record of the newest of the `existing` backups, which are given newest first, or None."""
-    last = backup_chains.find(str(target.place)) if existing and _is_chained(database, target) else None
+    file_end = target.place.read_end(existing[0]) if existing and _is_chained(database, target) else ""
+    last = backup_chains.find(file_end) if file_end else None
     return last if last and last.last_file == existing[0] else None
 
 

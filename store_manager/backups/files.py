@@ -36,6 +36,7 @@ if TYPE_CHECKING:
 FORMAT = b'["store-manager backup",'
 FIRST_LINE, FIRST_LINE_OF_INCREMENT = FORMAT + b"1]\n", FORMAT + b"2]\n"
 SHOP = b'{"shop":'
+END_BYTES = 32
 PARTIAL = ".partial"
 """The suffix of a file that is still being written."""
 
@@ -88,9 +89,9 @@ Source = Path | OpenBackup
 
 
 class Writer:
-    """Adds partitions to a backup. `size_bytes` is known once the file is stored."""
+    """Adds partitions to a backup. `size_bytes` and `file_end` are known once the file is stored."""
 
-    size_bytes = 0
+    size_bytes, file_end = 0, ""
 
     def __init__(self, stream: IO[bytes], manifest: Manifest) -> None:
         self._stream, self.manifest = stream, manifest
@@ -107,10 +108,10 @@ class Writer:
             copied = [({column: _to_json(one) for column, one in values.items()}, *times) for values, *times in rows]
             self._stream.write(orjson.dumps([table, name, edition, copied], option=_OPTIONS))
 
-    def add_from(self, source: Source, manifest: Manifest, is_wanted: Callable[[str, str], bool]) -> None:
-        """Add the lines of another backup that count there, and that are wanted by their table and key."""
-        for table, name, rows in _read_partitions(source, manifest):
-            if is_wanted(table, name):
+    def add_from(self, source: Source, manifest: Manifest, choose: Callable[[str, str, list[Any]], list[Any]]) -> None:
+        """Add rows of another backup. `choose` gets the table, the key and the rows of each line that counts there."""
+        for table, name, all_rows in _read_partitions(source, manifest):
+            if rows := choose(table, name, all_rows):
                 known = self.manifest.columns.setdefault(table, [])
                 known += set(manifest.columns[table]).difference(known)
                 self.manifest.rows += len(rows)
@@ -221,6 +222,12 @@ def _read_partitions(path: Source, manifest: Manifest) -> Iterator[tuple[str, st
             table, name, edition, rows = orjson.loads(line)
             if edition == manifest.editions.get(f"{table} {name}", 0):
                 yield table, name, rows
+
+
+def read_end(file: IO[bytes]) -> str:
+    """Return the last bytes of a file, in hexadecimal. Those of a backup depend on all its content."""
+    file.seek(max(file.seek(0, os.SEEK_END) - END_BYTES, 0))
+    return file.read().hex()
 
 
 def is_increment(file: IO[bytes]) -> bool:

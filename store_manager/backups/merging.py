@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import IO, TYPE_CHECKING
+from functools import partial
+from typing import IO, TYPE_CHECKING, Any
 
-from store_manager.backups import files, generations
+from store_manager.backups import files, following, generations, tables
 from store_manager.backups.errors import BackupInvalid
 
 if TYPE_CHECKING:
@@ -17,13 +18,43 @@ if TYPE_CHECKING:
     Opener = Callable[[str], AbstractContextManager[files.OpenBackup]]
 
 
+class _NewerBackups:
+    """Takes the backups of a chain, newest first, and leaves out of each what a newer one has replaced."""
+
+    def __init__(self) -> None:
+        self._kept_tables: set[str] | None = None
+        self._partitions: set[str] = set()
+        self._rows: set[str] = set()
+        self._key_names = {
+            name: one.key_names for name, one in tables.list_copiers().items() if name in following.ADDED
+        }
+
+    def add(self, writer: files.Writer, backup: files.OpenBackup, manifest: files.Manifest) -> None:
+        writer.add_from(backup, manifest, partial(self._choose, remembers=bool(manifest.previous)))
+        kept = set(manifest.kept_tables)
+        self._kept_tables = kept if self._kept_tables is None else kept & self._kept_tables
+        self._partitions.update(manifest.editions)
+
+    def _choose(self, table: str, key: str, rows: list[Any], *, remembers: bool) -> list[Any]:
+        is_whole_in_newer = self._kept_tables is not None and table not in self._kept_tables
+        if is_whole_in_newer or f"{table} {key}" in self._partitions:
+            return []
+        if table not in self._key_names:
+            return rows
+        # A row that is inserted twice with the same write time has each item of its lists twice.
+        named = {str([table, *map(row[0].get, self._key_names[table])]): row for row in rows}
+        chosen = [row for name, row in named.items() if name not in self._rows]
+        self._rows.update(named if remembers else ())
+        return chosen
+
+
 def merge(place: Place, name: str, newest: files.OpenBackup, open_backup: Opener, merged: IO[bytes]) -> None:
     """Write the state of the increment `newest` into a file. Raises `BackupInvalid`."""
     later, names = files.verify(newest), place.list_names()
     whole = replace(later, rows=0, columns={}, editions={}, previous="", previous_began_at="", kept_tables=[])
     with files.packing(merged, whole, files.read_shop(newest)) as writer:
-        writer.add_from(newest, later, lambda *_: True)
-        kept, replaced = set(later.kept_tables), set(later.editions)
+        newer = _NewerBackups()
+        newer.add(writer, newest, later)
         while later.previous:
             if later.previous not in names:
                 raise BackupInvalid(f"{place.address_of(later.previous)} is missing, and {name} needs it")
@@ -31,9 +62,7 @@ def merge(place: Place, name: str, newest: files.OpenBackup, open_backup: Opener
                 manifest = files.verify(backup)
                 if manifest.began_at != later.previous_began_at:
                     raise BackupInvalid(f"{backup} was replaced by another backup, and {name} needs the original")
-                writer.add_from(backup, manifest, lambda table, key: table in kept and f"{table} {key}" not in replaced)
-            kept.intersection_update(manifest.kept_tables)
-            replaced.update(manifest.editions)
+                newer.add(writer, backup, manifest)
             whole.sold_at = sorted({*whole.sold_at, *manifest.sold_at})
             whole.booked_at = sorted({*whole.booked_at, *manifest.booked_at})
             later = manifest

@@ -96,6 +96,11 @@ class Folder:
         with file:
             yield file
 
+    def read_end(self, name: str) -> str:
+        """Return the last bytes of a file, as `files.read_end` does."""
+        with self.reading(name) as file:
+            return files.read_end(file)
+
     def delete(self, name: str) -> None:
         """Delete a file, if it is there."""
         try:
@@ -181,6 +186,13 @@ class Bucket:
             with self._explaining():
                 file.writelines(self._download(name))
             yield file
+
+    def read_end(self, name: str) -> str:
+        """Return the last bytes of a file, as `files.read_end` does."""
+        with self._explaining():
+            size = self._store.head(name)["size"]
+            start = max(size - files.END_BYTES, 0)
+            return bytes(self._store.get_range(name, start=start, end=size)).hex() if size else ""
 
     def delete(self, name: str) -> None:
         """Delete a file."""

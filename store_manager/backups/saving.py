@@ -151,7 +151,7 @@ def _save(
     if target.is_recorded and not base:
         backup_records.record_duration(duration)
     if chain:
-        chain.began_at, chain.open_shifts = began_at, copy.list_open_shifts()
+        chain.file_end, chain.began_at, chain.open_shifts = writer.file_end, began_at, copy.list_open_shifts()
         chain.duration_s = duration.total_seconds() if base else 0.0
         backup_chains.save(chain)
     if not target.name:
@@ -195,14 +195,14 @@ def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[fi
         path = Path(target.place.address_of(name))
         with files.writing(path, manifest) as writer:
             yield writer
-        writer.size_bytes = path.stat().st_size
+        writer.size_bytes, writer.file_end = path.stat().st_size, target.place.read_end(name)
         return
     with files.open_scratch() as plain, files.open_scratch() as encrypted:
         with files.packing(plain, manifest, target.shop) as writer:
             yield writer
         files.verify(files.OpenBackup(name, plain))
         encryption.encrypt(plain, encrypted, target.recipients)
-        writer.size_bytes = encrypted.tell()
+        writer.size_bytes, writer.file_end = encrypted.tell(), files.read_end(encrypted)
         target.place.put(name, encrypted)
 
 

@@ -73,6 +73,7 @@ class TableCopier:
         self._find = Statement(f"{self._scan.cql} WHERE {' AND '.join(f'{protect_name(n)} = ?' for n in self._key)}")
         self._insert = Statement(f"INSERT INTO {table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
         self._clustering = [one.db_field_name for one in declared if one.primary_key and not one.partition_key]
+        self.key_names = self._key + self._clustering
         self._static = self._key + [one.db_field_name for one in declared if one.static]
         self._insert_static = Statement(
             f"INSERT INTO {table} ({', '.join(map(protect_name, self._static))}) "
@@ -110,7 +111,7 @@ class TableCopier:
 
         Consistency: LOCAL_QUORUM. Idempotent. Partition: that of `key`.
         """
-        names = [protect_name(name) for name in self._key + self._clustering]
+        names = [protect_name(name) for name in self.key_names]
         where, values = [f"{name} = ?" for name in names[: len(key)]], key
         if start is not None:
             where, values = [*where, f"{names[len(key)]} >= ?"], (*key, start)

@@ -8,14 +8,15 @@ from store_manager.models.base import StoreModel
 
 
 class BackupChain(StoreModel):
-    """The last backup in a folder or bucket. Serves: continue its chain. Plain, idempotent writes.
+    """A dated backup. Serves: continue its chain. Plain, idempotent writes; expires by itself.
 
     Partition size: 1 row.
     """
 
     __table_name__ = "backup_chains"
 
-    place = columns.Text(partition_key=True)
+    file_end = columns.Text(partition_key=True)
+    """The last bytes of the file, which have its checksum. Backups of two machines may have the same name."""
     last_file = columns.Text()
     began_at = columns.DateTime()
     duration_s = columns.Double()

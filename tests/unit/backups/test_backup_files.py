@@ -1,7 +1,7 @@
 """A backup file is whole, or it is refused. A failed backup leaves the last one."""
 
 import gzip
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 import pytest
 
@@ -57,3 +57,15 @@ def test_a_backup_warns_only_of_tables_that_no_model_declares(monkeypatch):
     present = {table.name: {"id"} for table in declared_tables(MODELS)} | {"notes": {"id"}}
     monkeypatch.setattr(tables, "list_present", lambda _: present)
     assert saving.list_unsaved_tables(None) == ["notes"]
+
+
+def test_thinning_keeps_what_a_kept_increment_needs():
+    names = []
+    for day in (1, 2, 3):
+        for hour in (0, 1, 2):
+            at = datetime(2026, 1, day, hour)
+            is_full = hour == 0 and day != 2
+            names.append(generations.name_of("store", at) if is_full else generations.name_after(names[-1], at))
+    newest, *earlier = generations.select(names, "store")
+    assert generations.Retention(2, thins=True).choose_expired(newest, earlier) == [names[5], names[4]]
+    assert generations.Retention(1).choose_expired(newest, earlier) == names[5::-1]
