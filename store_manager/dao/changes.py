@@ -85,8 +85,12 @@ def list_partitions(scopes: list[str], *, after: str, before: str) -> list[tuple
 
     Consistency: the read level. Idempotent. Partitions: each (scope) of `busy_days`.
     """
-    days = {"first": _day_of(after), "last": _day_of(before)}
-    busy = [one for some in chunks.split(scopes, MAX_POSITIONS) for one in _BUSY_DAYS.all(scopes=some, **days)]
+    first, last = _day_of(after), _day_of(before)
+    busy = [
+        one
+        for some in chunks.split(scopes, MAX_POSITIONS)
+        for one in _BUSY_DAYS.all(scopes=some, first=first, last=last)
+    ]
     months = [(scope, month) for scope in scopes for month in _months_between(after, before)]
     return [(*one, shard) for one in months for shard in range(SHARDS)] + [
         (one.scope, one.day, shard) for one in busy for shard in DAY_SHARDS

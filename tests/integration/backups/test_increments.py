@@ -118,8 +118,11 @@ def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, s
     chain.save()
     sell(hot, counter)
 
-    def keep_selling(step, rows):
-        if not rows and step in ("journal", "shifts", "stocks", "orders", "recent changes, round 1"):
+    steps = {"journal", "shifts", "stocks", "orders", "recent changes, round 1"}
+
+    def keep_selling(step, _rows):
+        if step in steps:
+            steps.remove(step)
             sell(hot, counter)
             sell(cold, counter)
 

@@ -1,7 +1,7 @@
 """A backup file is whole, or it is refused. A failed backup leaves the last one."""
 
 import gzip
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -63,7 +63,7 @@ def test_thinning_keeps_what_a_kept_increment_needs():
     names = []
     for day in (1, 2, 3):
         for hour in (0, 1, 2):
-            at = datetime(2026, 1, day, hour)
+            at = datetime(2026, 1, day, hour, tzinfo=UTC)
             is_full = hour == 0 and day != 2
             names.append(generations.name_of("store", at) if is_full else generations.name_after(names[-1], at))
     newest, *earlier = generations.select(names, "store")
