@@ -7,7 +7,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 PYTHON ?= python3
 NODES ?= 1
-DRILLS ?= backup sample clients crashes histories cassandra5 late_columns repair restore join five_nodes releases firefox camera invoices lost_store unattended labs datacenters growth machines stateful testcontainers
+DRILLS ?= backup increments sample clients crashes histories cassandra5 late_columns repair restore join five_nodes releases firefox camera invoices lost_store unattended labs datacenters growth machines stateful testcontainers
 VENV := .venv
 BIN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed

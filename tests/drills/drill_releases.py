@@ -22,6 +22,7 @@ from store_manager.database.connections import connect
 from store_manager.models import Product
 from store_manager.services.common import upgrades
 from tests.support.audits import find_wrong
+from tests.support.increments import SECRET, Chain
 from tests.support.keyspaces import forget_buckets
 from tests.support.places import Place, lab_cluster, settings_for
 from tests.support.stateful import books
@@ -226,6 +227,23 @@ def test_version_1_1_keeps_its_features_beside_a_new_server_and_after_a_rollback
             empty = replace(settings, cassandra_keyspace=f"{settings.cassandra_keyspace}_empty")
             refusal = run_python(checkout, empty, COMMAND, "restore", "new.backup", "--yes", status=1)
             assert upgrades.TO_1_2.migration in refusal
+
+
+def test_increments_follow_version_1_1_which_takes_none_for_a_full_backup(cassandra, tmp_path):
+    settings = create_store("ee3c0178", tmp_path, cassandra)
+    run_python(ROOT, settings, COMMAND, "schema", "sync")
+    (folder := tmp_path / "backups").mkdir()
+    (tmp_path / "key").write_text(SECRET)
+    forget_buckets()
+    with closing(connect(settings)) as database:
+        chain = Chain(database, settings, folder)
+        chain.save()
+        run_python(tmp_path, settings, FILL, "shop")
+        assert chain.compare() == {}
+        database.raw.execute(f"DROP KEYSPACE {settings.cassandra_keyspace}")
+    restore = (tmp_path, settings, COMMAND, "restore", "--key", "key", "--yes")
+    assert "needs a later release" in run_python(*restore, chain.saved.address, status=1)
+    assert upgrades.TO_1_2.migration in run_python(*restore, str(folder), status=1)
 
 
 @pytest.mark.timeout(1800)

@@ -87,10 +87,16 @@ def test_what_intents_do_not_tell_causes_a_full_backup(chain, database, travel):
     def lose_intents():
         database.raw.execute(f"TRUNCATE {database.session.keyspace}.order_intents")
 
+    def upload_record():
+        insert = f"INSERT INTO {database.session.keyspace}.till_records (restored_at, position, at) VALUES (1, '', 1)"
+        database.raw.execute(insert)
+
     assert [chain.save(), chain.save()] == [False, True]
-    for cause in ((chain.folder / chain.names[0]).unlink, restores.record, lose_intents):
+    for cause in ((chain.folder / chain.names[0]).unlink, restores.record, lose_intents, upload_record):
         cause()
         assert not chain.save()
+    assert chain.save()
+    database.raw.execute(f"TRUNCATE {database.session.keyspace}.till_records")
     backup_records.announce_repair(0)
     assert [chain.save(), chain.save(backup_increments="auto")] == [False, False]
     backup_records.record_duration(timedelta(minutes=6))
