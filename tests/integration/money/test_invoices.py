@@ -192,13 +192,13 @@ def test_the_invoicers_of_chaos_keep_their_rules_when_responses_are_lost(api, it
 
 
 def test_a_crash_at_any_write_leaves_no_gap(api, item, database, travel):
-    sales = [api.sell(item) for _ in range(5)]
+    sales = [api.sell(item) for _ in range(7)]
     with travel.to(datetime(2031, 3, 5)):  # noqa: DTZ001
         assert crash_at_each_write(database, (partial(issue_directly, sale) for sale in sales)) >= 2
-        assert sorted(issue_directly(sale)[0].number for sale in sales) == [f"2031-03-000{n}" for n in range(1, 6)]
+        assert sorted(issue_directly(sale)[0].number for sale in sales) == [f"2031-03-000{n}" for n in range(1, 8)]
     first = api.get("/invoices?month=2031-03&limit=3")
     rest = api.get(f"/invoices?month=2031-03&cursor={first['next']}")
-    assert [each["sequence"] for each in first["invoices"] + rest["invoices"]] == [5, 4, 3, 2, 1]
+    assert [each["sequence"] for each in first["invoices"] + rest["invoices"]] == [7, 6, 5, 4, 3, 2, 1]
 
 
 def test_an_interrupted_invoice_stays_in_its_month_but_not_after_a_restore(api, item, travel):
