@@ -91,3 +91,9 @@ def require_time() -> float:
     if rest_s < MIN_ATTEMPT_S:
         raise DatabaseUnavailable("The request timed out before the database was queried")
     return rest_s
+
+
+def is_time_over() -> bool:
+    """Tell whether too little time is left for any statement."""
+    rest_s = remaining_s()
+    return rest_s is not None and rest_s < MIN_ATTEMPT_S

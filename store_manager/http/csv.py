@@ -17,7 +17,7 @@ from werkzeug.datastructures import MIMEAccept
 from store_manager.database import context
 from store_manager.http.column_types import MapField
 from store_manager.http.fields import MoneyField, TextField
-from store_manager.http.pagination import MAX_ENTRIES, NEXT
+from store_manager.http.pagination import MAX_ENTRIES, NEXT, PROGRESS
 from store_manager.spreadsheets.formats.escapes import escape
 
 if TYPE_CHECKING:
@@ -64,7 +64,12 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
         page = read_page(query={**query, "limit": MAX_ENTRIES})
         parts.append(page.data.split(b"\r\n", 1)[1] if parts else page.data)  # the header row comes once
         cursor = page.next_cursor if isinstance(page, Table) else None
-        if cursor is None or len(parts) == MAX_PAGES or context.require_time() < allowed_s / 2:
+        if (
+            cursor is None
+            or len(parts) == MAX_PAGES
+            or context.is_time_over()
+            or context.require_time() < allowed_s / 2
+        ):
             page.data = b"".join(parts)
             return page
         query = {**query, "cursor": cursor}
@@ -90,7 +95,7 @@ def _name_columns(fields: Fields, rows: tuple[str, ...], prefix: str | None = No
     for name, field in fields.items():
         if rows and name == rows[0]:
             yield from _name_columns(field.container.model, rows[1:], _prefix_inside(name, prefix))
-        elif name != NEXT:
+        elif name not in (NEXT, PROGRESS):
             yield (prefix or "") + name
 
 

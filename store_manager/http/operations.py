@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import zlib
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import cached_property, partial, wraps
 from http import HTTPStatus
@@ -56,7 +57,7 @@ from store_manager.http.proxies import locate
 from store_manager.http.representations import MAX_ERRORS, Input, Query, Representation
 from store_manager.models.orders import Order
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER, names_with
-from store_manager.services.common import till_notes
+from store_manager.services.common import pacing, till_notes
 
 if TYPE_CHECKING:
     from werkzeug.datastructures import Headers
@@ -248,7 +249,8 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
             if contract.writes and till_records.ENVIRON_KEY in environ:
                 till_records.add_to_response()
             if contract.reads is None:
-                return handler(self, **arguments)
+                with pacing.writing() if contract.writes else nullcontext():
+                    return handler(self, **arguments)
             with statements(**contract.reads.terms(context.settings, level)):
                 if has_limit and csv.is_wanted() and "limit" not in request.args:
                     query = arguments.pop("query")

@@ -12,6 +12,7 @@ DEFAULT_ENTRIES = 20
 
 NEXT = "next"
 """The field with the cursor of the next page."""
+PROGRESS = "progress"
 
 
 def limit_field(entries: str = "entries on a page; a page can have fewer without being the last") -> Fields:

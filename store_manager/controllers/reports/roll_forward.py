@@ -9,7 +9,7 @@ from flask_restx import Namespace
 from store_manager.controllers.money.money_fields import list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
-from store_manager.controllers.reports.stock_reports import ONE_PRODUCT, STOCK
+from store_manager.controllers.reports.stock_reports import HOW_FAR, ONE_PRODUCT, STOCK
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error
 from store_manager.http.fields import CostField, FlagField, IdField, StaffField, TextField, TimeField, WholeField
@@ -83,6 +83,7 @@ ROLL_FORWARD = Representation(
             required=True,
         ),
         NEXT: TextField(description="The `cursor` for the remaining stocks; add their amounts to these", **OPTIONAL),
+        **HOW_FAR,
     },
     rows=("totals",),  # it has no such list, so the table has one row
 )
@@ -93,7 +94,12 @@ ROLL_FORWARD_QUERY = Query(
 STOCK_FIGURES = Representation("StockRollForward", {**STOCK, **_figures("figures")})
 STOCKS = Representation(
     "RollForwardStocks",
-    {**_PERIOD, "stocks": list_of(STOCK_FIGURES, "In no particular order", attribute="entries"), **_NEXT_PAGE},
+    {
+        **_PERIOD,
+        "stocks": list_of(STOCK_FIGURES, "In no particular order", attribute="entries"),
+        **_NEXT_PAGE,
+        **HOW_FAR,
+    },
     rows=("stocks",),
 )
 STOCKS_QUERY = page_query(

@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
+from flask import request
 from flask_restx import Namespace
 
 from store_manager import clocks
@@ -17,12 +18,12 @@ from store_manager.errors import ReportNotReady, field_error
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, DayField, FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
-from store_manager.http.pagination import NEXT, page_of, page_query
+from store_manager.http.pagination import NEXT, PROGRESS, page_of, page_query
 from store_manager.http.representations import Fields, Query, Representation, shown_fields
 from store_manager.models import Product
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.reports import holdings, stock_value, unsold, write_offs
+from store_manager.services.reports import holdings, stock_scans, stock_value, unsold, write_offs
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.shop import locations
 
@@ -50,6 +51,14 @@ _CURRENCY = {
 STOCK = {
     **shown_fields(Product, only=("product_id", "sku", "name", "category", "unit"), under="product"),
     "location": LocationField("The location of the stock", required=True),
+}
+HOW_FAR = {
+    PROGRESS: WholeField(
+        attribute=lambda page: None if "product_id" in request.args else stock_scans.estimate_progress(page.next),
+        description="About how many percent of the stocks this page and the earlier ones cover; null if unknown",
+        example=100,
+        **OPTIONAL,
+    )
 }
 _ESTIMATED = "True if a value was not recorded: the product's `cost` or `purchase_cost` of that time stands in"
 
@@ -101,6 +110,7 @@ STOCK_VALUE = Representation(
         ),
         "total_in_transit": _cost("The sum of `in_transit`"),
         NEXT: TextField(description="The `cursor` for the remaining products; add their values to these", **OPTIONAL),
+        **HOW_FAR,
     },
     rows=("categories",),
 )
@@ -126,6 +136,7 @@ INVENTORY = Representation(
         ),
         **_CURRENCY,
         **page_of("HoldingPage", "stocks", HOLDING).model,
+        **HOW_FAR,
     },
     rows=("stocks",),
 )
@@ -156,6 +167,7 @@ WRITE_OFFS = Representation(
         **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
         "write_offs": list_of(WRITE_OFF, "One entry for each stock that has lost units", attribute="entries"),
         NEXT: INVENTORY.model[NEXT],
+        **HOW_FAR,
     },
     rows=("write_offs",),
 )
@@ -176,6 +188,7 @@ UNSOLD = Representation(
         **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
         "stocks": list_of(UNSOLD_STOCK, "In no particular order", attribute="entries"),
         NEXT: INVENTORY.model[NEXT],
+        **HOW_FAR,
     },
     rows=("stocks",),
 )

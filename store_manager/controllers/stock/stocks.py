@@ -45,8 +45,8 @@ from store_manager.models import LedgerMovement, Product, Stock
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET
 from store_manager.services.access.roles import CLERK, MANAGER, VIEWER
+from store_manager.services.catalogue.low_stock import DEFAULT_LOW
 from store_manager.services.common.pages import Page
-from store_manager.services.indexes.low_stock import DEFAULT_LOW
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances, stock_lists
 

@@ -20,10 +20,10 @@ from store_manager.models.batches import CREATED, UNKNOWN
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
-from store_manager.services.catalogue import copies, rules
+from store_manager.services.catalogue import copies, low_stock, rules
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import change_log, low_stock
+from store_manager.services.indexes import change_log
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:

@@ -20,10 +20,10 @@ from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIAN
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.catalogue import rules, sample_products
+from store_manager.services.catalogue import low_stock, rules, sample_products
 from store_manager.services.common import barcodes, outcomes, texts, words
 from store_manager.services.common.pages import Page, read_page
-from store_manager.services.indexes import legacy_search, low_stock
+from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.shop import currencies, shop
 from store_manager.services.unique import several_claims

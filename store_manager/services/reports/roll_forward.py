@@ -52,14 +52,16 @@ def sum_stocks(days: DayRange, product_id: UUID | None, cursor: str | None) -> t
     """Return the figures of all stocks. If the time runs out, the cursor leads to the figures of the others."""
     allowed_s, total = context.require_time(), Figures()
     until, after = holdings.read_cursor(cursor)
-    books = StockBooks(days, until)
-    while True:
-        lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, STOCKS_PER_PAGE)
-        for line in lines:
-            for name in FIGURES:
-                total.add(name, line.figures.amounts[name], line.figures.unknown_units[name])
-        if after is None or context.require_time() < allowed_s / 4:
-            return total, holdings.write_cursor(books.until, after)
+    books, first = StockBooks(days, until), after
+    with stock_scans.stopping_at_deadline(lambda: after != first):
+        while True:
+            lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, STOCKS_PER_PAGE)
+            for line in lines:
+                for name in FIGURES:
+                    total.add(name, line.figures.amounts[name], line.figures.unknown_units[name])
+            if after is None or context.require_time() < allowed_s / 4:
+                break
+    return total, holdings.write_cursor(books.until, after)
 
 
 def find_stocks(

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import re
+import time
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 from uuid import UUID
+
+from cassandra.metadata import Murmur3Token
 
 from store_manager.dao import products, stock_heads, stocks
 from store_manager.database import context
@@ -15,7 +19,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import StockId, stock_id_of
-from store_manager.services.common import parallel, upgrades
+from store_manager.services.common import pacing, pages, parallel, upgrades
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -32,6 +36,8 @@ PRODUCTS_PER_READ = 100
 STOCKS_AT_ONCE = 16
 FIRST_MOVEMENTS, MAX_MOVEMENTS = 50, 2_000
 """How many movements of a stock the first read asks for, and a later one."""
+PAUSE_FACTOR = 3
+"""While tills are selling, a report pauses up to so many times as long as it has just worked."""
 
 _BY_PRODUCT = "p"
 POSITION = rf"{_BY_PRODUCT}?[0-9a-f]{{32}}"
@@ -67,22 +73,51 @@ def read_lines(
     There are fewer lines if the request's time is nearly over.
     """
     allowed_s, lines, locations = context.require_time(), list[T](), set(scope.locations)
-    while True:
-        heads, after = _read_portion(scope, after)
-        wanted = [(position, head) for position, head in heads if head.version and head.place.location in locations]
-        found = products.find_many({head.place.product_id for _, head in wanted})
-        known = {key: product for key, product in found.items() if product.state in (ACTIVE, RETIRED)}
-        wanted = [(position, head) for position, head in wanted if head.place.product_id in known]
-        for some in (wanted[start : start + STOCKS_AT_ONCE] for start in range(0, len(wanted), STOCKS_AT_ONCE)):
-            work = [partial(describe, head, known[head.place.product_id]) for _, head in some]
-            for (position, _), line in zip(some, parallel.run(*work, pool="stock-reports"), strict=True):
-                lines += [] if line is None else [line]
-                if len(lines) == limit:
-                    return lines, after if position == wanted[-1][0] else position
-            if context.require_time() < allowed_s / 4:
-                return lines, after if position == wanted[-1][0] else position
-        if after is None or context.require_time() < allowed_s / 4:
-            return lines, after
+    done = None
+    with stopping_at_deadline(lambda: done is not None):
+        while True:
+            started_s = time.monotonic()
+            heads, after = _read_portion(scope, after)
+            wanted = [(place, head) for place, head in heads if head.version and head.place.location in locations]
+            found = products.find_many({head.place.product_id for _, head in wanted})
+            known = {key: product for key, product in found.items() if product.state in (ACTIVE, RETIRED)}
+            wanted = [(position, head) for position, head in wanted if head.place.product_id in known]
+            for some in (wanted[start : start + STOCKS_AT_ONCE] for start in range(0, len(wanted), STOCKS_AT_ONCE)):
+                pacing.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
+                started_s = time.monotonic()
+                work = [partial(describe, head, known[head.place.product_id]) for _, head in some]
+                for (position, _), line in zip(some, parallel.run(*work, pool="stock-reports"), strict=True):
+                    lines += [] if line is None else [line]
+                    done = after if position == wanted[-1][0] else position
+                    if len(lines) == limit or done is None:
+                        return lines, done
+                if context.require_time() < allowed_s / 4:
+                    return lines, done
+            done = after
+            if after is None or context.require_time() < allowed_s / 4:
+                break
+    return lines, done
+
+
+@contextmanager
+def stopping_at_deadline(has_advanced: Callable[[], bool]) -> Iterator[None]:
+    """End a block without an error if the request's time runs out after it has advanced. The next page goes on."""
+    try:
+        yield
+    except DatabaseUnavailable:
+        if not (context.is_time_over() and has_advanced()):
+            raise
+
+
+def estimate_progress(cursor: str | None) -> int | None:
+    """Return about how many percent of all stocks come before a cursor, or None for one of version 1.1.0.
+
+    Stocks and products are read in the order of their tokens, which are spread evenly.
+    """
+    if cursor is None:
+        return 100
+    key = re.search("[0-9a-f]{32}$", pages.decode_cursor(cursor, re.compile(".+")) or "")
+    return None if key is None else int(Murmur3Token.hash_fn(UUID(key[0]).bytes) + 2**63) * 100 // 2**64
 
 
 def _read_portion(scope: Scope, after: str | None) -> _Portion:

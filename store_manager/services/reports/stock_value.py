@@ -9,6 +9,7 @@ from store_manager.database import context
 from store_manager.money import ZERO, round_amount
 from store_manager.services.common import texts, upgrades
 from store_manager.services.common.pages import Page
+from store_manager.services.reports import stock_scans
 from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory, has_moment
 from store_manager.services.stock import balances, stock_lists
 
@@ -69,17 +70,20 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
     as_before = at is None and (not has_moment(cursor) if cursor else not upgrades.TO_1_2.is_finished())
     inventory = Inventory(at, None if as_before else cursor)
-    while True:
-        page: Page[Holding] | HoldingPage = (
-            _find_on_sale(inventory, scope, cursor)
-            if as_before
-            else inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
-        )
-        for one in page.items:
-            category = one.product.category
-            groups.setdefault(texts.identity_of(category or ""), CategoryValue(category)).add(one, currency)
-        if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
-            return StockValue(currency, [groups[key] for key in sorted(groups)], cursor)
+    first = cursor
+    with stock_scans.stopping_at_deadline(lambda: cursor != first):
+        while True:
+            page: Page[Holding] | HoldingPage = (
+                _find_on_sale(inventory, scope, cursor)
+                if as_before
+                else inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
+            )
+            for one in page.items:
+                category = one.product.category
+                groups.setdefault(texts.identity_of(category or ""), CategoryValue(category)).add(one, currency)
+            if (cursor := page.next) is None or context.require_time() < allowed_s / 4:
+                break
+    return StockValue(currency, [groups[key] for key in sorted(groups)], cursor)
 
 
 def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Page[Holding]:

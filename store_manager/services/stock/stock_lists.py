@@ -18,10 +18,10 @@ from store_manager.models.locations import MAIN
 from store_manager.models.products import RETIRED, Product
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
 from store_manager.money import round_to_step
+from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import pages, parallel
 from store_manager.services.common.pages import Page
-from store_manager.services.indexes import low_stock
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.rules import Balance

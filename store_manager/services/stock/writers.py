@@ -47,9 +47,9 @@ from store_manager.models.stocks import (
     StockPlace,
 )
 from store_manager.services.access import callers
+from store_manager.services.catalogue import low_stock
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
-from store_manager.services.indexes import low_stock
 from store_manager.services.stock import averages
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS, Drains

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.services.catalogue import products, suppliers
+from store_manager.services.catalogue import low_stock, products, suppliers
 from store_manager.services.consignments import finding as consignments
 from store_manager.services.customers import users
-from store_manager.services.indexes import low_stock, order_listings
+from store_manager.services.indexes import order_listings
 
 if TYPE_CHECKING:
     from store_manager.services.indexes.indexed_resources import IndexedResource

@@ -20,9 +20,8 @@ from store_manager.errors import BatchNotFound, SkuTaken
 from store_manager.models import Product
 from store_manager.services.access import callers
 from store_manager.services.batches import records, runs
-from store_manager.services.catalogue import copies, products
+from store_manager.services.catalogue import copies, low_stock, products
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.indexes import low_stock
 from store_manager.services.stock import balances, stock_lists
 from tests.support import shops
 from tests.support.crashes import crash_at_each_write, crash_in

@@ -11,9 +11,8 @@ from store_manager import clocks
 from store_manager.dao import indexes, listings
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import low_stock, products
 from store_manager.services.common import parallel, upgrades
-from store_manager.services.indexes import low_stock
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item

@@ -14,8 +14,8 @@ from store_manager.errors import Conflict
 from store_manager.http import access
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
+from store_manager.services.catalogue import low_stock
 from store_manager.services.common import upgrades
-from store_manager.services.indexes import low_stock
 from store_manager.services.stock import balances, reservations
 from tests.support import shops
 from tests.support.counters import new_item, one, pick

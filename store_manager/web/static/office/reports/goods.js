@@ -2,7 +2,6 @@
 
 import { call } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
 import { currentLocation, locationName } from "../../ui/locations.js";
 import { Empty, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -11,7 +10,8 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
 import { ALL } from "../scope.js";
-import { cutNote, tiles, total, useReport } from "./parts.js";
+import { useLongLoad } from "./long-load.js";
+import { cutNote, tiles, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ReportProps } from "./parts.js" */
@@ -25,20 +25,21 @@ export const TIMEOUT_MS = 60000;
 const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit", "lost_incoming"]);
 
 /**
- * Read all pages of a report, and return its lines with the highest value first.
+ * Return a function that reads all pages of a report, and returns its lines with the highest value first.
  * @template {Line} Row
- * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null }>} readPage
+ * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null, progress: number | null }>} readPage
  */
-async function readAll(readPage) {
+const readAll = (readPage) => async (/** @type {import("./long-load.js").OnPage} */ onPage) => {
   const all = [];
   let cursor = /** @type {string | null} */ (null);
   do {
-    const { rows, next } = await readPage(cursor);
-    all.push(...rows);
-    cursor = next;
+    const page = await readPage(cursor);
+    onPage(page);
+    all.push(...page.rows);
+    cursor = page.next;
   } while (cursor);
   return all.sort((one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name));
-}
+};
 
 /** @param {number} units @param {Line} line */
 const unitsOf = (units, line) => showUnits(units, /** @type {import("../goods/units.js").Measured} */ (line));
@@ -90,11 +91,10 @@ export function Inventory({ moment }) {
   /** @param {string | null} cursor */
   async function readPage(cursor) {
     const query = { ...moment, cursor, limit: PAGE_SIZE };
-    const { stocks, next } = await call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS });
-    return { rows: stocks, next };
+    const { stocks, next, progress } = await call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS });
+    return { rows: stocks, next, progress };
   }
-  const load = useLoad(() => readAll(readPage), [moment.day, moment.at]);
-  return loaded(load, (rows) => {
+  return useLongLoad(readAll(readPage), [moment.day, moment.at], (rows) => {
     const hasTransit = rows.some((row) => row.in_transit);
     return rows.length === 0
       ? h(Empty, { title: t("no_stock") })
@@ -121,31 +121,33 @@ export function WriteOffs(props) {
   /** @param {string | null} cursor */
   async function readPage(cursor) {
     const query = { ...props.days, cursor, limit: PAGE_SIZE };
-    const { write_offs, next } = await call("GET", "/stocks/reports/write-offs", { query, timeoutMs: TIMEOUT_MS });
-    return { rows: write_offs, next };
+    const { write_offs, next, progress } = await call("GET", "/stocks/reports/write-offs", {
+      query,
+      timeoutMs: TIMEOUT_MS,
+    });
+    return { rows: write_offs, next, progress };
   }
-  return useReport(
-    props,
-    () => readAll(readPage),
-    (rows) => {
-      const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
-      return [
-        tiles({
-          all_losses: knownTotal(rows, (row) => row.value),
-          ...Object.fromEntries(causes.map((cause) => [cause, knownTotal(rows, (row) => row[`${cause}_value`])])),
-        }),
-        drawLines(t("report_write-offs"), rows, props.days.location, [
-          ...causes.map((cause) => ({
-            title: t(cause),
-            isNumber: true,
-            isWide: true,
-            cell: (/** @type {Schema<"WriteOff">} */ row) => row[cause] !== 0 && unitsOf(row[cause], row),
-          })),
-          { title: t("units_lost"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
-        ]),
-      ];
-    },
-  );
+  return useLongLoad(readAll(readPage), [props.days.from, props.days.to], (rows) => {
+    if (rows.length === 0) {
+      return h(Empty, { title: t("empty"), text: t("empty_text") });
+    }
+    const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
+    return [
+      tiles({
+        all_losses: knownTotal(rows, (row) => row.value),
+        ...Object.fromEntries(causes.map((cause) => [cause, knownTotal(rows, (row) => row[`${cause}_value`])])),
+      }),
+      drawLines(t("report_write-offs"), rows, props.days.location, [
+        ...causes.map((cause) => ({
+          title: t(cause),
+          isNumber: true,
+          isWide: true,
+          cell: (/** @type {Schema<"WriteOff">} */ row) => row[cause] !== 0 && unitsOf(row[cause], row),
+        })),
+        { title: t("units_lost"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
+      ]),
+    ];
+  });
 }
 
 /** @param {ReportProps} props */
@@ -153,11 +155,10 @@ export function Unsold({ days: { location }, option }) {
   /** @param {string | null} cursor */
   async function readPage(cursor) {
     const query = { location, days: Number(option), cursor, limit: PAGE_SIZE };
-    const { stocks, next } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
-    return { rows: stocks, next };
+    const { stocks, next, progress } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
+    return { rows: stocks, next, progress };
   }
-  const load = useLoad(() => readAll(readPage), []);
-  return loaded(load, (rows) => {
+  return useLongLoad(readAll(readPage), [], (rows) => {
     const count = new Set(rows.filter((row) => row.value === null).map((row) => row.product_id)).size;
     return rows.length === 0
       ? h(Empty, { title: t("no_unsold") })

@@ -3,7 +3,7 @@
 import { call } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, number } from "../../ui/formats.js";
-import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { usePages } from "../../ui/loading.js";
 import { Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -12,10 +12,12 @@ import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
 import { MAX_ROWS, PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
+import { useLongLoad } from "./long-load.js";
 import { cutNote, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Measured } from "../goods/units.js" */
+/** @import { OnPage } from "./long-load.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
 /** @typedef {(typeof FIGURES)[number]} Figure */
 /** @typedef {Schema<"StockRollForward">} Line */
@@ -40,12 +42,13 @@ const isBalance = (figure) => figure === "opening" || figure === "closing";
 /** @param {Line | Schema<"RollForward">} sums @param {Figure} figure */
 const unknownOf = (sums, figure) => sums[`${figure}_unknown_units`];
 
-/** @template {{ next: string | null }} Page @param {(cursor: string | null) => Promise<Page>} readPage */
-async function readPages(readPage) {
+/** @template {Parameters<OnPage>[0]} Page @param {OnPage} onPage @param {(cursor: string | null) => Promise<Page>} readPage */
+async function readPages(onPage, readPage) {
   const pages = [];
   let cursor = /** @type {string | null} */ (null);
   do {
     const page = await readPage(cursor);
+    onPage(page);
     pages.push(page);
     cursor = page.next;
   } while (cursor);
@@ -58,8 +61,9 @@ export function RollForward({ days }) {
   /** @param {string | null} cursor */
   const readPage = (cursor) =>
     call("GET", "/stocks/reports/roll-forward", { query: { ...days, cursor }, timeoutMs: TIMEOUT_MS });
-  return loaded(
-    useLoad(() => readPages(readPage), [days.from, days.to]),
+  return useLongLoad(
+    (onPage) => readPages(onPage, readPage),
+    [days.from, days.to],
     (pages) => {
       const rows = FIGURES.map((figure) => ({
         figure,
@@ -116,8 +120,9 @@ function Stocks({ days, figure }) {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   // On a phone, the stocks stand below the figures.
   useEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), []);
-  async function load() {
-    const pages = await readPages((cursor) =>
+  /** @param {OnPage} onPage */
+  async function load(onPage) {
+    const pages = await readPages(onPage, (cursor) =>
       call("GET", "/stocks/reports/roll-forward/stocks", {
         query: { ...days, figure, cursor, limit: PAGE_SIZE },
         timeoutMs: TIMEOUT_MS,
@@ -141,7 +146,7 @@ function Stocks({ days, figure }) {
     "section",
     { class: "stack", ref },
     h("h3", null, title),
-    loaded(useLoad(load, [days.from, days.to]), (rows) =>
+    useLongLoad(load, [days.from, days.to], (rows) =>
       rows.length === 0
         ? h(Empty, { title: t("empty") })
         : [

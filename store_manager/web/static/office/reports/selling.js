@@ -2,13 +2,13 @@
 
 import { call } from "../../ui/api.js";
 import { date, money, number, quantity } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
 import { Empty, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { useLongLoad } from "./long-load.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
 import { barPlot, columnPlot } from "./plots.js";
 
@@ -178,14 +178,15 @@ export function Margins(props) {
   });
 }
 
-/** Return the value of each category. A large catalogue comes in parts, which add up. @param {ReportProps["moment"]} moment */
-async function loadStockValue(moment) {
+/** Return the value of each category. A large catalogue comes in parts, which add up. @param {ReportProps["moment"]} moment @param {import("./long-load.js").OnPage} onPage */
+async function loadStockValue(moment, onPage) {
   /** @type {Schema<"CategoryValue">[]} */
   const parts = [];
   let cursor = /** @type {string | null} */ (null);
   do {
     /** @type {Schema<"StockValue">} */
     const page = await call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 });
+    onPage(page);
     parts.push(...page.categories);
     cursor = page.next;
   } while (cursor);
@@ -204,8 +205,9 @@ async function loadStockValue(moment) {
 
 /** @param {ReportProps} props */
 export function StockValue({ moment }) {
-  return loaded(
-    useLoad(() => loadStockValue(moment), [moment.day, moment.at]),
+  return useLongLoad(
+    (onPage) => loadStockValue(moment, onPage),
+    [moment.day, moment.at],
     (rows) => {
       if (rows.length === 0) {
         return h(Empty, { title: t("no_stock") });

@@ -1,0 +1,33 @@
+// Loads a report that comes in many pages, and shows how far it is.
+
+import { loaded, useLoad } from "../../ui/loading.js";
+import { h, useEffect, useRef, useState } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @typedef {(page: { next: string | null, progress: number | null }) => void} OnPage It throws once nobody waits for the report. */
+
+const t = texts("reports");
+
+/**
+ * @template T
+ * @param {(onPage: OnPage) => Promise<T>} read @param {unknown[]} dependencies @param {(data: T) => ComponentChildren} show
+ */
+export function useLongLoad(read, dependencies, show) {
+  const [percent, setPercent] = useState(/** @type {number | null} */ (null));
+  const latest = useRef(0);
+  useEffect(() => () => void latest.current++, []);
+  const load = useLoad(() => {
+    const own = ++latest.current;
+    setPercent(null);
+    return read(({ next, progress }) => {
+      if (own !== latest.current) {
+        throw new Error("Nobody waits for this report.");
+      }
+      setPercent(next ? (progress ?? null) : null);
+    });
+  }, dependencies);
+  return load.isLoading && percent !== null
+    ? h("p", { class: "soft", role: "status" }, t("stocks_read", { percent }))
+    : loaded(load, show);
+}
