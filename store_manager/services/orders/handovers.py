@@ -146,6 +146,7 @@ def add_handover(
     handover = Handover(
         number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
     )
+    payment_entries.require_way_used(order, handover.refund, refund_methods, money)
     paid_back = payment_entries.plan_refunds(
         order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
     )

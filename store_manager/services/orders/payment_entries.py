@@ -260,6 +260,24 @@ def plan_refunds(
     return plan(missing) if (missing := points.find_missing(order, planned)) else planned
 
 
+def require_way_used(
+    order: Order, amount: Decimal, refund_methods: Sequence[Tender], money: Decimal | None = None
+) -> None:
+    """Raise `RequestInvalid` if the caller names a way to pay back, and the customer's account leaves it nothing."""
+    named = next((way for way in refund_methods if way.amount is None and (way.method or way.gift_card)), None)
+    money = money_taken.money_for(order, amount) if money is None else money
+    on_account = money_taken.money_on_account(order, amount, money)
+    rest = money - on_account - money_taken.money_in_points(order, amount, money)
+    for way in refund_methods:  # an exchange first pays for the new goods
+        if way.method == methods.ACCOUNT:
+            on_account -= way.amount or ZERO
+        elif way.method != methods.POINTS:
+            rest -= way.amount or ZERO
+    if named and on_account > 0 and rest <= 0:
+        message = "must be left out: this refund goes back to the customer's account"
+        raise field_error("gift_card" if named.gift_card else "method", message)
+
+
 def _divide_refund(
     order: Order,
     refund: pricing.Refund,
@@ -347,6 +365,7 @@ def plan_cancellation(order: Order, refund_methods: Sequence[Tender], stamp: Sta
     """Return the refunds of all that was paid and not paid back yet. Only a fully paid order has collected taxes."""
     refunded = sum_taxes(entry.taxes for entry in order.entries)
     taxes = {} if order.due else {code: tax - refunded.get(code, ZERO) for code, tax in order.taxes.items()}
+    require_way_used(order, order.paid - order.paid_back, refund_methods)
     return plan_refunds(order, pricing.Refund(order.paid - order.paid_back, taxes), refund_methods, stamp)
 
 

@@ -582,7 +582,8 @@ class Clerk:
             send("/sales", body)
         assert not self.balance(code=card["code"]), "an account has paid for a gift card"
         order_id = made(send("/sales", sale))["order_id"]
-        self.as_owner("POST", f"/orders/{order_id}/returns", {"items": self.items(goods, 2), "method": "CASH"})
+        send(f"/orders/{order_id}/returns", {"items": self.items(goods, 2), "method": "CASH"})
+        self.as_owner("POST", f"/orders/{order_id}/returns", {"items": self.items(goods, 2)})
         assert {one["method"] for one in self.as_owner("GET", f"/orders/{order_id}")["entries"]} == {"STORE_ACCOUNT"}
         made(send("/sales", sale))
         before = cents(self.as_owner("GET", path)["debt"])

@@ -492,6 +492,10 @@ class Shop:
         return plan(min(max(-points, 0), earning.earned - earning.kept))
 
     def _pay_back(self, order, amount, body, *for_exchange):
+        _, on_account, as_credit = for_exchange or (0, 0, 0)
+        charged = _part_on_account(order, amount)
+        is_method_unused = charged > on_account and amount <= charged + _part_in_points(order, amount) + as_credit
+        require(not (is_method_unused and "method" in body), INVALID)
         refunds, earning, _ = self._plan_refunds(order, amount, body, *for_exchange)
         self.book(POINTS, "loyalty_costs", order.earning.kept - earning.kept)
         order.earning, money = earning, []
