@@ -40,7 +40,7 @@ from store_manager.settings import load
 from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
 from store_manager.spreadsheets.formats.encodings import ENCODINGS
 from store_manager.spreadsheets.layout import own_exports
-from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS
+from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS, PACK_FIELDS
 from store_manager.spreadsheets.layout.names import NAMES
 from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
 from store_manager.spreadsheets.options import DATE_ORDERS, Hints
@@ -477,10 +477,15 @@ def _export_sheet(what: str, file: BinaryIO) -> None:
     is_workbook = str(getattr(file, "name", "")).lower().endswith(".xlsx")
     read_rows, key = _SOURCES[what]
     with _connected(load()):
-        by_location = what == "stock" and shop.read().is_chain
-        with writing.open_writer(file, what, is_workbook=is_workbook, by_location=by_location) as writer:
-            for row in writing.sort_rows(_read_stock_by_location() if by_location else read_rows(), key):
-                writer.write(row)
+        columns = own_exports.COLUMNS[what]
+        if what == "stock" and shop.read().is_chain:
+            read_rows, columns = _read_stock_by_location, (*columns, "location")
+        if what == "products" and not any(one.pack_of for one in _read_all(products.find_page)):
+            columns = columns[: -len(PACK_FIELDS)]
+        with writing.open_writer(file, what, is_workbook=is_workbook, columns=columns) as writer:
+            for row in writing.sort_rows(read_rows(), key):
+                if not any(row[len(columns) :]):  # else it is a pack that was created during the export
+                    writer.write(row[: len(columns)])
 
 
 def _read_all(find_page: Callable[..., Page[Any]]) -> Iterator[Any]:

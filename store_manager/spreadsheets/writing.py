@@ -129,9 +129,9 @@ def cell_of(value: Any) -> Value:
     return cast("Value", value)
 
 
-def open_writer(file: BinaryIO, what: str, *, is_workbook: bool, by_location: bool = False) -> Writer:
-    """Return a writer for one of `COLUMNS`, which writes to this file. `by_location` adds a last column."""
-    columns = (*COLUMNS[what], "location") if by_location else COLUMNS[what]
+def open_writer(file: BinaryIO, what: str, *, is_workbook: bool, columns: tuple[str, ...] = ()) -> Writer:
+    """Return a writer for one of `COLUMNS`, which writes to this file. `columns` replaces its usual ones."""
+    columns = columns or COLUMNS[what]
     return WorkbookWriter(file, what, columns) if is_workbook else CsvWriter(file, columns)
 
 

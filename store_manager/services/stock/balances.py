@@ -379,6 +379,9 @@ def require_tracked(product: Product) -> None:
     """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
     if not product.tracked:
         problem = FieldError("product_id", packs.explain_missing_stock(product))
+        if product.pack_of and (base := products.find(product.pack_of)):
+            advice = f"Its stock is that of {base.sku}, with {product.pack_units} units for each pack."
+            raise ReferenceInvalid(f"{product.sku} is a pack. {advice}", [problem])
         raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
 
 

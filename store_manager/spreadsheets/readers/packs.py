@@ -70,6 +70,8 @@ def add_up_counts(lines: Iterable[Line], named: Mapping[int, Product], sheet: Sh
             first.values.pop("barcode", None)
             first.values |= {"sku": base.sku, "quantity": units + (0 if first is line else first.values["quantity"])}
             first.depends_on += (line.row,)
+            if first is not line and not (product.pack_of and named[first.row].pack_of):
+                sheet.add_notes(line.row, [Fault("packs_and_units")])
             sheet.add_notes(line.row, [Fault("packs_as_units")] if product.pack_of else [])
     for (base_id, *_), line in sums.items():
         if base_id in wrong_rows:

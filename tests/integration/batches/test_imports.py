@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import csv
+import io
 import json
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 import click
 import pytest
@@ -237,6 +240,16 @@ def test_a_catalogue_arrives_in_one_pass_survives_its_export_and_is_undone(run, 
     assert (run("import", "file.csv", "--undo").exit_code, is_sold(key)) == (0, False)
     assert bring(run, "¶".join([header, *(row for row in rows if key in row)])).exit_code == 0
     assert described() == expected
+
+
+def test_only_a_shop_with_packs_exports_their_columns(run, api):
+    can = api.call("POST", "/products", sku=uuid4().hex, name="Can", price="2")
+    without = run("export", "products").stdout
+    assert ("pack_of" in without, len({len(row) for row in csv.reader(io.StringIO(without))})) == (False, 1)
+    six = api.call("POST", "/products", sku=uuid4().hex, name="Six", price="9", pack_of=can["product_id"], pack_units=6)
+    rows = list(csv.DictReader(io.StringIO(run("export", "products").stdout)))
+    api.request("DELETE", f"/products/{six['product_id']}")
+    assert [(row["pack_of"], row["pack_units"]) for row in rows if row["pack_of"]] == [(can["sku"], "6")]
 
 
 def test_a_customer_with_only_a_phone_is_imported_once(run):

@@ -139,7 +139,14 @@ def test_values_that_do_not_fit_a_pack_are_refused(api, can, pack):
         assert f"`{name}`" in pack_of(api, can, 400, **{name: value})["detail"]
     pack_of(api, create(api, unit="g"), 400)
     api.call("PATCH", f"/products/{pack['product_id']}", 400, pack_units=4)
+
+
+def test_a_count_of_a_pack_is_refused_with_the_sku_of_its_base(api, can, pack):
+    refusal = api.call("PUT", f"/stocks/{pack['product_id']}", 404, quantity=2)
+    assert can["sku"] in refusal["detail"]
     assert can["product_id"] in str(api.call("POST", "/stocks", 422, **item(pack)))
+    [line] = api.post("/batches/counts", {"lines": [{"sku": pack["sku"], "quantity": 2}]})["lines"]
+    assert can["sku"] in line["problem"]["detail"]
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_2")

@@ -4,7 +4,7 @@ from decimal import Decimal
 from uuid import uuid4
 
 from store_manager.models.products import Product
-from tests.support.spreadsheets import store_of, values_of, wrong_of
+from tests.support.spreadsheets import read, store_of, values_of, wrong_of
 
 CAN = Product(product_id=uuid4(), sku="CAN", name="Can", price=Decimal(2))
 SIX = Product(product_id=uuid4(), sku="SIX", name="Six", tracked=False, pack_of=CAN.product_id, pack_units=6)
@@ -14,6 +14,16 @@ STORE = store_of(CAN, SIX)
 def test_counted_packs_and_loose_units_add_up():
     lines = values_of("sku,stock¶SIX,3¶MUG,1¶CAN,5", target=STORE)
     assert lines == [{"sku": "MUG", "quantity": 1}, {"sku": "CAN", "quantity": 23}]
+
+
+def test_a_count_of_packs_and_of_their_base_says_that_it_adds_them():
+    def notes_of(content):
+        with read(content, STORE) as sheet:
+            list(sheet.lines)
+            return str(sheet.notes())
+
+    assert "loose units" in notes_of("sku,stock¶SIX,3¶CAN,23")
+    assert "loose units" not in notes_of("sku,stock¶SIX,3")
 
 
 def test_a_wrong_count_of_packs_also_refuses_the_loose_units():
