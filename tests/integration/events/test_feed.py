@@ -18,6 +18,7 @@ from store_manager.services.stock import balances
 from tests.support.consignments import purchase
 from tests.support.counters import new_item
 from tests.support.crashes import crash_in
+from tests.support.invoices import BUYER, invoicing_shop
 from tests.support.locations import limit_caller
 from tests.support.receivers import advance_feed, skip_earlier_events
 
@@ -59,6 +60,22 @@ def test_each_change_is_followed_by_its_events(api, news):
     assert news() == set()
     assert 0 <= api.send("GET", "/health").json["events_lag_s"] < 120
     assert "\nstore_events_lag_seconds " in api.send("GET", "/metrics").text
+
+
+def test_a_sale_of_packs_on_account_has_events_but_the_account_and_the_invoice_have_none(api, news):
+    with invoicing_shop():
+        can, user_id = new_item("2.00", on_hand=12)["product_id"], api.call("POST", "/users", **BUYER)["user_id"]
+        pack = api.call("POST", "/products", sku=uuid4().hex, name="Six", price="9", pack_of=can, pack_units=6)
+        news()
+        api.call("PUT", f"/users/{user_id}/account", limit=100)
+        item = {"product_id": pack["product_id"], "quantity": 1}
+        sale = api.sell(item, user_id=user_id, payments=[{"method": "STORE_ACCOUNT"}])
+        assert news() == {("ORDER", sale["order_id"], "main"), ("STOCK", can, "main")}
+        paths = (f"/orders/{sale['order_id']}", f"/users/{user_id}")
+        copy = [api.get(path) for path in paths]
+        api.call("POST", f"/users/{user_id}/account/payments", amount=5, method="CARD")
+        api.on(sale, "invoices", status=201)
+        assert (news(), [api.get(path) for path in paths]) == (set(), copy)  # a follower's copy is still true
 
 
 def test_an_import_and_a_transfer_have_events(api, news, chain, monkeypatch):  # noqa: ARG001
