@@ -123,6 +123,8 @@ class CardOperation(StoreModel):
     """The import that brought in an opening balance, or whose undo took it off."""
     location = hidden(columns.Text())
     """For the void of an unpaid load, the location of its sale; null for the main one."""
+    due_days = hidden(columns.Integer())
+    """On an account, the days to pay that held for this operation."""
 
     @property
     def owed(self) -> Decimal:

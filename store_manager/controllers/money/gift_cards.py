@@ -143,6 +143,7 @@ BALANCES = Representation(
         "journal_gift_cards": amount("What the journal owes for all gift cards"),
         "journal_store_credit": amount("What the journal owes for all store credit"),
         "journal_points": amount("What the journal owes for all points"),
+        "journal_receivables": amount("What customers owe on their accounts, by the journal"),
         "currency": text("ISO 4217 code of the currency", "CAD", required=True),
         "next": IdField(
             description="The `cursor` for more cards; add their `gift_cards`, `store_credit` and `points` to these",

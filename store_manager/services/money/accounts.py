@@ -25,6 +25,7 @@ from store_manager.services.shop import locations, shop
 if TYPE_CHECKING:
     from decimal import Decimal
 
+    from store_manager.models.orders import Order
     from store_manager.services.common.idempotency_keys import IdempotencyKey
 
 USUAL_DUE_DAYS, MAX_DUE_DAYS = 30, 365
@@ -46,10 +47,15 @@ def find(user_id: UUID, *, serial: bool = False) -> GiftCard | None:
     return card if card and card.account_of else None
 
 
-def due_days_of(user_id: UUID) -> int | None:
-    """Return the days that a customer has to pay, or None without an account."""
-    account = find(user_id)
-    return account.due_days if account else None
+def due_days_of(order: Order) -> int:
+    """Return the days to pay that held when an order was last charged to its account; else the present ones, or 0."""
+    for entry in reversed(order.entries):
+        if entry.kind == PAYMENT and entry.card_id and entry.operation and methods.is_on_account(entry):
+            key = gift_cards.operation_key(order.head.order_id, entry.operation)
+            if (debit := card_rows.find_operation(entry.card_id, key)) and debit.due_days is not None:
+                return int(debit.due_days)
+    account = find(order.head.user_id) if order.head.user_id else None
+    return account.due_days if account else 0
 
 
 def change_limit(account: GiftCard, limit: Decimal) -> CardOperation:

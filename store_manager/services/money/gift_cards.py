@@ -243,6 +243,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[GiftCard], CardOperatio
         new = new.replace(card_id=card_id, operation=key)
         if new.at is None:  # one that comes back after a restore keeps its time and its name
             new.at, new.made_by = clocks.now(), callers.caller_name()
+        if new.due_days is None:
+            new.due_days = values.get("due_days", card.due_days)
         held = (card.held or ZERO) + new.held if new.held else card.held
         new.balance_after = card.balance + new.amount
         if gift_cards.commit(card.replace(held=held, **values), new.balance_after, new):

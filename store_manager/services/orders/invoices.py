@@ -23,14 +23,13 @@ from store_manager.errors import Contended, InvoiceExists, NotFound, OrderStateC
 from store_manager.models.claims import ACTIVE
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.invoices import CREDIT_NOTE, INVOICE, NO_BOOKING, QUOTE, Invoice, InvoicePin
-from store_manager.models.order_money import PAYMENT
 from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import outcomes, pages, restores, upgrades
 from store_manager.services.documents.intents import INVOICING, Intent
 from store_manager.services.money import accounts, bookings, methods, receipts
-from store_manager.services.orders import baskets, invoice_contents, lifecycle
+from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
@@ -89,7 +88,7 @@ def _draft(
     invoice_contents.require_complete(contents["seller"], buyer, is_taxed=bool(contents["taxes"]))
 
     is_sale, booked_on = booking.kind == bookings.SALE, _day_at(location, booking.position.at, timezone)
-    entries = [one for one in order.entries if one.kind == PAYMENT] if is_sale else booking.entries
+    entries = money_taken.present_payments(order).values() if is_sale else booking.entries
     on_account = sum((one.amount for one in entries if _is_unpaid(one)), ZERO)
     return Invoice(
         **contents,
@@ -105,7 +104,7 @@ def _draft(
         issued_on=clocks.day_of(clocks.now(), timezone),  # one time zone, so that the dates of a series never go back
         issued_by=callers.caller_name(),
         booked_on=booked_on,
-        due_on=booked_on + timedelta(days=_find_due_days(order)) if is_sale and on_account else None,
+        due_on=booked_on + timedelta(days=accounts.due_days_of(order)) if is_sale and on_account else None,
         buyer=buyer,
         on_account=on_account,
         note=settings.invoice_note,
@@ -115,10 +114,6 @@ def _draft(
 def _is_unpaid(entry: Entry) -> bool:
     """Tell whether an entry went on an account, or was meant to by an offline till."""
     return methods.is_on_account(entry) or entry.method == UNVERIFIED + methods.ACCOUNT
-
-
-def _find_due_days(order: Order) -> int:
-    return (accounts.due_days_of(order.head.user_id) if order.head.user_id else None) or 0
 
 
 def _find_corrected(order: Order, issued: dict[int, Invoice]) -> Invoice | None:

@@ -38,13 +38,14 @@ class Balances:
     journal_gift_cards: Decimal
     journal_store_credit: Decimal
     journal_points: Decimal
+    journal_receivables: Decimal
     next: UUID | None
 
 
 def read(currency: str, after: UUID | None = None) -> Balances:
     """Return the cards that follow this one, highest amount first. Raises `ReportNotReady`."""
     allowed_s, cards = context.require_time(), []
-    cards_booked, credit_booked, points_booked, _ = read_journal()
+    cards_booked, credit_booked, points_booked, on_accounts = read_journal()
     while True:
         found = card_rows.list_cards(after, CARDS_PER_READ)
         cards += [card for card in found if card.owed and not card.account_of]
@@ -54,7 +55,8 @@ def read(currency: str, after: UUID | None = None) -> Balances:
     cards.sort(key=lambda card: card.owed, reverse=True)
     on_cards, credit, points, _ = sum_by_kind([(card, card.owed) for card in cards])
     listed = [card for card in cards if not card.holds_points]
-    return Balances(currency, listed, on_cards, credit, points, cards_booked, credit_booked, points_booked, after)
+    booked = (cards_booked, credit_booked, points_booked, ZERO - on_accounts)
+    return Balances(currency, listed, on_cards, credit, points, *booked, after)
 
 
 def read_journal() -> tuple[Decimal, ...]:

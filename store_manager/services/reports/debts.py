@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass
-from datetime import timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -48,6 +47,7 @@ class Line(NamedTuple):
     method: str | None
     note: str | None
     made_by: str | None
+    due_days: int | None
 
 
 @dataclass(frozen=True)
@@ -92,7 +92,7 @@ def _build_line(one: CardOperation, debt: Decimal) -> Line:
     if entry and entry.reference:
         kind, payment_id = REVERSAL, entry.reference
     method = entry.method if entry else None
-    return Line(one.at, kind, -one.owed, debt, one.order_id, payment_id, method, one.note, one.made_by)
+    return Line(one.at, kind, -one.owed, debt, one.order_id, payment_id, method, one.note, one.made_by, one.due_days)
 
 
 def _sum_by_age(lines: list[Line], due_days: int, timezone: tzinfo) -> dict[str, Decimal]:
@@ -107,7 +107,8 @@ def _sum_by_age(lines: list[Line], due_days: int, timezone: tzinfo) -> dict[str,
             continue
         covered = min(refunded[line.order_id], line.amount)
         part = max(min(line.amount - covered, unpaid), ZERO)
-        days_late = (today - clocks.day_of(line.at, timezone) - timedelta(days=due_days)).days
+        days_to_pay = due_days if line.due_days is None else line.due_days
+        days_late = (today - clocks.day_of(line.at, timezone)).days - days_to_pay
         ages[next(age for age, most in AGES.items() if days_late <= most)] += part
         refunded[line.order_id], unpaid = refunded[line.order_id] - covered, unpaid - part
     return ages

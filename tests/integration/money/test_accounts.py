@@ -136,6 +136,21 @@ def test_an_account_becomes_neither_cash_nor_a_gift_card(trader):
     assert (trader.debt(), trader.audit(sale)) == ("0.00", [])
 
 
+def test_a_refund_that_goes_wholly_to_the_account_takes_no_other_method(trader):
+    sale, order = trader.buy(2), trader.post("/orders", {"items": trader.items(1), "user_id": trader.user_id})
+    trader.post(f"/orders/{order['order_id']}/payment", ON_ACCOUNT)
+    path, code = f"/orders/{sale['order_id']}", gift_cards.issue()[1]
+    for url, body in {
+        f"{path}/returns": {"items": trader.items(1)},
+        f"{path}/exchanges": {"returned": trader.items(2), "items": trader.items(1)},
+        f"/orders/{order['order_id']}/cancellations": {},
+    }.items():
+        for way in ({"method": "CASH"}, {"method": "STORE_CREDIT"}, {"gift_card": code}):
+            [error] = trader.post(url, body | way, status=400)["errors"]
+            assert (error["param"] in way, "account" in error["message"]) == (True, True)
+    assert trader.debt() == "34.50"
+
+
 def test_a_paid_sale_that_comes_back_leaves_a_credit_that_a_manager_pays_out(trader):
     books, sale = Books(trader), trader.buy()
     trader.pay("11.50")
@@ -147,7 +162,7 @@ def test_a_paid_sale_that_comes_back_leaves_a_credit_that_a_manager_pays_out(tra
 
 def test_an_exchange_stays_on_the_account(trader):
     sale = trader.buy(2)
-    body = {"returned": trader.items(2), "items": trader.items(1), "method": "CASH"}
+    body = {"returned": trader.items(2), "items": trader.items(1)}
     new = trader.post(f"/orders/{sale['order_id']}/exchanges", body)["sale"]
     assert (entries_of(new, "PAYMENT"), trader.debt()) == ([["STORE_ACCOUNT", "11.50"]], "11.50")
     assert trader.audit(sale, new) == []
@@ -164,7 +179,7 @@ def test_an_offline_sale_beyond_the_limit_is_unverified_and_flagged(trader):
     sale = trader.buy(10, sold_at=f"{clocks.now().isoformat()}Z")
     assert entries_of(sale, "PAYMENT") == [["STORE_ACCOUNT", "100.00"], ["UNVERIFIED_STORE_ACCOUNT", "15.00"]]
     assert ([one["kind"] for one in sale["flags"]], trader.debt()) == (["CARD"], "100.00")
-    refunds = entries_of(trader.bring_back(sale, 10, method="CASH"), "REFUND")
+    refunds = entries_of(trader.bring_back(sale, 10), "REFUND")
     assert ("CASH" not in dict(refunds), trader.debt(), trader.audit(sale)) == (True, "0.00", [])
 
 
@@ -177,7 +192,7 @@ def test_an_order_is_paid_on_account_and_its_cancellation_goes_back(trader):
     order = trader.post("/orders", {"items": trader.items(2), "user_id": trader.user_id})
     trader.post(f"/orders/{order['order_id']}/payment", ON_ACCOUNT)
     assert trader.debt() == "23.00"
-    trader.post(f"/orders/{order['order_id']}/cancellations", {"method": "CASH"})
+    trader.post(f"/orders/{order['order_id']}/cancellations", {})
     assert (trader.debt(), trader.audit(order)) == ("0.00", [])
 
 
@@ -190,6 +205,22 @@ def test_payments_cover_the_oldest_debts_and_a_refund_its_own_sale(trader, monke
     trader.pay(3)
     [own] = [one for one in trader.get("/users/reports/debts")["customers"] if one["user_id"] == trader.user_id]
     assert pick(own, "debt not_due late_1_to_30 late_31_to_60") == ["43.00", "23.00", "0.00", "20.00"]
+
+
+def test_a_debt_keeps_the_days_to_pay_that_it_was_made_with(trader, monkeypatch):
+    then = clocks.now() - timedelta(days=40)
+    monkeypatch.setattr(gift_cards, "clocks", type("Clocks", (), {"now": lambda: then}))
+    trader.buy(2)
+    trader.call("PUT", trader.path, limit=100, due_days=60)
+    trader.buy(1)
+    trader.call("PUT", trader.path, limit=100, due_days=0)
+    assert pick(trader.get(f"{trader.path}/statement"), "not_due late_1_to_30") == ["11.50", "23.00"]
+
+
+def test_the_report_of_balances_has_what_customers_owe(trader):
+    before = Decimal(trader.get("/gift-cards/reports/balances")["journal_receivables"])
+    trader.buy(2)
+    assert Decimal(trader.get("/gift-cards/reports/balances")["journal_receivables"]) == before + 23
 
 
 def test_a_customer_is_erased_only_without_a_debt(trader):

@@ -155,12 +155,25 @@ def test_what_went_on_account_is_due_after_the_days_to_pay(api, item):
     user_id = api.call("POST", "/users", **BUYER)["user_id"]
     api.call("PUT", f"/users/{user_id}/account", limit=100, due_days=45)
     sale = api.sell(item, user_id=user_id, payments=[{"method": "STORE_ACCOUNT", "amount": 30}, CARD])
+    api.call("PUT", f"/users/{user_id}/account", limit=100, due_days=10)  # for later sales
     invoice = api.on(sale, "invoices")
     due_on = date.fromisoformat(invoice["booked_on"]) + timedelta(days=45)
     assert pick(invoice, "on_account due_on") == ("30.00", str(due_on))
     assert f"To pay by {due_on}" in page_of(api, invoice)
     api.on(sale, "returns", items=[item])
     assert pick(api.on(sale, "invoices", entry=3), "total on_account due_on") == ("36.00", "30.00", None)
+
+
+def test_what_an_offline_sale_charged_beyond_the_limit_is_due_until_the_customer_pays_it(api, item):
+    def sell():
+        user_id = api.call("POST", "/users", **BUYER)["user_id"]
+        api.call("PUT", f"/users/{user_id}/account", limit=30)
+        sold = {"sold_at": clocks.system_time().isoformat(), "payments": [{"method": "STORE_ACCOUNT"}]}
+        return api.sell(item, user_id=user_id, key=str(uuid4()), **sold)
+
+    unpaid, paid = sell(), sell()
+    api.on(paid, "payment", "PATCH", entry=2, method="CARD")
+    assert [api.on(sale, "invoices")["on_account"] for sale in (unpaid, paid)] == ["36.00", "30.00"]
 
 
 def test_two_taxes_on_a_line_give_only_the_page(api):

@@ -7,6 +7,7 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { Empty, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { nameOfCard } from "../gift-cards/view.js";
@@ -34,7 +35,7 @@ export function Balances() {
     const giftCards = total(pages, (page) => page.gift_cards);
     const credit = total(pages, (page) => page.store_credit);
     const points = total(pages, (page) => page.points);
-    const [{ journal_gift_cards, journal_store_credit, journal_points }] = pages;
+    const [{ journal_gift_cards, journal_store_credit, journal_points, journal_receivables }] = pages;
     const agrees =
       unitsOf(giftCards) === unitsOf(journal_gift_cards) && unitsOf(credit) === unitsOf(journal_store_credit);
     const journal = { gift_cards: money(journal_gift_cards), store_credit: money(journal_store_credit) };
@@ -47,6 +48,14 @@ export function Balances() {
       unitsOf(points) !== unitsOf(journal_points) &&
         h(Notice, { kind: "warn" }, texts("points")("journal_differs", { amount: money(journal_points) })),
       h(Notice, { kind: agrees ? "good" : "warn" }, t(agrees ? "journal_agrees" : "journal_differs", journal)),
+      Number(journal_receivables) !== 0 &&
+        may("report_debts") &&
+        h(
+          "p",
+          null,
+          `${texts("accounts")("total", { amount: money(journal_receivables) })} `,
+          h("a", { href: href("customers", "debts") }, texts("accounts")("debts")),
+        ),
       cards.length === 0
         ? h(Empty, { title: t("none_owed") })
         : table({
