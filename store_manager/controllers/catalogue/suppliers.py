@@ -134,7 +134,7 @@ class OneSupplier(StoreResource):
         """Change a supplier.
 
         Fields that are left out do not change; null clears an optional field. After a new `name`, the former one
-        still leads to this supplier, so its products need no change.
+        still leads to this supplier, and its products get the new one in the background.
         """
         return answer(SUPPLIER, suppliers.change(supplier_id, body, version))
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional, listings, suppliers
+from store_manager.dao import conditional, listings, metadata, suppliers
 from store_manager.dao.indexes import IndexRow
 from store_manager.errors import (
     Contended,
@@ -37,6 +37,9 @@ if TYPE_CHECKING:
 _NAMESPACE = UUID("0b6f5c1e-3a52-4d0e-8f47-6c2d9e1b7a35")
 """The ids of suppliers are derived in this space; a new one would part every product from its supplier."""
 
+RENAMED_AT = "supplier renamed"
+"""The name of the fact that says when a supplier was last renamed."""
+
 _CURSOR = re.compile("[0-9a-f]{32}")
 
 
@@ -52,7 +55,12 @@ def id_of(name: str) -> UUID:
 
 def has_name(supplier: Supplier, name: str) -> bool:
     """Tell whether this is the supplier's name, or was."""
-    return identity_of(name) in map(identity_of, (supplier.name, *(supplier.former_names or ())))
+    return identity_of(name) == identity_of(supplier.name) or had_name(supplier, name)
+
+
+def had_name(supplier: Supplier, name: str) -> bool:
+    """Tell whether this is a former name of the supplier."""
+    return identity_of(name) in map(identity_of, supplier.former_names or ())
 
 
 def find_named(names: Iterable[str]) -> dict[str, Supplier]:
@@ -171,6 +179,8 @@ def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
     if identity_of(name := values.get("name", supplier.name)) != identity_of(supplier.name):
         upgrades.TO_1_2.require_finished("Another name for a supplier")
         _claim(name, supplier)
+        with outcomes.unknown_as_unavailable():
+            metadata.record(RENAMED_AT, clocks.now().isoformat())
         names = (*(supplier.former_names or ()), supplier.name)
         values["former_names"] = [one for one in names if identity_of(one) != identity_of(name)]
     changed = supplier.replace(**values, version=supplier.version + 1)

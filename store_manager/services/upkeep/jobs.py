@@ -13,6 +13,7 @@ import structlog
 
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
+from store_manager.services.catalogue import supplier_names
 from store_manager.services.common import upgrades
 from store_manager.services.events import deliveries, watermark
 from store_manager.services.indexes import legacy_search, sales_sums, tallies
@@ -60,6 +61,9 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("former-words", legacy_search.catch_up, legacy_search.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
+        ),
+        Job(
+            "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),

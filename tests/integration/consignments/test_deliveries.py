@@ -7,6 +7,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
+from store_manager.services.catalogue import supplier_names
 from store_manager.services.reports.roll_forward import FIGURES
 from tests.support.consignments import held, item, new_goods, new_supplier, purchase, transfer
 from tests.support.locations import chain_of_shops
@@ -238,6 +239,20 @@ def test_a_warehouse_reorders_what_it_sent_at_the_last_price_from_a_renamed_supp
         assert (one["sent"], one["quantity"], one["unit_cost"], one["supplier"]) == (10, 15, "4.00", f"New {old}")
     assert line(api.call("POST", "/reorder-suggestions/draft", supplier_id=supplier_id), "unit_cost") == ("4.00",)
     assert api.call("PATCH", url, name=old)["former_names"] == [f"New {old}"]
+
+
+def test_the_products_of_a_renamed_supplier_get_its_name_and_keep_their_terms(api, travel):
+    url = f"/suppliers/{new_supplier(api)}"
+    old = api.get(url)["name"]
+    tea, other = new_goods(supplier=old.upper(), pack_size=12), new_goods(supplier=f"Not {old}")
+    api.call("PATCH", url, name=f"New {old}")
+    travel.by(minutes=1)
+    supplier_names.catch_up()
+    found = [api.get(f"/products/{key}") for key in (tea, other)]
+    assert [(one["supplier"], one["pack_size"]) for one in found] == [(f"New {old}", 12), (f"Not {old}", None)]
+    api.call("PATCH", f"/products/{tea}", supplier=old)
+    supplier_names.catch_up()  # the catalogue is read only after a renaming
+    assert api.get(f"/products/{tea}")["supplier"] == old
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_2")

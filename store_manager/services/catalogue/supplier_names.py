@@ -1,0 +1,54 @@
+"""Gives the products of a renamed supplier its new name, in the background.
+
+No index leads from a supplier to its products, so a pass reads the catalogue. Nothing depends on it: a former name
+still leads to its supplier.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+from store_manager import clocks
+from store_manager.dao import metadata
+from store_manager.errors import ProductNotFound, RequestInvalid
+from store_manager.services.catalogue import products, suppliers
+from store_manager.services.common import leases
+
+INTERVAL_S = 15.0
+SETTLED = timedelta(seconds=30)
+"""A renaming is noted before it is written, so only a pass that begins so much later has surely seen it."""
+
+_READ_AT = "supplier names read"
+_PAGE_SIZE = 100
+
+
+def catch_up() -> None:
+    """Replace former names in products, if a supplier was renamed. After a crash, the next call begins again."""
+    if not _is_due():
+        return
+    with leases.hold("supplier names") as is_mine:
+        if is_mine:
+            begun, cursor = clocks.now(), _rename_page(None)
+            while cursor:
+                cursor = _rename_page(cursor)
+            metadata.record(_READ_AT, begun.isoformat())
+
+
+def _is_due() -> bool:
+    if (renamed := metadata.find(suppliers.RENAMED_AT)) is None:
+        return False
+    begun = metadata.find(_READ_AT)
+    return begun is None or datetime.fromisoformat(begun) < datetime.fromisoformat(renamed) + SETTLED
+
+
+def _rename_page(cursor: str | None) -> str | None:
+    """Return the next cursor. Raises `VersionStale`, so that a colleague's change is never overwritten."""
+    page = products.find_page(limit=_PAGE_SIZE, cursor=cursor)
+    named = suppliers.find_named({one.supplier for one in page.items if one.supplier})
+    for product in page.items:
+        supplier = named.get(product.supplier)
+        if supplier and product.supplier and suppliers.had_name(supplier, product.supplier):
+            with suppress(ProductNotFound, RequestInvalid):  # it was retired, or breaks a newer rule
+                products.change(product.product_id, {"supplier": supplier.name}, product.version)
+    return page.next
