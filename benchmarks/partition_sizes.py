@@ -23,14 +23,15 @@ from rich.console import Console
 from benchmarks import harness
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import changes, consignments, listings, low_stock, sales_sums, stocks, words
+from store_manager.dao import changes, consignments, listings, low_stock, stocks, words
 from store_manager.dao import intents as intent_rows
 from store_manager.database import connections
 from store_manager.models import journal, orders, sales, tills
 from store_manager.models.batches import MAX_LINES
 from store_manager.models.changes import KEPT_DAYS
+from store_manager.models.locations import MAIN
 from store_manager.models.stocks import LEDGER_SPAN, stock_id_of
-from store_manager.services.indexes import busy_days, periods, tallies
+from store_manager.services.indexes import busy_days, periods, sales_sums, tallies
 from store_manager.services.money import journal as journal_sums
 
 if TYPE_CHECKING:
@@ -111,6 +112,7 @@ BOUNDS = {
     ),
     "busy_days": Bound(2 * KEPT_DAYS, "until they expire", 100),
     "sales_sums": Bound(96 * len(tallies.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100),
+    "location_sums": Bound(96 * len(tallies.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100),
     "large_sales_sums": Bound(sales.PARTS_PER_GROUP, "a group"),
     "journal": Bound(2 * SALES_A_DAY // journal.SHARDS, "a day, two documents for each sale"),
     "journal_sums": Bound(366 * 97, "a year"),
@@ -169,8 +171,7 @@ def write_upkeep() -> None:
         uuid4().hex: tallies.Sold(1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8)  # noqa: S311
         for number in range(2 * tallies.ENTRIES_PER_PART)
     }
-    place = sales_sums.Place(day.length, day.span, tallies.Dimension.PRODUCT, day.start)
-    sales_sums.keep([(place, tallies.encode(sold))], summed_at=day.start)
+    sales_sums.store(day, tallies.Dimension.PRODUCT, {MAIN: sold}, summed_at=day.start)
 
 
 def read_uncompressed_bytes(path: Path) -> int:

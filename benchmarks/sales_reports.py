@@ -29,9 +29,10 @@ from rich.console import Console
 from benchmarks import harness
 from benchmarks.catalogues import Writer
 from store_manager import clocks
-from store_manager.dao import listings, orders, sales_sums
+from store_manager.dao import listings, orders
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
+from store_manager.models.locations import MAIN
 from store_manager.models.orders import CONFIRMED, Order, OrderRow
 from store_manager.server import memory
 from store_manager.services.indexes import periods, tallies
@@ -101,7 +102,7 @@ def write_sums(now: datetime, *, orders: int, customers: int, products: int) -> 
                 key: tallies.Sold(number, 2 * number, 599_800 * number, names.get(str(key)))
                 for key, number in counted.items()
             }
-            sales_sums.keep([(sums._place_of(period, dimension), tallies.encode(tally))], summed_at=now)  # noqa: SLF001
+            sums.store(period, dimension, {MAIN: tally}, summed_at=now)
 
 
 def measure(name: str, report: Callable[[], object], rounds: int = ROUNDS) -> list[str]:

@@ -206,7 +206,7 @@ class JournalCheck(Check[JournalDocument, Position]):
 
 def _is_skipped(position: Position) -> bool:
     day = periods.containing(position.at)[1]
-    return not journal_rows.find_sums(*day, day.end)
+    return not journal_rows.find_sums(day.length, day.start, day.end)
 
 
 class JournalSumCheck(Check[JournalSum, Period]):

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.audit.findings import Check, Code, Finding
 from store_manager.dao import listings, scans
+from store_manager.dao.scans import ScanPage
+from store_manager.models.locations import ALL
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.periods import Length
 
@@ -14,10 +16,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import date
 
-    from store_manager.dao.scans import ScanPage
-
-Place: TypeAlias = "tuple[str, date]"
-"""The length of some periods, and the first day of the partition that has their sums."""
+Place: TypeAlias = "tuple[str, str, date]"
+"""A location, the length of some periods, and the first day of the partition that has their sums."""
 
 
 class SalesSumCheck(Check[Place, Place]):
@@ -26,8 +26,10 @@ class SalesSumCheck(Check[Place, Place]):
     name = "sales_sums"
 
     def pages(self) -> Iterator[ScanPage[Place]]:
-        """Yield the partitions."""
-        return scans.scan_sales_sums()
+        """Yield the partitions. One stands for the quarter-hours of a day at all locations."""
+        for page in scans.scan_sales_sums():
+            places = [place for place in page.items if place[0] == ALL or place[1] != Length.QUARTER_HOUR]
+            yield ScanPage(places, page.reached)
 
     def select_suspects(self, items: list[Place]) -> list[Place]:
         """Return the partitions with a wrong sum."""
@@ -35,13 +37,13 @@ class SalesSumCheck(Check[Place, Place]):
 
     def inspect(self, key: Place) -> list[Finding]:
         """Return a finding for each wrong sum of a partition."""
-        length, span = key
+        location, length, span = key
         return [
             Finding(
                 Code.SALES_SUM_WRONG,
                 "The stored sum differs from the sum of its orders",
-                f"sales_sums by {dimension}, {period.length} from {listings.time_of(period.start)}",
+                f"sales_sums of {code} by {dimension}, {period.length} from {listings.time_of(period.start)}",
                 repair=partial(sales_sums.note_change, period.start),
             )
-            for dimension, period in sales_sums.find_wrong(Length(length), span)
+            for (code, dimension), period in sales_sums.find_wrong(location, Length(length), span)
         ]

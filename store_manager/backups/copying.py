@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from store_manager.dao.copies import RowCopy, TableCopier
 
 BEFORE_THE_ORDERS = (
-    *("schema_migrations", "recovery_marks", "batches", "changes", "sales_sums", "large_sales_sums"),
+    *("schema_migrations", "recovery_marks", "batches", "changes", "location_sums", "sales_sums", "large_sales_sums"),
     *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger"),
 )
 """Each of these tables is read before the tables whose changes it records. All others are read after the orders."""

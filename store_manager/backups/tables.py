@@ -14,7 +14,10 @@ if TYPE_CHECKING:
     from store_manager.models import StoreModel
 
 UPKEEP = frozenset(
-    {"store_facts", "recovery_marks", "sales_sums", "large_sales_sums", "journal_sums", "repairs", "schema_migrations"}
+    {
+        *("store_facts", "recovery_marks", "repairs", "schema_migrations"),
+        *("location_sums", "sales_sums", "large_sales_sums", "journal_sums"),
+    }
 )
 """The tables that have rows even in a store that nobody has used."""
 

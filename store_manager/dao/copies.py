@@ -18,7 +18,7 @@ from store_manager.dao.conditional import retry_until_answered
 from store_manager.dao.scans import limit_page
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models import LargeSalesSum, PromotionList, SalesSum
+from store_manager.models import LargeSalesSum, LocationSum, PromotionList, SalesSum
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator
@@ -60,7 +60,7 @@ class TableCopier:
         self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
         self._name, self._is_owned = model.__table_name__, is_owned
         self._has_capitals = not all(map(str.islower, self.columns))
-        self._has_large_rows = issubclass(model, SalesSum | LargeSalesSum | PromotionList) or any(
+        self._has_large_rows = issubclass(model, LocationSum | SalesSum | LargeSalesSum | PromotionList) or any(
             isinstance(one, columns.Blob) for one in cells
         )
         self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))

@@ -11,10 +11,10 @@ from store_manager.dao import chunks, listings, orders
 from store_manager.dao.indexes import microseconds_of
 from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
-from store_manager.models.sales import LARGE, MAX_SMALL_BYTES, PARTS_PER_GROUP, LargeSalesSum, SalesSum
+from store_manager.models.sales import LARGE, MAX_SMALL_BYTES, PARTS_PER_GROUP, LargeSalesSum, LocationSum, SalesSum
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable, Iterator, Sequence
     from datetime import date
     from uuid import UUID
 
@@ -34,6 +34,14 @@ ROWS_PER_PAGE = 100
 
 LARGE_ROWS_PER_PAGE = 4
 
+HEADS_PER_PAGE = 1_000
+"""How many rows are read together without their tallies."""
+
+CELL_BYTES = 20
+"""About what an element of a set adds to a batch, besides its text."""
+
+_FIRST_TIME, _LAST_TIME = datetime(1900, 1, 1), datetime(9999, 1, 1)  # noqa: DTZ001 - naive UTC
+
 NO_LIMIT = 2**31 - 1
 
 TIME_LENGTH = len("2026-11-22T12:00:00.000")
@@ -46,17 +54,25 @@ SALE_COLUMNS = (
 )
 """The columns of an order that the sums are made of."""
 
-_PLACE = ("length", "span", "dimension", "start")
+_PLACE = ("location", "length", "span", "dimension", "start", "until")
 
-_FIND = prepare(
-    SalesSum.objects.filter(length=param(), span__in=param("spans"), dimension=param())
-    .filter(start__gte=param("start"), start__lt=param("end"))
-    .defer(["length", "span", "dimension"])
+_SUMS = LocationSum.objects.filter(**params("location", "length", "dimension"), span__in=param("spans")).filter(
+    start__gte=param("start"), start__lt=param("end")
 )
-_KEEP = prepare(SalesSum.objects.timestamp(param()).insert(*_PLACE, "part", "parts", "tally", "summed_at"))
+_FIND = prepare(_SUMS.only(["start", "until", "tally", "summed_at"]))
+_FIND_HEADS = prepare(_SUMS.only(["start", "until", "summed_at", "locations"]))
+_KEEP = prepare(LocationSum.objects.timestamp(param()).insert(*_PLACE, "tally", "summed_at"))
+_KEEP_WITH_LOCATIONS = prepare(LocationSum.objects.timestamp(param()).insert())
 _FIND_LARGE = prepare(LargeSalesSum.objects.filter(**params("length", "dimension", "start", "part_group")))
 _KEEP_LARGE = prepare(LargeSalesSum.objects.timestamp(param()).insert())
-_NOTE_CHANGE = prepare(SalesSum.objects.timestamp(param()).insert(*_PLACE, "changed_at", part=0))
+_SHARED = SalesSum.objects.filter(length=param(), span__in=param("spans"), dimension=param())
+_FIND_CHANGES = prepare(_SHARED.only(["start", "changed_at"]))
+_FIND_FORMER = prepare(
+    _SHARED.filter(start__gte=param("start"), start__lt=param("end")).only(["start", "parts", "tally", "summed_at"])
+)
+_NOTE_CHANGE = prepare(
+    SalesSum.objects.timestamp(param()).insert("length", "span", "dimension", "start", "changed_at", part=0)
+)
 _ORDER_IDS = prepare(
     OrderListing.objects.filter(scope=listings.ALL, day__in=param("days"), shard__in=param("shards"))
     .filter(position__gte=param("start"), position__lt=param("end"))
@@ -74,7 +90,26 @@ _DAYS = prepare(
 
 
 class Place(NamedTuple):
-    """Where the sum of a period is stored: its partition, its dimension and its start (naive UTC)."""
+    """Where a sum is stored: its partition, its dimension, and the bounds of its period (naive UTC)."""
+
+    location: str
+    length: str
+    span: date
+    dimension: str
+    start: datetime
+    until: datetime
+
+
+class NewSum(NamedTuple):
+    """A sum to store, in parts. Only a quarter-hour of the whole chain has `locations`."""
+
+    place: Place
+    parts: Sequence[str]
+    locations: set[str] | None = None
+
+
+class NotePlace(NamedTuple):
+    """Where a change of a period is noted: its partition, a dimension and its start (naive UTC)."""
 
     length: str
     span: date
@@ -82,28 +117,50 @@ class Place(NamedTuple):
     start: datetime
 
 
-def find(
-    length: str, spans: Iterable[date], dimension: str, start: datetime, end: datetime
-) -> dict[datetime, list[SalesSum]]:
-    """Return the parts of the stored sums that start from `start` until before `end`, by their start (naive UTC).
+def find(places: Sequence[Place], *, with_tally: bool = True) -> dict[Place, LocationSum]:
+    """Return the stored sums at these places, which are in their order and differ only in their periods.
 
-    A large sum has the tally `LARGE`: `find_large` reads it.
-    Consistency: the read level. Idempotent. Partitions: each (length, span).
+    A sum has either its `tally`, from which `read_parts` goes on, or its `locations`.
+    Consistency: the read level. Idempotent. Partitions: each (location, length, span).
     """
-    rows = _FIND.rows(
-        length=length, spans=list(spans), dimension=dimension, start=start, end=end, fetch_size=ROWS_PER_PAGE
-    )
-    return {start: list(parts) for start, parts in groupby(map(_FIND.make, rows), key=attrgetter("start"))}
+    first, query = places[0], _FIND if with_tally else _FIND_HEADS
+    key: dict[str, Any] = {"location": first.location, "length": first.length, "dimension": first.dimension}
+    bounds: dict[str, Any] = {
+        "spans": sorted({place.span for place in places}),
+        "start": first.start,
+        "end": places[-1].until,
+    }
+    rows = query.rows(**key, **bounds, fetch_size=ROWS_PER_PAGE if with_tally else HEADS_PER_PAGE)
+    stored = {(row["start"], row["until"]): row for row in rows}
+    return {place: query.make(row) for place in places if (row := stored.get((place.start, place.until)))}
 
 
-def find_large(place: Place, summed_at: datetime) -> list[str]:
-    """Return the parts of the large sum that was read at this time; none if another sum has replaced one of them.
+def list_periods(location: str, length: str, span: date, dimension: str) -> list[tuple[datetime, datetime]]:
+    """Return the start and the end of each sum in a partition.
 
-    Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of the sum.
+    Consistency: the read level. Idempotent. Partition: (location, length, span).
     """
+    key: dict[str, Any] = {"location": location, "length": length, "spans": [span], "dimension": dimension}
+    return [(row.start, row.until) for row in _FIND_HEADS.all(**key, start=_FIRST_TIME, end=_LAST_TIME)]
+
+
+def read_parts(place: Place, row: LocationSum) -> list[str]:
+    """Return the parts of a stored sum; none if it is large and another sum has replaced one of them.
+
+    Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of a large sum.
+    """
+    return _find_large(_large_key(place), row.summed_at) if row.tally == LARGE else [row.tally]
+
+
+def _large_key(place: Place) -> dict[str, Any]:
+    dimension = f"{place.dimension} at {place.location} until {place.until.isoformat()}"
+    return {"length": place.length, "dimension": dimension, "start": place.start}
+
+
+def _find_large(key: dict[str, Any], summed_at: datetime) -> list[str]:
     tallies: list[str] = []
     for group in count():
-        for row in _FIND_LARGE.rows(**_large_key(place, group), fetch_size=LARGE_ROWS_PER_PAGE):
+        for row in _FIND_LARGE.rows(**key, part_group=group, fetch_size=LARGE_ROWS_PER_PAGE):
             if row["summed_at"] != summed_at or row["part"] != len(tallies):
                 return []
             tallies.append(row["tally"])
@@ -114,42 +171,74 @@ def find_large(place: Place, summed_at: datetime) -> list[str]:
     return []
 
 
-def _large_key(place: Place, group: int) -> dict[str, Any]:
-    dimension = f"{place.dimension} 2"  # servers of version 1.0.0 look under the plain name, and could not read these
-    return {"length": place.length, "dimension": dimension, "start": place.start, "part_group": group}
+def walk_former(
+    length: str, spans: Iterable[date], dimension: str, start: datetime, end: datetime
+) -> Iterator[SalesSum]:
+    """Yield the sums of servers of version 1.1.0 that start from `start` until before `end` (naive UTC).
+
+    Consistency: the read level. Idempotent. Partitions: each (length, span).
+    """
+    key: dict[str, Any] = {"length": length, "spans": sorted(set(spans)), "dimension": dimension}
+    rows = _FIND_FORMER.rows(**key, start=start, end=end, fetch_size=ROWS_PER_PAGE)
+    return (_FIND_FORMER.make(row) for row in rows if row["parts"] == 0 and row["tally"])
 
 
-def keep(sums: Iterable[tuple[Place, Sequence[str]]], *, summed_at: datetime) -> None:
-    """Store sums, each in parts, whose orders were read from `summed_at` on (naive UTC), over older ones.
+def read_former_parts(length: str, dimension: str, row: SalesSum) -> list[str]:
+    """Return the parts of a sum that `walk_former` has found, as `read_parts` does.
 
-    Consistency: the write level. Idempotent. Partitions: those of a large sum, then (length, span) of each.
+    Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of a large sum.
+    """
+    key = {"length": length, "dimension": f"{dimension} 2", "start": row.start}
+    return _find_large(key, row.summed_at) if row.tally == LARGE else [row.tally]
+
+
+def keep(sums: Iterable[NewSum], *, summed_at: datetime) -> None:
+    """Store sums whose orders were read from `summed_at` on (naive UTC), over older ones.
+
+    Consistency: the write level. Idempotent. Partitions: those of a large sum, then (location, length, span) of each.
     """
     written_us = microseconds_of(summed_at)
     batch: list[BatchPart] = []
     size = 0
-    for place, parts in sums:
-        row = SalesSum(**place._asdict(), part=0, parts=0, tally=parts[0], summed_at=summed_at)
+    for place, parts, locations in sorted(sums, key=attrgetter("place")):
+        row = LocationSum(**place._asdict(), tally=parts[0], summed_at=summed_at, locations=locations)
         if len(parts) > 1 or len(parts[0].encode()) > MAX_SMALL_BYTES:
             row.tally = LARGE
             for number, tally in enumerate(parts):
                 values: dict[str, Any] = {"part": number, "parts": len(parts), "tally": tally, "summed_at": summed_at}
-                _KEEP_LARGE.run(**_large_key(place, number // PARTS_PER_GROUP), **values, timestamp=written_us)
-        size += len(row.tally.encode())
-        if batch and (size > MAX_BATCH_BYTES or len(batch) == ROWS_PER_BATCH):
+                group = number // PARTS_PER_GROUP
+                _KEEP_LARGE.run(**_large_key(place), part_group=group, **values, timestamp=written_us)
+        row_size = len(row.tally.encode()) + sum(len(code) + CELL_BYTES for code in locations or ())
+        if batch and (size + row_size > MAX_BATCH_BYTES or len(batch) == ROWS_PER_BATCH):
             run_batch(batch)
-            batch, size = [], len(row.tally.encode())
-        batch.append(_KEEP.part(row, timestamp=written_us))
+            batch, size = [], 0
+        size += row_size
+        batch.append((_KEEP_WITH_LOCATIONS if locations else _KEEP).part(row, timestamp=written_us))
     if batch:
         run_batch(batch)
 
 
-def note_change(places: Iterable[Place], *, changed_at: datetime) -> None:
+def note_change(places: Iterable[NotePlace], *, changed_at: datetime) -> None:
     """Note that sales of these periods have changed (naive UTC); the latest time stays.
 
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
     written_us = microseconds_of(changed_at)
     run_batch(_NOTE_CHANGE.part(**place._asdict(), changed_at=changed_at, timestamp=written_us) for place in places)
+
+
+def find_changes(length: str, spans: Iterable[date]) -> dict[datetime, datetime]:
+    """Return when the periods in these partitions last changed, by their start (naive UTC). Most have no entry.
+
+    It reads the notes by time, which servers of every version write.
+    Consistency: the read level. Idempotent. Partitions: each (length, span), `MAX_KEYS` a statement.
+    """
+    return {
+        row["start"]: row["changed_at"]
+        for some in chunks.split(spans, MAX_KEYS)
+        for row in _FIND_CHANGES.rows(length=length, spans=some, dimension="time", fetch_size=HEADS_PER_PAGE)
+        if row["changed_at"]
+    }
 
 
 def find_days(first: date, last: date) -> set[date]:

@@ -19,7 +19,7 @@ from cassandra.metadata import protect_names
 from store_manager.dao import chunks, conditional
 from store_manager.database.queries import Query, param, prepare
 from store_manager.database.statements import Rows, Statement
-from store_manager.models import Claim, OrderRow, Product, SalesSum, User
+from store_manager.models import Claim, LocationSum, OrderRow, Product, User
 from store_manager.models.orders import Order
 from store_manager.models.stocks import (
     HEAD,
@@ -225,13 +225,13 @@ def scan_claims() -> Iterator[ScanPage[Claim]]:
     return scan_table(Claim)
 
 
-def scan_sales_sums() -> Iterator[ScanPage[tuple[str, date]]]:
-    """Yield the length of the periods and the first day of each partition with sums of sales.
+def scan_sales_sums() -> Iterator[ScanPage[tuple[str, str, date]]]:
+    """Yield the location, the length of the periods and the first day of each partition with sums of sales.
 
     Consistency: the read level. Idempotent. Partitions: all of the table, the keys only.
     """
-    for page in scan_keys(SalesSum, size=SUMS_PER_PAGE):
-        yield ScanPage([(row.length, row.span) for row in page.items], page.reached)
+    for page in scan_keys(LocationSum, size=SUMS_PER_PAGE):
+        yield ScanPage([(row.location, row.length, row.span) for row in page.items], page.reached)
 
 
 def scan_orders() -> Iterator[ScanPage[Order]]:

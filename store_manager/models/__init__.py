@@ -43,7 +43,7 @@ from store_manager.models.products import (
     ProductListingDirectory,
 )
 from store_manager.models.repairs import Repair
-from store_manager.models.sales import LargeSalesSum, SalesSum
+from store_manager.models.sales import LargeSalesSum, LocationSum, SalesSum
 from store_manager.models.search import SearchTerm
 from store_manager.models.shop import PromotionList, ShopVersion
 from store_manager.models.staff import Approval, StaffMember
@@ -84,6 +84,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     BackupChain,
     SalesSum,
     LargeSalesSum,
+    LocationSum,
     StoreFact,
     User,
     UserListing,
@@ -149,6 +150,7 @@ __all__ = [
     "LargeSalesSum",
     "Lease",
     "LedgerMovement",
+    "LocationSum",
     "LowStock",
     "Mail",
     "MailListing",

@@ -14,14 +14,39 @@ LARGE = "large"
 """The `tally` of a sum whose parts are in `LargeSalesSum`."""
 
 
+class LocationSum(StoreModel):
+    """The sales of one location, or of `all`, in one period by one dimension. Serves: the sales reports.
+
+    The quarter-hours of a day share a partition, and so do the days of a month and the months of a year. A sum is valid
+    if its orders were read, from `summed_at` on, after the last change that `SalesSum` notes. Plain, idempotent writes.
+
+    Partition size: at most 96 rows of `MAX_SMALL_BYTES` for each dimension, one for each period.
+    """
+
+    __table_name__ = "location_sums"
+
+    location = columns.Text(partition_key=True)
+    length = columns.Text(partition_key=True)
+    span = columns.Date(partition_key=True)
+    """The first day of the partition, UTC."""
+    dimension = columns.Text(primary_key=True)
+    start = columns.DateTime(primary_key=True)
+    until = columns.DateTime(primary_key=True)
+    """The end of the period. The months of two time zones may differ only in this."""
+    tally = columns.Text()
+    """Columns of a table as JSON: keys, numbers of orders, units, amounts, and labels. Or else `LARGE`."""
+    summed_at = columns.DateTime()
+    locations = columns.Set(columns.Text)
+    """In a quarter-hour of `all`: the locations that have a row, itself included. The others sold nothing."""
+
+
 class SalesSum(StoreModel):
-    """The sales of one period by one dimension. Serves: the sales reports. Plain, idempotent writes.
+    """When the sales of a period last changed. Serves: the sales reports. Plain, idempotent writes.
 
-    The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own. A sum of
-    many entries is cut into parts. It is valid if its orders were read, from `summed_at` on, after `changed_at`.
+    The quarter-hours of a day share a partition, and so do the days of a month; a month has one of its own.
 
-    A sum has one row here, with 0 `parts` and a `tally`. The parts of a large one are in `LargeSalesSum`. Servers up to
-    version 1.0.0 count by other rules, and never store both. So each side takes the other's sums for missing.
+    Servers up to version 1.1.0 also keep their sums here, each with all locations. A sum of 1.1.0 has one row, with 0
+    `parts` and a `tally`. Older servers count by other rules, and never store both.
 
     Partition size: at most 96 rows of `MAX_SMALL_BYTES` for each dimension, one for each period.
     """
@@ -36,7 +61,6 @@ class SalesSum(StoreModel):
     part = columns.SmallInt(primary_key=True)
     parts = columns.SmallInt()
     tally = columns.Text()
-    """Columns of a table as JSON: keys, numbers of orders, units, amounts, and labels. Or else `LARGE`."""
     summed_at = columns.DateTime()
     changed_at = columns.DateTime()
     """When a sale of the period changed although it may have been summed; in the first part alone."""
@@ -45,7 +69,7 @@ class SalesSum(StoreModel):
 class LargeSalesSum(StoreModel):
     """The parts of a large sum. Serves: the sales reports of a large shop. Plain, idempotent writes.
 
-    A part belongs to the row of `SalesSum` that has the same `summed_at`.
+    A part belongs to the row of `LocationSum` or `SalesSum` that has the same `summed_at`.
 
     Partition size: at most `PARTS_PER_GROUP` rows, each with 2,000 products or customers.
     """

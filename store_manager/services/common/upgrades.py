@@ -22,6 +22,7 @@ servers of  removed in  shim
 1.0.0       2.0.0       the till omits fields that they refuse: `web/static/till/basket/basket.js`,
                         `web/static/till/till.js`
 1.1.0       2.0.0       every use of `TO_1_2`
+1.1.0       2.0.0       a late change is noted for each of their sums: `services/indexes/sales_sums.py`
 1.1.0       2.0.0       the value report follows their cursors: `services/reports/stock_value.py`
 1.1.0       2.0.0       the till omits `for_sale` if they refuse it: `web/static/till/checkout.js`
 """

@@ -10,7 +10,8 @@ by the first report that needs them, or in the background. They are kept, and st
    is settled, which recovery does if the call can't. If the period may be closed by then, the time is noted.
 4. A sum is valid if its orders were read after the last noted change.
 
-A sum holds all locations. The keys of a branch begin with its code and a slash, and those of the main location don't.
+Each location has its own sums, and so has `ALL`, the whole chain. A report on one location reads no sum of another.
+Only the orders are read together, because their listing and the notes of changes name no location.
 
 No rule depends on how long a request or a late write takes. `MAX_CLOCK_SKEW` is how much the clocks of the servers may
 differ.
@@ -20,9 +21,10 @@ from __future__ import annotations
 
 import random
 import time
+from collections import defaultdict
 from contextlib import suppress
-from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
@@ -31,25 +33,23 @@ from cassandra import ConsistencyLevel
 
 from store_manager import clocks
 from store_manager.dao import chunks, sales_sums
-from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, Place
+from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, NewSum, NotePlace, Place
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.models.sales import LARGE
 from store_manager.services.common import leases, parallel
 from store_manager.services.indexes import periods, tallies
-from store_manager.services.indexes.periods import Length, Period
+from store_manager.services.indexes.periods import DAY, Length, Period
 from store_manager.services.indexes.tallies import EPOCH, Dimension
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-    from datetime import date
-    from typing import Self
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
+    from datetime import date, tzinfo
     from uuid import UUID
 
     from store_manager.models.orders import Order
-    from store_manager.models.sales import SalesSum
+    from store_manager.models.sales import LocationSum
     from store_manager.services.indexes.tallies import Tally
 
 CLOSED_AFTER = timedelta(minutes=1)
@@ -58,6 +58,9 @@ CLOSED_AFTER = timedelta(minutes=1)
 MAX_CLOCK_SKEW = timedelta(seconds=5)
 
 PARALLEL_READS = 4
+
+DAYS_AT_ONCE = 8
+"""The quarter-hours of how many missing days are in memory together."""
 
 ORDERS_AT_ONCE = 500
 """About how many orders are read before their sums are kept."""
@@ -77,82 +80,67 @@ def note_change(placed_at: datetime) -> None:
     now = clocks.now()
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
-        places = [_place_of(period, dimension) for period in containing for dimension in Dimension]
+        places = [NotePlace(one.length, one.span, by, one.start) for one in containing for by in Dimension]
         sales_sums.note_change(places, changed_at=now + MAX_CLOCK_SKEW)
 
 
-def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL) -> Tally:
-    """Return what one location or the whole chain sold. Takes and raises as `find_by_location`."""
-    found = find_by_location(dimension, start, end)
-    if location != ALL:
-        return found.get(location, {})
-    whole = found.pop(MAIN)
-    for tally in found.values():
-        tallies.add(whole, tally)
-    return whole
+def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Tally:
+    """Return what one location or the whole chain sold. Takes and raises as `Reading.find`."""
+    return Reading(start, end).find(Subject(location, dimension), timezone)
 
 
-def find_by_location(dimension: Dimension, start: datetime, end: datetime) -> dict[str, Tally]:
-    """Return what each location sold from `start` until before `end` (naive UTC, whole quarter-hours).
-
-    Raises `ReportNotReady` if so many sums have to be made first that the request's time is over; those that were made
-    are kept.
-    """
-    reading = Reading.of_days(start, end)
-    if not reading.days:
-        return {MAIN: {}}
-    first_month, last_month = (periods.containing(_midnight(edge(reading.days)))[0] for edge in (min, max))
-    start, end = max(start, first_month.start), min(end, last_month.end)
-    tally = reading.read_whole(dimension, periods.cut(start, min(end, reading.closed))).tally
-    last_minutes = dict(reading.list_orders(max(start, reading.closed), end))
-    for sums in _sum_orders(last_minutes).values():
-        tallies.add(tally, sums[dimension].tally)
-    found = {MAIN: tally}
-    for key in [key for key in tally if isinstance(key, str) and "/" in key]:
-        location, _, plain = key.partition("/")
-        found.setdefault(location, {})[int(plain) if dimension is Dimension.TIME else plain] = tally.pop(key)
-    return found
+def store(period: Period, dimension: Dimension, sold: dict[str, Tally], *, summed_at: datetime) -> None:
+    """Store what each location sold in a period, and their total."""
+    sales_sums.keep(_list_rows(period, dimension, _with_total(sold)), summed_at=summed_at)
 
 
-def find_wrong(length: Length, span: date) -> Iterator[tuple[Dimension, Period]]:
-    """Yield the valid sums that are stored together and differ from what they are made of: orders, or other sums."""
-    month, day, _ = periods.containing(_midnight(span))
-    whole = day if length is Length.QUARTER_HOUR else month
-    wanted = [month] if length is Length.MONTH else whole.split()
-    reading = Reading.of_days(whole.start, whole.end)
-    if length is Length.QUARTER_HOUR:
-        for some, placed_at in reading.list_portions(wanted, with_empty=True):
-            sold = _sum_orders(placed_at)
-            for dimension in Dimension:
-                again = {period: sold.get(period, _nothing())[dimension] for period in some}
-                yield from _compare(dimension, some, again.__getitem__)
-    else:
-        for dimension in Dimension:
-            yield from _compare(dimension, wanted, partial(reading.add_parts, dimension))
+class Subject(NamedTuple):
+    """Whose sales are summed, those of a location or of `ALL`, and by what."""
 
+    location: str
+    dimension: Dimension
 
-def _compare(
-    dimension: Dimension, wanted: list[Period], sum_again: Callable[[Period], Sum]
-) -> Iterator[tuple[Dimension, Period]]:
-    stored = _find(dimension, wanted)
-    for period in wanted:
-        if parts := _read_parts(period, dimension, stored.get(period.start, [])):
-            again = sum_again(period)
-            if again.is_final and tallies.encode(again.tally) != parts:
-                yield dimension, period
+    def place_of(self, period: Period) -> Place:
+        """Return where the sum of a period is stored."""
+        span = period.span.replace(month=1) if period.length is Length.MONTH else period.span
+        return Place(self.location, period.length, span, self.dimension, period.start, period.end)
 
 
 @dataclass
 class Sum:
-    """The sales of a period; `is_final` is false while it must not be kept: an order is not settled, or just was."""
+    """The sales of a period; `is_final` is false while it must not be kept: an order is not settled, or just was.
+
+    A stored sum has `parts` in place of a tally.
+    """
 
     tally: Tally = field(default_factory=dict)
     is_final: bool = True
+    parts: Sequence[str] = ()
 
     def add(self, later: Sum) -> None:
         """Add the sales of a later period."""
         tallies.add(self.tally, later.tally)
+        for part in later.parts:
+            tallies.add_part(self.tally, part)
         self.is_final &= later.is_final
+
+
+@dataclass
+class _Sales:
+    """What the orders of a quarter-hour sold, by each dimension at each location."""
+
+    sold: dict[Dimension, dict[str, Tally]] = field(default_factory=lambda: {one: {ALL: {}} for one in Dimension})
+    is_final: bool = True
+
+    def count(self, order: Order, placed_at: datetime) -> None:
+        self.is_final &= bool(order.head.settled)
+        if order.head.status in SALE_STATUSES:
+            for dimension, tally in tallies.tally_order(order, placed_at).items():
+                for location in (order.terms.location or MAIN, ALL) if tally else ():
+                    tallies.add(self.sold[dimension].setdefault(location, {}), tally)
+
+    def sum_of(self, subject: Subject) -> Sum:
+        return Sum(self.sold[subject.dimension].get(subject.location, {}), self.is_final)
 
 
 class _Portion(NamedTuple):
@@ -162,45 +150,72 @@ class _Portion(NamedTuple):
     placed_at: dict[UUID, datetime]
 
 
-@dataclass(frozen=True)
 class Reading:
-    """Reads the sums of closed periods, and makes those that are missing or not valid.
+    """Reads the sums from `start` until before `end`, and makes those that are missing or not valid.
 
     It began at `now`, when there were orders on these `days` (UTC). One `in_background` works half of the time, and
-    has `left` some quarter-hours to the processes that are summing them.
+    has `left` some quarter-hours to the processes that are summing them. What locations share is read only once.
     """
 
-    now: datetime
-    days: set[date]
-    in_background: bool = False
-    left: set[Period] = field(default_factory=set)
+    def __init__(self, start: datetime, end: datetime, *, in_background: bool = False, takes_over: bool = True) -> None:
+        self.start, self.end, self.in_background, self._takes_over = start, end, in_background, takes_over
+        self.now = clocks.now()
+        self.closed = _closed_at(self.now)
+        self.days = sales_sums.find_days(start.date(), end.date())
+        self.left: set[Period] = set()
+        self.locations: set[str] = set()
+        """Whose sums it will read. Each of them gets a day that is taken over, even if it sold nothing."""
+        self._changed_days = _find_changed_days(self.days)
+        self._changed_quarter_hours: dict[date, dict[datetime, datetime]] = {}
+        self._sellers: dict[tuple[Dimension, Period], set[str] | None] = {}
+        """The locations that sold in a quarter-hour; None if it has no valid sum."""
+        self._not_kept: dict[Period, _Sales] = {}
+        self._last_minutes: list[_Sales] | None = None
 
-    @classmethod
-    def of_days(cls, start: datetime, end: datetime, *, in_background: bool = False) -> Self:
-        """Begin to read the sums of a range."""
-        return cls(clocks.now(), sales_sums.find_days(start.date(), end.date()), in_background)
+    def find(self, subject: Subject, timezone: tzinfo) -> Tally:
+        """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone.
 
-    @property
-    def closed(self) -> datetime:
-        """The end of the last closed quarter-hour."""
-        return periods.containing(self.now - CLOSED_AFTER - MAX_CLOCK_SKEW)[-1].start
+        Raises `ReportNotReady` if so many sums have to be made first that the request's time is over; those that were
+        made are kept.
+        """
+        if not self.days:
+            return {}
+        start = max(self.start, periods.month_of(_midnight(min(self.days)), timezone).start)
+        end = min(self.end, periods.month_of(_midnight(max(self.days)) + DAY, timezone).end)
+        whole = self.read_whole(subject, periods.cut(start, min(end, self.closed), timezone))
+        if self._last_minutes is None:
+            listed = self.list_orders(max(self.start, self.closed), self.end)
+            self._last_minutes = list(_sum_orders(dict(listed)).values())
+        for sales in self._last_minutes:
+            whole.add(sales.sum_of(subject))
+        return whole.tally
 
-    def read_whole(self, dimension: Dimension, wanted: list[Period]) -> Sum:
+    def read_whole(self, subject: Subject, wanted: list[Period]) -> Sum:
         """Return the sum of all these periods, which are in their order."""
         whole = Sum()
-        for _, one in self._read(dimension, wanted):
+        for _, one in self._read(subject, wanted):
             whole.add(one)
         return whole
 
-    def add_parts(self, dimension: Dimension, period: Period) -> Sum:
-        """Return the sum of a month's days, or of a day's quarter-hours."""
-        return self.read_whole(dimension, period.split())
+    def read_stored(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, list[str]]]:
+        """Yield those of these periods, which are of one length, that have a valid sum, each with its parts."""
+        for period, row in self._find_valid(subject, wanted).items():
+            if parts := sales_sums.read_parts(subject.place_of(period), row):
+                yield period, parts
 
-    def make_missing(self, dimension: Dimension, wanted: list[Period]) -> None:
+    def make_missing(self, subject: Subject, wanted: list[Period]) -> None:
         """Make those sums of these periods that are missing or not valid, without adding up the others."""
         for these in self._group(wanted):
-            stored = _find(dimension, these)
-            self._make(dimension, [period for period in these if not _is_valid(stored.get(period.start, []))])
+            valid = self._find_valid(subject, these, with_tally=False)
+            for _ in self._make(subject, [period for period in these if period not in valid]):
+                pass
+
+    def find_sellers(self, dimension: Dimension, quarter_hours: list[Period]) -> dict[Period, set[str] | None]:
+        """Return the locations that have a sum of each quarter-hour; None where nothing valid says so."""
+        if unknown := [period for period in quarter_hours if (dimension, period) not in self._sellers]:
+            valid = self._find_valid(Subject(ALL, dimension), unknown, with_tally=False)
+            self._sellers |= {(dimension, one): valid[one].locations if one in valid else None for one in unknown}
+        return {period: self._sellers[dimension, period] for period in quarter_hours}
 
     def list_orders(self, start: datetime, end: datetime, limit: int = NO_LIMIT) -> list[tuple[UUID, datetime]]:
         """Return the orders that were placed from `start` until before `end`, each with its time.
@@ -239,75 +254,149 @@ class Reading:
             yield portion
 
     def _group(self, wanted: list[Period]) -> list[list[Period]]:
-        """Return those of these periods that may have orders, in groups of one length and month."""
-        with_orders = filter(self._has_orders, wanted)
-        return [list(some) for _, some in groupby(with_orders, key=lambda period: (period.length, period.month))]
+        """Return those of these periods that may have orders, in groups that one statement reads."""
 
-    def _has_orders(self, period: Period) -> bool:
-        if period.length is Length.MONTH:
-            return any(day.start.date() in self.days for day in period.split())
-        return period.start.date() in self.days
+        def group_of(period: Period) -> tuple[Length, object]:
+            return period.length, period.start.year if period.length is Length.MONTH else period.month
 
-    def _read(self, dimension: Dimension, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:
-        """Yield each of these periods that has orders, with its sum."""
+        with_orders = (period for period in wanted if not self.days.isdisjoint(period.list_days()))
+        return [list(some) for _, some in groupby(with_orders, key=group_of)]
+
+    def _changed_at(self, period: Period) -> datetime:
+        """Return when a period last changed. A month changes with each day that it touches."""
+        changed_at = max(self._changed_days.get(day, EPOCH) for day in period.list_days())
+        if period.length is not Length.QUARTER_HOUR or changed_at == EPOCH:
+            return changed_at
+        if period.span not in self._changed_quarter_hours:
+            self._changed_quarter_hours[period.span] = sales_sums.find_changes(period.length, [period.span])
+        return self._changed_quarter_hours[period.span].get(period.start, EPOCH)
+
+    def _has_just_changed(self, period: Period) -> bool:
+        """Tell whether a sum of this reading would not be valid, so that it is not worth keeping."""
+        return self._changed_at(period) >= self.now
+
+    def _find_valid(
+        self, subject: Subject, wanted: list[Period], *, with_tally: bool = True
+    ) -> dict[Period, LocationSum]:
+        """Return the rows of the valid sums of these periods, which are of one length."""
+        places = {subject.place_of(period): period for period in wanted}
+        stored = sales_sums.find(list(places), with_tally=with_tally) if places else {}
+        return {places[at]: row for at, row in stored.items() if row.summed_at > self._changed_at(places[at])}
+
+    def _read(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:
+        """Yield each of these periods that may have orders with its sum, in their order."""
         together = self._group(wanted)
         for first in range(0, len(together), PARALLEL_READS):
             some = together[first : first + PARALLEL_READS]
-            reads = [partial(_find, dimension, these) for these in some]
-            for these, stored in zip(some, parallel.run(*reads), strict=True):
-                kept = {period: _read_parts(period, dimension, stored.get(period.start, [])) for period in these}
-                made = self._make(dimension, [period for period in these if not kept[period]])
+            reads = [partial(self._find_valid, subject, these) for these in some]
+            for these, valid in zip(some, parallel.run(*reads), strict=True):
+                made = self._make(subject, [period for period in these if period not in valid])
                 for period in these:
-                    one = made[period] if period in made else Sum(tallies.decode(kept[period]))
-                    one.is_final &= not self._has_just_changed(stored.get(period.start, []))
-                    yield period, one
+                    if period not in valid:
+                        yield next(made)
+                    elif parts := sales_sums.read_parts(subject.place_of(period), valid[period]):
+                        yield period, Sum(parts=parts, is_final=not self._has_just_changed(period))
+                    else:
+                        yield from self._make(subject, [period])
 
-    def _has_just_changed(self, stored: list[SalesSum]) -> bool:
-        """Tell whether a sum of this reading would not be valid, so that it is not worth keeping."""
-        return bool(stored and stored[0].changed_at and stored[0].changed_at >= self.now)
-
-    def _make(self, dimension: Dimension, missing: list[Period]) -> dict[Period, Sum]:
-        """Return the sums of these periods, which are of one length and month, made of their parts or orders."""
+    def _make(self, subject: Subject, missing: list[Period]) -> Iterator[tuple[Period, Sum]]:
+        """Yield these periods, which are of one group, in their order. Each sum is kept before it is yielded."""
         if missing and missing[0].length is Length.QUARTER_HOUR:
-            return self._make_quarter_hours(dimension, missing)
-        made = {period: Sum() for period in missing}
-        for part, one in self._read(dimension, [part for period in missing for part in period.split()]):
-            [whole] = (period for period in periods.containing(part.start) if period in made)
-            made[whole].add(one)
-        self._keep({(period, dimension): one for period, one in made.items()})
-        return made
+            made = self._make_quarter_hours(subject, missing)
+            yield from ((period, made.get(period) or Sum()) for period in missing)
+            return
+        at_once = DAYS_AT_ONCE if missing and missing[0].length is Length.DAY else 1
+        for first in range(0, len(missing), at_once):
+            some = missing[first : first + at_once]
+            taken = self._take_over(subject, some)
+            made = {period: Sum() for period in some if period not in taken}
+            whole_of = {part: period for period in made for part in period.split()}
+            for part, one in self._read(subject, list(whole_of)):
+                made[whole_of[part]].add(one)
+            for period, one in made.items():
+                one.is_final &= not self._has_just_changed(period)
+            final = {period: one.tally for period, one in made.items() if one.is_final}
+            self._keep(NewSum(subject.place_of(period), tallies.encode(tally)) for period, tally in final.items())
+            yield from ((period, taken.get(period) or made[period]) for period in some)
 
-    def _make_quarter_hours(self, dimension: Dimension, missing: list[Period]) -> dict[Period, Sum]:
-        """Return the sums of these quarter-hours, and keep them by all dimensions."""
-        made = {period: Sum() for period in missing}
-        for portion in self.list_portions(missing):
+    def _make_quarter_hours(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
+        """Return the sums of those quarter-hours that have sales, and keep them for all locations and dimensions."""
+        made = {period: self._not_kept[period].sum_of(subject) for period in missing if period in self._not_kept}
+        missing = [period for period in missing if period not in made]
+        if subject.location != ALL:
+            sellers = self.find_sellers(subject.dimension, missing)
+            missing = [period for period, codes in sellers.items() if not codes or subject.location in codes]
+        made |= self._take_over(subject, missing)
+        missing = [period for period in missing if period not in made]
+        for portion in self.list_portions(missing) if missing else ():
             is_shared = self.in_background and portion.placed_at
-            made |= self._share(dimension, portion) if is_shared else self._sum(dimension, portion)
+            found = self._share(subject, portion) if is_shared else self._sum(portion)
+            made |= {period: sales.sum_of(subject) for period, sales in found.items()}
             _require_time()
         return made
 
-    def _sum(self, dimension: Dimension, portion: _Portion) -> dict[Period, Sum]:
-        found = {period: _nothing() for period in portion.quarter_hours} | _sum_orders(portion.placed_at)
-        self._keep({(period, one): sums[one] for period, sums in found.items() for one in Dimension})
-        return {period: sums[dimension] for period, sums in found.items()}
+    def _sum(self, portion: _Portion) -> dict[Period, _Sales]:
+        found = {period: _Sales() for period in portion.quarter_hours} | _sum_orders(portion.placed_at)
+        rows: list[NewSum] = []
+        for period, sales in found.items():
+            sales.is_final &= not self._has_just_changed(period)
+            if not sales.is_final:
+                self._not_kept[period] = sales
+                continue
+            for dimension, sold in sales.sold.items():
+                rows += _list_rows(period, dimension, sold)
+                self._sellers[dimension, period] = set(sold)
+        self._keep(rows)
+        return found
 
-    def _share(self, dimension: Dimension, portion: _Portion) -> dict[Period, Sum]:
+    def _share(self, subject: Subject, portion: _Portion) -> dict[Period, _Sales]:
         """Sum a portion and rest, unless another process is summing it or just has. Then its sums are not final."""
         began_s, first = time.monotonic(), portion.quarter_hours[0]
         with leases.hold(f"sales sums {first.start.isoformat()}") as is_mine:
-            if not is_mine or _read_parts(first, dimension, _find(dimension, [first]).get(first.start, [])):
+            if not is_mine or self._is_summed(subject, first):
                 self.left.update(portion.quarter_hours)
-                return {period: Sum(is_final=False) for period in portion.quarter_hours}
-            made = self._sum(dimension, portion)
+                return {period: _Sales(is_final=False) for period in portion.quarter_hours}
+            made = self._sum(portion)
         time.sleep(time.monotonic() - began_s)
         return made
 
-    def _keep(self, sums: dict[tuple[Period, Dimension], Sum]) -> None:
-        """Store the final ones of these sums, if the database answers and their orders were read at a safe level."""
+    def _is_summed(self, subject: Subject, quarter_hour: Period) -> bool:
+        """Look again whether a quarter-hour has a valid sum, or needs none."""
+        self._sellers.pop((subject.dimension, quarter_hour), None)
+        codes = self.find_sellers(subject.dimension, [quarter_hour])[quarter_hour]
+        return bool(codes and subject.location not in codes) or bool(self._find_valid(subject, [quarter_hour]))
+
+    def _take_over(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
+        """Return the sums of those days or quarter-hours that version 1.1.0 has summed, and keep each location's."""
+        if not missing or missing[0].length is Length.MONTH or not self._takes_over:
+            return {}
+        length, dimension, taken = missing[0].length, subject.dimension, {}
+        by_start, spans = {period.start: period for period in missing}, (period.span for period in missing)
+        for row in sales_sums.walk_former(length, spans, dimension, missing[0].start, missing[-1].end):
+            period = by_start.get(row.start)
+            if not period or row.summed_at <= self._changed_at(period) or self._has_just_changed(period):
+                continue
+            if parts := sales_sums.read_former_parts(length, dimension, row):
+                sold = _with_total(_split_former(dimension, tallies.decode(parts)))
+                idle: dict[str, Tally] = {
+                    code: {} for code in (subject.location, *self.locations) if length is Length.DAY
+                }
+                self._keep(_list_rows(period, dimension, idle | sold))
+                self._sellers.pop((dimension, period), None)
+                taken[period] = Sum(sold.get(subject.location, {}))
+                _require_time()
+        return taken
+
+    def _keep(self, sums: Iterable[NewSum]) -> None:
+        """Store these sums, if the database answers and their orders were read at a safe level."""
         if context.current().read_level in SAFE_LEVELS:
-            rows = [(_place_of(*place), tallies.encode(one.tally)) for place, one in sums.items() if one.is_final]
             with suppress(DatabaseUnavailable, OutcomeUnknown):
-                sales_sums.keep(rows, summed_at=self.now)
+                sales_sums.keep(sums, summed_at=self.now)
+
+
+def _closed_at(now: datetime) -> datetime:
+    """Return the end of the last closed quarter-hour."""
+    return periods.containing(now - CLOSED_AFTER - MAX_CLOCK_SKEW)[-1].start
 
 
 def _require_time() -> None:
@@ -317,95 +406,138 @@ def _require_time() -> None:
         raise ReportNotReady("There was no time to sum all orders of these days; what was summed is kept.")
 
 
-def _find(dimension: Dimension, wanted: list[Period]) -> dict[datetime, list[SalesSum]]:
-    """Return the stored parts of these periods, which are of one length and month, by their start."""
-    spans = sorted({period.span for period in wanted})
-    find_by = partial(sales_sums.find, wanted[0].length, spans, start=wanted[0].start, end=wanted[-1].end)
-    found = find_by(dimension)
-    if found and dimension not in tallies.FIRST_DIMENSIONS:
-        # A server of version 1.0.0 notes a change only in the dimensions that it knows. Every server does so by time.
-        for start, by_time in find_by(Dimension.TIME).items():
-            if start in found:
-                found[start][0] = found[start][0].replace(changed_at=by_time[0].changed_at)
-    return found
-
-
-def _place_of(period: Period, dimension: Dimension) -> Place:
-    return Place(period.length, period.span, dimension, period.start)
-
-
 def _midnight(day: date) -> datetime:
     return datetime.combine(day, datetime.min.time())
 
 
-def _is_valid(stored: list[SalesSum]) -> bool:
-    """Tell whether a sum was made by the present rules, and after the last change."""
-    if not stored or stored[0].parts != 0 or not stored[0].tally:
-        return False
-    return bool(stored[0].summed_at > (stored[0].changed_at or EPOCH))
+def _find_changed_days(days: set[date]) -> dict[date, datetime]:
+    """Return when the days in the months of these days last changed, if they did after they had begun to close."""
+    changes = sales_sums.find_changes(Length.DAY, sorted({day.replace(day=1) for day in days}))
+    return {start.date(): changed_at for start, changed_at in changes.items()}
 
 
-def _read_parts(period: Period, dimension: Dimension, stored: list[SalesSum]) -> list[str]:
-    """Return the parts of a stored sum, none if it is not valid."""
-    if not _is_valid(stored):
-        return []
-    if stored[0].tally != LARGE:
-        return [stored[0].tally]
-    return sales_sums.find_large(_place_of(period, dimension), stored[0].summed_at)
+def _split_former(dimension: Dimension, former: Tally) -> dict[str, Tally]:
+    """Return a sum of version 1.1.0 by location. There, the keys of a branch begin with its code and a slash."""
+    sold: dict[str, Tally] = defaultdict(dict)
+    for key, one in former.items():
+        location, _, plain = str(key).rpartition("/")
+        sold[location or MAIN][int(plain) if dimension is Dimension.TIME else plain] = one
+    return sold
 
 
-def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, dict[Dimension, Sum]]:
-    """Return the sums of each quarter-hour in which one of these orders was placed, in their order."""
+def _with_total(sold: dict[str, Tally]) -> dict[str, Tally]:
+    whole: Tally = {}
+    for tally in sold.values():
+        tallies.add(whole, tally)
+    return {**sold, ALL: whole}
+
+
+def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Tally]) -> Iterator[NewSum]:
+    """Yield the sums of all locations. A quarter-hour has no empty ones: the chain's sum lists the others."""
+    is_short = period.length is Length.QUARTER_HOUR
+    for code, tally in sold.items():
+        place = Subject(code, dimension).place_of(period)
+        yield NewSum(place, tallies.encode(tally), set(sold) if is_short and code == ALL else None)
+
+
+def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
+    """Return the sales of each quarter-hour in which one of these orders was placed, in their order."""
     orders: list[Order] = []
     ids = list(chunks.split(placed_at, sales_sums.MAX_KEYS))
     for first in range(0, len(ids), PARALLEL_READS):
         reads = [partial(sales_sums.find_orders, some) for some in ids[first : first + PARALLEL_READS]]
         orders += [order for found in parallel.run(*reads) for order in found]
     orders.sort(key=lambda order: (placed_at[order.head.order_id], order.head.order_id))
-    found: dict[Period, dict[Dimension, Sum]] = {}
+    found: dict[Period, _Sales] = defaultdict(_Sales)
     for order in orders:
         moment = placed_at[order.head.order_id]
-        sums = found.setdefault(periods.containing(moment)[-1], _nothing())
-        _count(order, moment, sums)
-    return found
+        found[periods.containing(moment)[-1]].count(order, moment)
+    return dict(found)
 
 
-def _nothing() -> dict[Dimension, Sum]:
-    return {dimension: Sum() for dimension in Dimension}
+# For the audit
 
 
-def _count(order: Order, placed_at: datetime, sums: dict[Dimension, Sum]) -> None:
-    """Add an order to the sums of its quarter-hour."""
-    if not order.head.settled:
-        for one in sums.values():
-            one.is_final = False
-    if order.head.status in SALE_STATUSES:
-        branch = order.terms.location
-        for dimension, tally in tallies.tally_order(order, placed_at).items():
-            keyed = {f"{branch}/{key}": sold for key, sold in tally.items()} if branch else tally
-            tallies.add(sums[dimension].tally, keyed)
+def find_wrong(location: str, length: Length, span: date) -> Iterator[tuple[Subject, Period]]:
+    """Yield the valid sums of a partition that differ from what they are made of: orders, or other sums.
+
+    Quarter-hours are checked for all locations at once, so that their orders are read once.
+    """
+    if length is Length.QUARTER_HOUR:
+        yield from _find_wrong_quarter_hours(Period(Length.DAY, _midnight(span)))
+        return
+    for subject in (Subject(location, dimension) for dimension in Dimension):
+        stored = [Period(length, *at) for at in sales_sums.list_periods(location, length, span, subject.dimension)]
+        if stored:
+            reading = Reading(stored[0].start, max(period.end for period in stored), takes_over=False)
+            for period, parts in reading.read_stored(subject, stored):
+                if _differs(parts, reading.read_whole(subject, period.split())):
+                    yield subject, period
+
+
+def _find_wrong_quarter_hours(day: Period) -> Iterator[tuple[Subject, Period]]:
+    reading = Reading(day.start, day.end)
+    for some, placed_at in reading.list_portions(day.split(), with_empty=True):
+        again = {period: _Sales() for period in some} | _sum_orders(placed_at)
+        for dimension in Dimension:
+            sellers = {period: codes for period, codes in reading.find_sellers(dimension, some).items() if codes}
+            for period, codes in sellers.items():
+                if again[period].is_final and codes != set(again[period].sold[dimension]):
+                    yield Subject(ALL, dimension), period
+            for subject in (Subject(code, dimension) for code in sorted(set().union(*sellers.values()))):
+                for period, parts in reading.read_stored(subject, some):
+                    if _differs(parts, again[period].sum_of(subject)):
+                        yield subject, period
+
+
+def _differs(parts: list[str], again: Sum) -> bool:
+    """Compare the figures. A sum of version 1.1.0 does not tell which location used the latest name of a product."""
+    stored, made = tallies.decode(parts), again.tally
+    return again.is_final and (
+        stored.keys() != made.keys()
+        or any(sold != made[key] and replace(sold, label=made[key].label) != made[key] for key, sold in stored.items())
+    )
 
 
 # In the background
 
 
-def make_missing(*, since: datetime = EPOCH) -> datetime:
-    """Make the sums that are missing of periods which have closed after `since` (naive UTC), the newest month first.
+def make_missing(timezones: Mapping[str, tzinfo] | None = None, *, since: datetime = EPOCH) -> datetime:
+    """Make the sums of the months that have closed periods or late changes after `since` (naive UTC), newest first.
 
-    Returns until when everything is made. That is `since` if something was left to another process, which may die.
+    `timezones` names the locations, by default the main one in UTC. Returns until when everything is made. That is
+    `since` if something was left to another process, which may die.
     """
-    closed = Reading(clocks.now(), set()).closed
+    closed = _closed_at(clocks.now())
     if closed <= since:
         return since
-    days = sales_sums.find_days(since.date(), closed.date())
-    months = sorted({periods.containing(_midnight(day))[0] for day in days}, reverse=True)
-    newest, older = months[:1], months[1:]
-    done = closed
-    for month in (*newest, *random.sample(older, len(older))):  # several processes rarely make the same one
-        reading = Reading.of_days(month.start, month.end, in_background=True)
+    days = sales_sums.find_days(EPOCH.date(), closed.date())
+    changed = {day for day, changed_at in _find_changed_days(days).items() if changed_at > since}
+    # In another time zone, a day may belong to the month before or after, and a month ends on a day without orders.
+    touched = {day + step * DAY for day in days if day >= since.date() - DAY or day in changed for step in (-1, 0, 1)}
+    if since > EPOCH:
+        touched |= {since.date() - DAY, since.date() + DAY}
+    months = sorted({day.replace(day=15) for day in touched}, reverse=True)
+    newest, older = months[:2], months[2:]
+    # Several processes rarely make the same month.
+    zones = timezones or {MAIN: UTC}
+    zones = {ALL: zones[MAIN], **zones} if len(zones) > 1 else zones
+    is_done = [_make_month(_midnight(middle), zones) for middle in (*newest, *random.sample(older, len(older)))]
+    return closed if all(is_done) else since
+
+
+def _make_month(middle: datetime, timezones: Mapping[str, tzinfo]) -> bool:
+    """Make each location's sums of the month around this time. Returns False if another process has a part of it."""
+    whole = periods.month_of(middle, UTC)
+    reading = Reading(whole.start - DAY, whole.end + DAY, in_background=True)
+    reading.locations.update(timezones)
+    for number, (code, timezone) in enumerate(timezones.items() if reading.days else ()):
+        month = periods.month_of(middle, timezone)
+        wanted = periods.cut(month.start, min(month.end, reading.closed), timezone)
+        if number:  # the first one has made the quarter-hours of all
+            wanted = [period for period in wanted if period.length is not Length.QUARTER_HOUR]
         for dimension in Dimension:
-            reading.make_missing(dimension, periods.cut(month.start, min(month.end, closed)))
+            reading.make_missing(Subject(code, dimension), wanted)
             if reading.left:
-                done = since
-                break
-    return done
+                return False
+    return True

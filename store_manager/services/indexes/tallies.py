@@ -36,6 +36,9 @@ MAX_JSON_NUMBER = 2**63 - 1
 
 ENTRIES_PER_PART = 2_000
 
+_WITH_SAVING, _WITH_WRITE_OFF = 2, 4
+"""The lengths of a stored key with its further amounts."""
+
 
 class Dimension(StrEnum):
     """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits.
@@ -48,10 +51,6 @@ class Dimension(StrEnum):
     CUSTOMER = "customer"
     PROMOTION = "promotion"
     CLERK = "clerk"
-
-
-FIRST_DIMENSIONS = (Dimension.TIME, Dimension.PRODUCT, Dimension.CUSTOMER)
-"""The dimensions that servers of version 1.0.0 know."""
 
 
 @dataclass(slots=True)
@@ -206,16 +205,31 @@ def decode(parts: Iterable[str]) -> Tally:
     """Return the tally that was stored in these parts."""
     tally: Tally = {}
     for part in parts:
-        names, orders, units, revenues, labels, *further = orjson.loads(part)
-        tally.update(zip(names, map(Sold, orders, units, map(int, revenues), labels or repeat(None)), strict=True))
-        for name, *amounts in further:
-            sold = tally[name]
-            if len(amounts) == 1:
-                sold.saving = int(amounts[0])
-            else:
-                sold.costed_revenue, sold.cost = int(amounts[0]), int(amounts[1])
-                sold.written_off = int(amounts[2]) if amounts[2:] else None
+        add_part(tally, part)
     return tally
+
+
+def add_part(tally: Tally, part: str) -> None:
+    """Add a stored part of a later period. It makes no object for a key that the tally has: most of a report's time."""
+    names, *numbers, labels = (columns := orjson.loads(part))[:5]
+    for name, orders, units, revenue, label in zip(names, *numbers, labels or repeat(None), strict=False):
+        sold = tally.get(name)
+        if sold is None:
+            tally[name] = Sold(orders, units, int(revenue), label)
+        else:
+            sold.orders += orders
+            sold.units += units
+            sold.revenue += int(revenue)
+            sold.label = label
+    for further in columns[5:]:
+        sold = tally[further[0]]
+        if len(further) == _WITH_SAVING:
+            sold.saving = (sold.saving or 0) + int(further[1])
+            continue
+        sold.costed_revenue = (sold.costed_revenue or 0) + int(further[1])
+        sold.cost = (sold.cost or 0) + int(further[2])
+        if len(further) == _WITH_WRITE_OFF:
+            sold.written_off = (sold.written_off or 0) + int(further[3])
 
 
 def encode(tally: Tally) -> list[str]:
@@ -223,7 +237,7 @@ def encode(tally: Tally) -> list[str]:
 
     A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
     """
-    names = sorted(tally, key=lambda name: (isinstance(name, str), name))  # a branch's quarter-hours are texts
+    names = sorted(tally)
     parts = []
     for first in range(0, len(names) or 1, ENTRIES_PER_PART):
         some = names[first : first + ENTRIES_PER_PART]

@@ -50,7 +50,8 @@ def add(position: Position, figures: Figures) -> None:
 
 def note_change(at: datetime) -> None:
     """Invalidate the sums that contain this time (naive UTC)."""
-    journal.note_change(periods.containing(at)[1:], clocks.now() + MAX_CLOCK_SKEW)
+    containing = [(period.length, period.start) for period in periods.containing(at)[1:]]
+    journal.note_change(containing, clocks.now() + MAX_CLOCK_SKEW)
 
 
 def list_days(start: datetime, end: datetime) -> list[JournalSum]:
@@ -144,7 +145,7 @@ def _closed_until(now: datetime) -> datetime:
 
 def _store(sums: dict[Period, Figures], began_at: datetime) -> None:
     until = _closed_until(began_at)
-    closed = [(*period, *_encode_sum(figures)) for period, figures in sums.items() if period.end <= until]
+    closed = [(one.length, one.start, *_encode_sum(figures)) for one, figures in sums.items() if one.end <= until]
     if closed and context.current().read_level in SAFE_LEVELS:
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # the next report makes them again
             journal.store_sums(closed, began_at)

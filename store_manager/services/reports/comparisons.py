@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from functools import cache, partial
+from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes import sales_sums, tallies
+from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.tallies import Dimension, to_money
 from store_manager.services.money import journal, summaries
 from store_manager.services.shop import locations, shop
@@ -45,14 +46,15 @@ def find_latest_day(store_timezone: tzinfo) -> date:
 
 def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[LocationFigures]:
     """Return the figures of each location that the caller may see, then their total. Raises `ReportNotReady`."""
-    # A sum holds all locations, so those of one time zone share their reads.
-    find_sold, find_booked = cache(partial(sales_sums.find_by_location, Dimension.TIME)), cache(journal.total)
+    # The locations of one time zone share the orders of the last minutes, and the journal's sums.
+    reading_of, find_booked = cache(sales_sums.Reading), cache(journal.total)
     found = []
     for one in shop.read().all_locations:
         if not locations.is_allowed(one.location):
             continue
-        bounds = replace(days, timezone=locations.timezone_of(one.location, store_timezone)).bounds
-        sold = tallies.total(find_sold(*bounds).get(one.location, {}).values())
+        timezone = locations.timezone_of(one.location, store_timezone)
+        bounds = replace(days, timezone=timezone).bounds
+        sold = tallies.total(reading_of(*bounds).find(Subject(one.location, Dimension.TIME), timezone).values())
         booked = summaries.Summary(find_booked(*bounds).at(one.location))
         found.append(
             LocationFigures(

@@ -126,4 +126,4 @@ def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
 
 def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:
     """Return what was sold on these days, or sold and then written off."""
-    return sales_sums.find(dimension, *days.bounds, days.location)
+    return sales_sums.find(dimension, *days.bounds, days.location, days.timezone)

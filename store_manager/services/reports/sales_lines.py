@@ -133,5 +133,4 @@ def list_months(store_timezone: tzinfo) -> list[Month]:
 
 
 def _find_last_change(period: periods.Period) -> datetime:
-    stored = sales_sums.find(period.length, [period.span], Dimension.TIME, period.start, period.end)
-    return max((row.changed_at or EPOCH for row in stored.get(period.start, [])), default=EPOCH)
+    return sales_sums.find_changes(period.length, [period.span]).get(period.start, EPOCH)

@@ -86,6 +86,11 @@ def timezone_of(location: str, default: tzinfo) -> tzinfo:
     return ZoneInfo(found.timezone) if found and found.timezone else default
 
 
+def list_timezones(default: tzinfo) -> dict[str, tzinfo]:
+    """Return the time zone of each location. `default` is that of the store."""
+    return {one.location: timezone_of(one.location, default) for one in shop.current().all_locations}
+
+
 def get(text: str, settings: Shop | None = None) -> Location:
     """Return a location, open or closed. Raises `NotFound`."""
     found = (settings or shop.read()).find_location(clean_code(text))

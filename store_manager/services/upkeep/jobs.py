@@ -20,7 +20,7 @@ from store_manager.services.indexes import legacy_search, sales_sums, tallies
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.recovery import recovery
-from store_manager.services.shop import shop
+from store_manager.services.shop import locations, regions, shop
 from store_manager.services.upkeep import currency_changes
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job("commits", sending.wait_and_send, deliveries.AT_ONCE_INTERVAL_S, "webhooks_put_off", "webhooks_failed"),
         Job("access-keys", keys.read, callers.REFRESH_S, "access_keys_not_read", "access_keys_not_read", jitter=0),
         Job("recovery", partial(_recover, limits), interval_s, "recovery_put_off", "recovery_failed", jitter=0.3),
-        Job("sales-sums", _SalesSums().catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
+        Job("sales-sums", _SalesSums(settings).catch_up, interval_s, "sales_sums_put_off", "sales_sums_failed"),
         Job("former-words", legacy_search.catch_up, legacy_search.INTERVAL_S, "words_not_copied", "words_not_copied"),
         Job(
             "journal-sums", journal.BackgroundSums().catch_up, interval_s, "journal_sums_put_off", "journal_sums_failed"
@@ -113,7 +113,9 @@ def _recover(limits: recovery.Limits) -> None:
 class _SalesSums:
     """Remembers until when this process has seen the sums of sales complete."""
 
-    _done = tallies.EPOCH
+    def __init__(self, settings: Settings) -> None:
+        self._settings, self._done = settings, tallies.EPOCH
 
     def catch_up(self) -> None:
-        self._done = sales_sums.make_missing(since=self._done)
+        timezones = locations.list_timezones(regions.timezone_of(self._settings))
+        self._done = sales_sums.make_missing(timezones, since=self._done)

@@ -8,12 +8,9 @@ from decimal import Decimal
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import sales_sums as sum_rows
-from store_manager.dao.indexes import microseconds_of
 from store_manager.models import JournalSum
-from store_manager.models.sales import LargeSalesSum, SalesSum
-from store_manager.services.indexes import periods, sales_sums
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.models.sales import SalesSum
+from store_manager.services.indexes import periods
 from tests.support import shops
 from tests.support.counters import new_item, one, pick
 from tests.support.tills import TillClient, configured_shop
@@ -99,15 +96,9 @@ def test_a_sum_of_the_journal_that_an_old_server_has_stored_is_made_again(day):
     assert day.report("taxes")["untaxed"] == "14.00"
 
 
-@pytest.mark.parametrize("max_small_bytes", [0, 1_000])
-def test_sales_sums_of_old_and_new_servers_are_missing_to_each_other(day, monkeypatch, max_small_bytes):
-    monkeypatch.setattr(sum_rows, "MAX_SMALL_BYTES", max_small_bytes)
+def test_a_sales_sum_of_a_server_of_the_first_release_is_not_used(day):
     day.sell(new_item("10.00"))
-    place, at = sales_sums._place_of(periods.containing(day.noon)[1], Dimension.TIME), day.noon + timedelta(days=1)
-    number = int((day.noon - datetime(1970, 1, 1)) / periods.QUARTER_HOUR)
-    old = SalesSum(**place._asdict(), part=0, parts=1, tally=f"[[{number}],[2],[1],[100000],null]", summed_at=at)
-    sum_rows._KEEP.run(old, timestamp=microseconds_of(at))
+    period, number = periods.containing(day.noon)[1], int((day.noon - datetime(1970, 1, 1)) / periods.QUARTER_HOUR)
+    place = {"length": "day", "span": period.span, "dimension": "time", "start": period.start, "part": 0}
+    SalesSum.create(**place, parts=1, tally=f"[[{number}],[2],[1],[100000],null]", summed_at=period.end + periods.DAY)
     assert [row["orders"] for row in day.report("sales-by-day")["days"]] == [1]
-    # A server of 0.1.0 looks for a sum with 0 parts in the other table, under the name of its dimension.
-    assert SalesSum.get(length="day", span=place.span, dimension="time", start=place.start, part=0).parts == 0
-    assert not LargeSalesSum.objects.filter(length="day", dimension="time", start=place.start, part_group=0)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import random
 from collections import Counter
+from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
@@ -18,13 +19,14 @@ from cassandra import ConsistencyLevel
 
 from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
-from store_manager.dao.indexes import microseconds_of
 from store_manager.database.context import deadline, statements
 from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
-from store_manager.models.sales import PARTS_PER_GROUP, SalesSum
+from store_manager.models.locations import ALL, MAIN
+from store_manager.models.sales import PARTS_PER_GROUP, LocationSum
 from store_manager.services.common import leases
 from store_manager.services.indexes import periods, sales_sums, tallies
 from store_manager.services.indexes.periods import Length
+from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.orders import finishing, handovers, lifecycle, placing
 from store_manager.services.orders.handovers import ReturnedItem
@@ -164,9 +166,9 @@ def test_sums_that_were_read_from_any_one_replica_are_not_kept(year: int) -> Non
     month, *_ = periods.containing(moment)
     with statements(read_level=ConsistencyLevel.ONE):
         assert units_of(whole(year)) == {product.product_id: 1}
-    assert sales_sums._find(Dimension.PRODUCT, [month]) == {}
+    assert read_stored(month) == {}
     assert units_of(whole(year)) == {product.product_id: 1}
-    assert sales_sums._find(Dimension.PRODUCT, [month])
+    assert read_stored(month)
 
 
 def test_whatever_happens_in_whichever_order_reports_are_right(year: int) -> None:
@@ -196,7 +198,7 @@ def test_the_background_makes_what_reports_will_need(year: int) -> None:
     with at(now):
         assert sales_sums.make_missing(since=datetime(year, 1, 1)) == now - timedelta(minutes=15)
         with counted() as stats:
-            assert units_of(whole(year)) == {product.product_id: 3}
+            assert units_of(replace(whole(year), location=MAIN)) == {product.product_id: 3}
         assert stats.statements <= 6
         with counted() as stats:
             assert sales_sums.make_missing(since=now) == now
@@ -225,46 +227,27 @@ def test_sums_of_any_size_are_kept(year: int) -> None:
     found = [
         (periods.Period(Length.DAY, start + timedelta(days=day)), large if day == 2 else small) for day in range(9)
     ]
-    rows = [(sales_sums._place_of(day, Dimension.PRODUCT), tallies.encode(tally)) for day, tally in found]
-    sum_rows.keep(rows, summed_at=clocks.now())
+    for day, tally in found:
+        sales_sums.store(day, Dimension.PRODUCT, {MAIN: tally}, summed_at=clocks.now())
     assert [read_stored(day) for day, _ in found] == [tally for _, tally in found]
-    shared = SalesSum.objects.filter(length="day", span=start.date())
+    shared = LocationSum.objects.filter(location=ALL, length="day", span=start.date())
     assert sum(len(row.tally) for row in shared) < 1_000, "a month of large sums would fill the partition"
 
 
-def read_stored(period: periods.Period) -> tallies.Tally:
-    stored = sales_sums._find(Dimension.PRODUCT, [period]).get(period.start, [])
-    return tallies.decode(sales_sums._read_parts(period, Dimension.PRODUCT, stored))
+def read_stored(period: periods.Period, location: str = ALL) -> tallies.Tally:
+    stored = sales_sums.Reading(period.start, period.end).read_stored(Subject(location, Dimension.PRODUCT), [period])
+    return tallies.decode(part for _, parts in stored for part in parts)
 
 
-def test_a_large_sum_is_whole_or_missing_and_one_of_an_older_release_is_missing(
-    year: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_large_sum_is_whole_or_missing(year: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tallies, "ENTRIES_PER_PART", 1)
     day = periods.Period(Length.DAY, datetime(year, 5, 1))
-    place, times = sales_sums._place_of(day, Dimension.PRODUCT), [day.end + timedelta(hours=n) for n in range(5)]
-    sums: list[tallies.Tally] = [
-        {f"{key:02}": tallies.Sold(n, 1, 1) for key in range(PARTS_PER_GROUP + 1)} for n in range(4)
-    ]
-
-    def keep_as_before(number: int) -> None:
-        parts, at = tallies.encode(sums[number]), times[number]
-        for part, tally in enumerate(parts):
-            row = SalesSum(**place._asdict(), part=part, parts=len(parts), tally=tally, summed_at=at)
-            sum_rows._KEEP.run(row, timestamp=microseconds_of(at))
-
-    keep_as_before(0)
-    assert read_stored(day) == {}
-    sum_rows.keep([(place, tallies.encode(sums[1]))], summed_at=times[1])
-    assert read_stored(day) == sums[1]
-    with monkeypatch.context() as crash:  # the parts are written, but not the row that names them
-        crash.setattr(sum_rows, "run_batch", lambda _: None)
-        sum_rows.keep([(place, tallies.encode(sums[2]))], summed_at=times[2])
-    assert read_stored(day) == {}
-    keep_as_before(3)
-    assert read_stored(day) == {}
-    sum_rows.keep([(place, tallies.encode(sums[0]))], summed_at=times[4])
-    sum_rows.note_change([place], changed_at=times[4])
+    sold: tallies.Tally = {f"{key:02}": tallies.Sold(1, 1, 1) for key in range(PARTS_PER_GROUP + 1)}
+    rows = [sum_rows.NewSum(Subject(ALL, Dimension.PRODUCT).place_of(day), tallies.encode(sold))]
+    sum_rows.keep(rows, summed_at=day.end)
+    assert read_stored(day) == sold
+    monkeypatch.setattr(sum_rows, "run_batch", lambda _: None)  # the parts are written, but not the row that names them
+    sum_rows.keep(rows, summed_at=day.end + timedelta(hours=1))
     assert read_stored(day) == {}
 
 
@@ -289,9 +272,9 @@ def test_sums_are_left_to_the_process_that_makes_them_until_it_is_gone(year: int
     with at(datetime(year, 3, 2, 12)):
         with leases.hold(f"sales sums {noon.isoformat()}"):
             assert sales_sums.make_missing(since=since) == since
-        assert sales_sums._find(Dimension.TIME, [day]) == sales_sums._find(Dimension.TIME, [month]) == {}
+        assert read_stored(day, MAIN) == read_stored(month, MAIN) == {}
         assert sales_sums.make_missing(since=since) > since
-    assert read_stored(month)[product.product_id.hex].units == 1
+    assert read_stored(month, MAIN)[product.product_id.hex].units == 1
 
 
 def test_an_empty_range_is_refused() -> None:

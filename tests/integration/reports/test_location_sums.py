@@ -1,0 +1,117 @@
+"""Each location has its own sums of sales, by the months of its time zone, also beside a server of version 1.1.0."""
+
+# ruff: noqa: DTZ001 - the store's times are naive UTC
+
+from datetime import date, datetime, timedelta
+from unittest.mock import Mock
+from uuid import UUID
+from zoneinfo import ZoneInfo
+
+import pytest
+
+from store_manager.dao import sales_sums as sum_rows
+from store_manager.models.locations import ALL, MAIN
+from store_manager.models.sales import LARGE, LargeSalesSum, LocationSum, SalesSum
+from store_manager.services.indexes import periods, sales_sums, tallies
+from store_manager.services.indexes.periods import Length
+from store_manager.services.indexes.tallies import Dimension, Sold
+from store_manager.services.reports import sales
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.shop import locations
+from tests.support.counters import new_item, one
+from tests.support.locations import NORTH, SOUTH
+from tests.support.tills import TillClient
+
+pytestmark = pytest.mark.usefixtures("chain")
+
+TORONTO = ZoneInfo("America/Toronto")
+
+_years = iter(range(2001, 2020))
+
+
+class Chain(TillClient):
+    """Sells one service in a year in which no other test does. Reports are read in the next year."""
+
+    def __init__(self, app, travel):
+        super().__init__(app)
+        self.year, self.travel = next(_years), travel
+        self.service = new_item("10.00", on_hand=None, tracked=False)
+        self.key = UUID(self.service["product_id"]).hex
+        travel.to(datetime(self.year + 1, 1, 9))
+
+    def sell_at(self, moment, quantity, location):
+        with self.travel.to(datetime(self.year, *moment)):
+            return self.sell(one(self.service, quantity=quantity), location=location)
+
+    def units(self, location, timezone=TORONTO, last=31):
+        """Return the units of March."""
+        self.travel.by(minutes=1)
+        days = DayRange(date(self.year, 3, 1), date(self.year, 3, last), timezone, location)
+        return sum(sold.units for sold in sales.sum_sales(Dimension.PRODUCT, days).values())
+
+
+@pytest.fixture
+def shops(app, travel):
+    return Chain(app, travel)
+
+
+def watch(monkeypatch, name):
+    monkeypatch.setattr(sum_rows, name, spy := Mock(wraps=getattr(sum_rows, name)))
+    return spy
+
+
+def test_a_month_outside_utc_is_one_sum_of_the_shop_alone(shops, monkeypatch):
+    for moment, quantity in (((3, 1, 4, 59), 1), ((3, 1, 5), 2), ((3, 9, 12), 4), ((4, 1, 3, 59), 8), ((4, 1, 6), 16)):
+        shops.sell_at(moment, quantity, NORTH)
+    shops.sell_at((3, 9, 12), 32, MAIN)
+    sales_sums.make_missing(locations.list_timezones(TORONTO), since=datetime(shops.year, 1, 1))
+    sums, orders = watch(monkeypatch, "read_parts"), watch(monkeypatch, "find_orders")
+    assert [shops.units(code) for code in (NORTH, MAIN, SOUTH, ALL)] == [14, 32, 0, 46]
+    assert [call.args[0][:2] for call in sums.call_args_list] == [(code, "month") for code in (NORTH, MAIN, SOUTH, ALL)]
+    sums.reset_mock()
+    assert [shops.units(NORTH, last=30), shops.units(NORTH, ZoneInfo("Asia/Kathmandu"))] == [6, 7]
+    assert {call.args[0].location for call in sums.call_args_list} == {NORTH}
+    assert not orders.called
+
+
+def test_a_late_change_reaches_each_sum_and_the_background_sums_it_again(shops, monkeypatch):
+    last_evening = shops.sell_at((4, 1, 2), 3, NORTH)
+    shops.sell_at((3, 9, 12), 4, MAIN)
+    done = sales_sums.make_missing(locations.list_timezones(TORONTO), since=datetime(shops.year, 1, 1))
+    assert [shops.units(code) for code in (NORTH, ALL)] == [3, 7]
+    shops.on(last_evening, "returns", items=[one(shops.service)])
+    shops.travel.by(minutes=20)
+    orders = watch(monkeypatch, "find_orders")
+    sales_sums.make_missing(locations.list_timezones(TORONTO), since=done)
+    assert orders.call_count == 1
+    assert [shops.units(code) for code in (NORTH, MAIN, ALL)] == [2, 4, 6]
+    assert orders.call_count == 1
+
+
+@pytest.mark.parametrize("is_large", [False, True])
+def test_the_sums_of_the_last_release_are_taken_over_until_it_notes_a_change(shops, monkeypatch, is_large):
+    shops.sell_at((3, 9, 12), 1, NORTH)
+    day = periods.containing(datetime(shops.year, 3, 9))[1]
+    # These differ from the orders, so that the report shows its source.
+    former = {shops.key: Sold(1, 20, 1, ["A", "B"]), f"{NORTH}/{shops.key}": Sold(1, 30, 1, ["A", "B"])}
+    [tally], row = tallies.encode(former), {"length": "day", "start": day.start, "part": 0, "summed_at": day.end}
+    SalesSum.create(**row, span=day.span, dimension="product", parts=0, tally=LARGE if is_large else tally)
+    if is_large:
+        LargeSalesSum.create(**row, dimension="product 2", part_group=0, parts=1, tally=tally)
+    orders = watch(monkeypatch, "find_orders")
+    assert [shops.units(code) for code in (NORTH, MAIN, SOUTH, ALL)] == [30, 20, 0, 50]
+    assert not orders.called
+    assert list(sales_sums.find_wrong(NORTH, Length.DAY, day.span)) == [
+        ((NORTH, Dimension.PRODUCT), (*day[:2], day.end))
+    ]
+    for period in periods.containing(day.start + timedelta(hours=12)):
+        note = {"length": str(period.length), "span": period.span, "start": period.start, "part": 0}
+        SalesSum.create(**note, dimension="time", changed_at=datetime(shops.year + 1, 1, 9, 0, 4, 30))
+    assert [shops.units(code) for code in (NORTH, MAIN, SOUTH, ALL)] == [1, 0, 0, 1]
+
+
+def test_a_quarter_hour_that_a_crash_has_stored_in_part_is_summed_again(shops):
+    shops.sell_at((3, 9, 12), 2, NORTH)
+    assert shops.units(ALL) == 2
+    LocationSum.objects.filter(location=NORTH, length="quarter_hour", span=date(shops.year, 3, 9)).delete()
+    assert shops.units(NORTH) == 2
