@@ -460,7 +460,7 @@ class Contended(DatabaseUnavailable):
 
 
 class ReportNotReady(DatabaseUnavailable):
-    """So many sums have to be made for the report that this request's time was over; those that were made are kept."""
+    """This request's time was over. The sums that were made are kept; with a `progress`, the report goes on."""
 
     code = "REPORT_NOT_READY"
 

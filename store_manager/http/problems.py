@@ -196,7 +196,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "REPORT_NOT_READY": ProblemType(
         503,
         "The sales of these days are still being summed",
-        "After an upgrade, this takes some minutes. Try again, or ask for fewer days.",
+        "With `progress`, send the same request again at once. Otherwise try later, or ask for fewer days.",
         retry_after_s=30,
     ),
     "ORDER_GIVEN_UP": ProblemType(
@@ -265,6 +265,9 @@ PROBLEM = Representation(
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(
             description="With `OPERATION_NOT_ALLOWED`: what a colleague can approve by `POST /session/approvals`"
+        ),
+        "progress": WholeField(
+            description="With `REPORT_NOT_READY`: the percent that is done of a report that goes on", example=40
         ),
         "restored_at": TimeField(description="With `DEVICE_NOT_ENROLLED`: the restore that revoked this device, UTC"),
         "replicas_required": WholeField(

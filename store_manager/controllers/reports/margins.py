@@ -1,31 +1,35 @@
-"""The report on margins. The use cases are in `store_manager.services.reports.margins`."""
+"""The reports on margins and on last year. The use cases are in `services.reports.margins` and `last_year`."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import amount, text
+from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.reports import DAYS_QUERY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
-from store_manager.http.fields import SEES_COST, PercentField, TextField
-from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
+from store_manager.http.fields import SEES_COST, CostField, DayField, MoneyField, PercentField, TextField
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.reports import margins
+from store_manager.services.reports import last_year, margins
 
 if TYPE_CHECKING:
+    from datetime import date
+
     from flask import Response
+
+    from store_manager.services.reports.sales import DayRange
 
 ns = Namespace("costs", path="/", description="Margins")
 
 MARGIN = Representation(
     "Margin",
     {
-        "name": text("The product, category, day or month; null for no category", "Gamer mouse", **OPTIONAL),
+        "name": text("The product, category, supplier, day or month; null for none", "Gamer mouse", **OPTIONAL),
         "sku": text("The SKU of a product", "MOUSE-7", **OPTIONAL),
         "revenue": amount("After discounts and returns, without taxes"),
         "costed_revenue": amount("The part of `revenue` whose cost is known"),
@@ -33,11 +37,45 @@ MARGIN = Representation(
         "margin": amount("`costed_revenue` less `cost`"),
         "percent": PercentField(description="`margin` as a share of `costed_revenue`", example=58.3, **OPTIONAL),
         "written_off": amount("The known cost of returned units that were not restocked; `margin` leaves it out"),
+        "purchases": MoneyField(
+            description="With `by=supplier`: what arrived by purchase orders, with freight, less returns", **OPTIONAL
+        ),
     },
 )
 MARGINS = report_of("Margins", "margins", MARGIN, "Periods in their order, others with the highest margin first")
 _BY = TextField(description="How the entries are grouped", limits={"enum": list(margins.GROUPS)}, default="product")
 MARGIN_QUERY = Query("MarginQuery", {**DAYS_QUERY.model, "by": _BY})
+
+TWO_YEARS = Representation(
+    "TwoYears",
+    {
+        **{name: MARGIN.model[name] for name in ("name", "sku", "revenue")},
+        "last_year_revenue": amount("The same a year before"),
+        "change_percent": PercentField(description="The growth of the revenue; null if last year had none", **OPTIONAL),
+        "margin": CostField(description="The revenue whose cost is known, less that cost", **OPTIONAL),
+        "last_year_margin": CostField(description="The same a year before", **OPTIONAL),
+    },
+)
+LAST_YEAR = Representation(
+    "LastYear",
+    {
+        **{name: MARGINS.model[name] for name in ("from", "to", "currency")},
+        "last_year_from": DayField(attribute="before.start", description="First day a year before", required=True),
+        "last_year_to": DayField(attribute="before.end", description="Last day a year before", required=True),
+        "groups": list_of(TWO_YEARS, "Periods in their order, others with the highest revenue first"),
+    },
+    rows=("groups",),
+)
+_LAST_YEAR_BY = TextField(description=_BY.description, limits={"enum": list(margins.GROUPS)}, default="month")
+LAST_YEAR_QUERY = Query("LastYearQuery", {**DAYS_QUERY.model, "by": _LAST_YEAR_BY})
+
+
+class _TwoPeriods(NamedTuple):
+    start: date
+    end: date
+    before: DayRange
+    currency: str
+    groups: list[last_year.TwoYears]
 
 
 @ns.route("/orders/reports/margins")
@@ -56,9 +94,36 @@ class MarginReport(StoreResource):
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
-        """Show revenue, cost and margin by product, category, day or month.
+        """Show revenue, cost and margin by product, category, supplier, day or month.
 
-        Sales without a cost count as revenue only. A product counts in the category that it has now.
+        Sales without a cost count as revenue only. A product counts in the category, and for the supplier, that it has
+        now. A return to a supplier counts on the day of the order's latest arrival before it.
         """
         days = days_of(query)
         return answer_report(MARGINS, days, margins.sum_margins(days, query["by"], store().currency))
+
+
+@ns.route("/orders/reports/last-year")
+class LastYearReport(StoreResource):
+    """A period beside the same one last year."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_last_year",
+            {200: Answer("The sales of both periods", LAST_YEAR)},
+            query=LAST_YEAR_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show revenue and margin beside those of the same dates a year before, grouped as the margins are.
+
+        A period that ends with February is compared with one that does, too. Last year's 29 February counts with the
+        28th.
+        """
+        days, currency = days_of(query), store().currency
+        before, groups = last_year.days_before(days), last_year.compare(days, query["by"], currency)
+        return answer(LAST_YEAR, _TwoPeriods(days.start, days.end, before, currency, groups))

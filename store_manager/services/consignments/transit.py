@@ -3,20 +3,31 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from decimal import Decimal
 from itertools import chain, dropwhile
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.models.consignments import CLOSING, PURCHASE_ORDER, TRANSFER, sum_goods
+from store_manager.models.consignments import (
+    ARRIVAL,
+    CLOSING,
+    CORRECTION,
+    FREIGHT,
+    PURCHASE_ORDER,
+    RETURN,
+    TRANSFER,
+    sum_goods,
+)
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO
+from store_manager.services.common import long_reports
 from store_manager.services.consignments import finding
+from store_manager.services.indexes.tallies import EPOCH
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
-    from decimal import Decimal
 
     from store_manager.models.consignments import Consignment, ConsignmentRow
 
@@ -47,6 +58,28 @@ def count_sent(location: str, since: datetime) -> Counter[UUID]:
         if transfer.head.source == location and transfer.steps and transfer.steps[0].row.made_at >= since:
             sent += Counter({key: line.sent.units - line.recalled.units for key, line in transfer.lines.items()})
     return sent
+
+
+def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID, Decimal]:
+    """Return by supplier the value, with freight, of what arrived at a location in a range (naive UTC).
+
+    A return, a correction and late freight count with the order's latest arrival before them.
+    """
+    bought: dict[UUID, Decimal] = defaultdict(Decimal)
+    seen = set()
+    closed_since = max(since, EPOCH) - clocks.USUAL_SKEW
+    for order in chain(finding.list_open(PURCHASE_ORDER), finding.list_closed(PURCHASE_ORDER, closed_since)):
+        long_reports.advance()
+        if location not in (order.head.destination, ALL) or order.head.consignment_id in seen:
+            continue
+        seen.add(order.head.consignment_id)
+        counts = False
+        for step in order.steps:
+            counts = since <= step.row.made_at < before if step.row.action == ARRIVAL else counts
+            if counts and step.row.action in (ARRIVAL, FREIGHT, RETURN, CORRECTION):
+                value = sum((item.value or ZERO for item in step.items), ZERO)
+                bought[order.head.supplier_id] += -value if step.is_outflow else value
+    return bought
 
 
 def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:

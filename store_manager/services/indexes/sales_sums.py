@@ -25,7 +25,7 @@ from collections import defaultdict
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
-from functools import partial
+from functools import cached_property, partial
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -35,10 +35,10 @@ from store_manager import clocks
 from store_manager.dao import chunks, sales_sums
 from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, NewSum, NotePlace, Place
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.common import leases, parallel
+from store_manager.services.common import leases, long_reports, parallel
 from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.periods import DAY, Length, Period
 from store_manager.services.indexes.tallies import EPOCH, Dimension
@@ -68,9 +68,6 @@ ORDERS_AT_ONCE = 500
 MAX_LISTED = 2_000
 """With this many orders, a range is listed again day by day, and a day by quarter-hours."""
 
-LAST_S = 0.5
-"""With less time than this left, a request makes no more sums: it can still say why there is no answer."""
-
 SAFE_LEVELS = (None, ConsistencyLevel.LOCAL_QUORUM, ConsistencyLevel.QUORUM, ConsistencyLevel.ALL)
 """The read levels at which no acknowledged change is missed; None is the configured one."""
 
@@ -85,7 +82,7 @@ def note_change(placed_at: datetime) -> None:
 
 
 def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Tally:
-    """Return what one location or the whole chain sold. Takes and raises as `Reading.find`."""
+    """Return what one location or the whole chain sold. Takes what `Reading` and its `find` take."""
     return Reading(start, end).find(Subject(location, dimension), timezone)
 
 
@@ -122,6 +119,7 @@ class Sum:
         tallies.add(self.tally, later.tally)
         for part in later.parts:
             tallies.add_part(self.tally, part)
+            long_reports.advance()
         self.is_final &= later.is_final
 
 
@@ -173,11 +171,7 @@ class Reading:
         self._last_minutes: list[_Sales] | None = None
 
     def find(self, subject: Subject, timezone: tzinfo) -> Tally:
-        """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone.
-
-        Raises `ReportNotReady` if so many sums have to be made first that the request's time is over; those that were
-        made are kept.
-        """
+        """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone."""
         if not self.days:
             return {}
         start = max(self.start, periods.month_of(_midnight(min(self.days)), timezone).start)
@@ -193,8 +187,9 @@ class Reading:
     def read_whole(self, subject: Subject, wanted: list[Period]) -> Sum:
         """Return the sum of all these periods, which are in their order."""
         whole = Sum()
-        for _, one in self._read(subject, wanted):
+        for period, one in self._read(subject, wanted):
             whole.add(one)
+            self._advance(period)
         return whole
 
     def read_stored(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, list[str]]]:
@@ -252,6 +247,15 @@ class Reading:
                 portion = _Portion([], {})
         if portion.quarter_hours:
             yield portion
+
+    def _advance(self, period: Period) -> None:
+        """Note that a report has come to the end of this period."""
+        first, last = self._first_and_last_day
+        long_reports.advance((period.end - first) / (last + DAY - first))
+
+    @cached_property
+    def _first_and_last_day(self) -> tuple[datetime, datetime]:
+        return _midnight(min(self.days, default=EPOCH)), _midnight(max(self.days, default=EPOCH))
 
     def _group(self, wanted: list[Period]) -> list[list[Period]]:
         """Return those of these periods that may have orders, in groups that one statement reads."""
@@ -313,6 +317,7 @@ class Reading:
             whole_of = {part: period for period in made for part in period.split()}
             for part, one in self._read(subject, list(whole_of)):
                 made[whole_of[part]].add(one)
+                self._advance(part)
             for period, one in made.items():
                 one.is_final &= not self._has_just_changed(period)
             final = {period: one.tally for period, one in made.items() if one.is_final}
@@ -332,7 +337,7 @@ class Reading:
             is_shared = self.in_background and portion.placed_at
             found = self._share(subject, portion) if is_shared else self._sum(portion)
             made |= {period: sales.sum_of(subject) for period, sales in found.items()}
-            _require_time()
+            self._advance(portion.quarter_hours[-1])
         return made
 
     def _sum(self, portion: _Portion) -> dict[Period, _Sales]:
@@ -384,7 +389,7 @@ class Reading:
                 self._keep(_list_rows(period, dimension, idle | sold))
                 self._sellers.pop((dimension, period), None)
                 taken[period] = Sum(sold.get(subject.location, {}))
-                _require_time()
+                self._advance(period)
         return taken
 
     def _keep(self, sums: Iterable[NewSum]) -> None:
@@ -397,13 +402,6 @@ class Reading:
 def _closed_at(now: datetime) -> datetime:
     """Return the end of the last closed quarter-hour."""
     return periods.containing(now - CLOSED_AFTER - MAX_CLOCK_SKEW)[-1].start
-
-
-def _require_time() -> None:
-    """Raise `ReportNotReady` if the request's time is nearly over."""
-    left_s = context.remaining_s()
-    if left_s is not None and left_s < LAST_S:
-        raise ReportNotReady("There was no time to sum all orders of these days; what was summed is kept.")
 
 
 def _midnight(day: date) -> datetime:
@@ -447,11 +445,13 @@ def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
     for first in range(0, len(ids), PARALLEL_READS):
         reads = [partial(sales_sums.find_orders, some) for some in ids[first : first + PARALLEL_READS]]
         orders += [order for found in parallel.run(*reads) for order in found]
+        long_reports.advance()
     orders.sort(key=lambda order: (placed_at[order.head.order_id], order.head.order_id))
     found: dict[Period, _Sales] = defaultdict(_Sales)
     for order in orders:
         moment = placed_at[order.head.order_id]
         found[periods.containing(moment)[-1]].count(order, moment)
+        long_reports.advance()
     return dict(found)
 
 

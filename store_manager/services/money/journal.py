@@ -22,9 +22,10 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figure, Figures
 from store_manager.services.common import leases
+from store_manager.services.common.long_reports import LAST_S
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
-from store_manager.services.indexes.sales_sums import CLOSED_AFTER, LAST_S, MAX_CLOCK_SKEW, SAFE_LEVELS
+from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW, SAFE_LEVELS
 from store_manager.services.money import untaxed
 from store_manager.services.money.bookings import Position
 

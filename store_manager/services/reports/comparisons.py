@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
+from store_manager.services.common import long_reports
 from store_manager.services.indexes import sales_sums, tallies
 from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.tallies import Dimension, to_money
@@ -46,20 +47,27 @@ def find_latest_day(store_timezone: tzinfo) -> date:
 
 def compare(days: DayRange, store_timezone: tzinfo, currency: str) -> list[LocationFigures]:
     """Return the figures of each location that the caller may see, then their total. Raises `ReportNotReady`."""
+    allowed = tuple((one.location, one.name) for one in shop.read().all_locations if locations.is_allowed(one.location))
+    return _compare(allowed, days, store_timezone, currency)
+
+
+@long_reports.resumable
+def _compare(
+    names: tuple[tuple[str, str | None], ...], days: DayRange, store_timezone: tzinfo, currency: str
+) -> list[LocationFigures]:
     # The locations of one time zone share the orders of the last minutes, and the journal's sums.
     reading_of, find_booked = cache(sales_sums.Reading), cache(journal.total)
     found = []
-    for one in shop.read().all_locations:
-        if not locations.is_allowed(one.location):
-            continue
-        timezone = locations.timezone_of(one.location, store_timezone)
+    for number, (code, name) in enumerate(names):
+        timezone = locations.timezone_of(code, store_timezone)
         bounds = replace(days, timezone=timezone).bounds
-        sold = tallies.total(reading_of(*bounds).find(Subject(one.location, Dimension.TIME), timezone).values())
-        booked = summaries.Summary(find_booked(*bounds).at(one.location))
+        with long_reports.step(number / len(names), (number + 1) / len(names)):
+            sold = tallies.total(reading_of(*bounds).find(Subject(code, Dimension.TIME), timezone).values())
+        booked = summaries.Summary(find_booked(*bounds).at(code))
         found.append(
             LocationFigures(
-                one.location,
-                one.name,
+                code,
+                name,
                 orders=sold.orders,
                 quantity=sold.units,
                 revenue=to_money(sold.revenue),

@@ -1,24 +1,31 @@
-"""Reorder suggestions. They are computed for each request, and only `create_draft` writes."""
+"""Reorder suggestions. Only `create_draft` writes.
+
+A first page reads the sales, and the further pages share them for a while. Each page reads the present stocks.
+"""
 
 from __future__ import annotations
 
+import sys
+import time
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.dao import consignments, listings, products
+from store_manager.dao.caches import StoreCache
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
 from store_manager.models.locations import ALL
 from store_manager.models.suppliers import Supplier
 from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import pages
+from store_manager.services.common import long_reports, pages
 from store_manager.services.consignments import purchases, transit
 from store_manager.services.consignments.costs import UsualCosts
 from store_manager.services.consignments.steps import Item
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.tallies import Dimension
-from store_manager.services.reports import sales
 from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
@@ -36,6 +43,9 @@ if TYPE_CHECKING:
 
 LEVELS, SALES = "LEVELS", "SALES"
 """Where the levels of a suggestion come from: the product, or recent sales."""
+
+SHARED_S = 120.0
+"""For how long further pages use the sales that a page has read."""
 
 MAX_NAMED = 10
 """How many products an error names."""
@@ -70,15 +80,35 @@ class Suggestion:
         return self.packs * int(self.product.pack_size or 1)
 
 
+class _Demand(NamedTuple):
+    """The units that each location has sold, and those that were sent to other locations, by product."""
+
+    sold: dict[str, dict[str, int]]
+    sent: Counter[UUID]
+    read_s: float
+
+
+_shared: StoreCache[dict[tuple[DayRange, tuple[str, ...]], _Demand]] = StoreCache(dict)
+
+
+@long_reports.resumable
+def _read_demand(recent: DayRange, codes: tuple[str, ...]) -> _Demand:
+    sold, reading = {}, sales_sums.Reading(*recent.bounds)
+    for number, code in enumerate(codes):
+        with long_reports.step(number / len(codes), (number + 1) / len(codes)):
+            tally = reading.find(Subject(code, Dimension.PRODUCT), recent.timezone)
+        sold[code] = {sys.intern(key): one.units for key, one in tally.items()}
+    return _Demand(sold, transit.count_sent(recent.location, recent.bounds[0]), time.monotonic())
+
+
 class _Planner:
     """Makes the suggestions for the location of `recent`, or the chain. It reads sales and incoming units once."""
 
-    def __init__(self, recent: DayRange, supplier_id: UUID | None) -> None:
-        self._recent, self._supplier_id = recent, supplier_id
+    def __init__(self, recent: DayRange, supplier_id: UUID | None, *, shares_sales: bool = False) -> None:
+        self._recent, self._supplier_id, self._shares_sales = recent, supplier_id, shares_sales
         chain = [one.location for one in shop.current().all_locations]
         self._locations = chain if recent.location == ALL else [recent.location]
         self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), self._locations[0]))
-        self._sold_at = cache(self._count_sold)
         if supplier_id:
             suppliers.require_active(supplier_id)
 
@@ -86,13 +116,14 @@ class _Planner:
     def _incoming(self) -> Counter[UUID]:
         return transit.count_incoming(self._recent.location)
 
-    def _count_sold(self, location: str) -> dict[object, int]:
-        days = replace(self._recent, location=location)
-        return {key: sold.units for key, sold in sales.sum_sales(Dimension.PRODUCT, days).items()}
-
     @cached_property
-    def _sent(self) -> Counter[UUID]:
-        return transit.count_sent(self._recent.location, self._recent.bounds[0])
+    def _demand(self) -> _Demand:
+        key, oldest_s = (self._recent, tuple(self._locations)), time.monotonic() - SHARED_S
+        found = _shared.value.get(key)
+        if not self._shares_sales or found is None or found.read_s < oldest_s:
+            found = _read_demand(*key)
+            _shared.value = {one: kept for one, kept in _shared.value.items() if kept.read_s > oldest_s} | {key: found}
+        return found
 
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
@@ -129,9 +160,9 @@ class _Planner:
         if len(own) < len(self._locations):
             terms, key = supplier or Supplier(), product.product_id.hex
             basis = {name: getattr(terms, name) for name in ("lead_days", "safety_days", "cover_days")}
-            basis["sold"] = sum(self._sold_at(one).get(key, 0) for one in self._locations if one not in own)
+            basis["sold"] = sum(self._demand.sold[one].get(key, 0) for one in self._locations if one not in own)
             basis["days"] = (self._recent.end - self._recent.start).days + 1
-            sent = self._sent[product.product_id]
+            sent = self._demand.sent[product.product_id]
             parts.append(levels_from_sales(**basis | {"sold": basis["sold"] + sent}))
             basis["sent"] = sent
         levels = Levels(sum(one.point for one in parts), sum(one.target for one in parts))
@@ -145,7 +176,9 @@ def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor:
 
     Raises `ReferenceInvalid` for an unknown or retired supplier, and `ReportNotReady`.
     """
-    return _Planner(recent, supplier_id).find_page(limit=limit, cursor=cursor)
+    if cursor is None:  # this page may need no sales, and then the next one must not find older ones
+        _shared.value = {key: kept for key, kept in _shared.value.items() if key[0] != recent}
+    return _Planner(recent, supplier_id, shares_sales=True).find_page(limit=limit, cursor=cursor)
 
 
 def create_draft(

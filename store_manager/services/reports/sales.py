@@ -11,6 +11,7 @@ from store_manager import clocks
 from store_manager.dao import users
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
+from store_manager.services.common import long_reports
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.tallies import EPOCH, Dimension, Sold, to_money, to_time
 
@@ -124,6 +125,7 @@ def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
     return {key: sold for key, sold in tally.items() if sold.orders or sold.units or sold.revenue}
 
 
+@long_reports.resumable
 def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:
-    """Return what was sold on these days, or sold and then written off."""
+    """Return what was sold on these days, or sold and then written off. Raises `ReportNotReady`."""
     return sales_sums.find(dimension, *days.bounds, days.location, days.timezone)

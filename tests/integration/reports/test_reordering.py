@@ -1,10 +1,12 @@
 """Reorder suggestions, and the draft that follows from them."""
 
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import uuid4
 
 import pytest
 
+from store_manager.services.indexes import sales_sums
 from tests.support import shops
 from tests.support.locations import limit_caller
 from tests.support.tills import TillClient, pick
@@ -87,3 +89,13 @@ def test_each_location_has_its_own_suggestions(office, supplier, monkeypatch):
     office.get(f"/reorder-suggestions?supplier_id={uuid4()}", status=422)
     limit_caller(monkeypatch, "south")
     office.get("/reorder-suggestions?location=north", status=403)
+
+
+def test_pages_share_their_sales_and_a_first_page_reads_them_again(office, supplier, monkeypatch):
+    selling = [product(supplier, 9, levels=None) for _ in range(3)]
+    monkeypatch.setattr(sales_sums, "Reading", readings := Mock(wraps=sales_sums.Reading))
+    for number in (1, 2):
+        items = [{"product_id": key, "quantity": 4} for key in selling]
+        office.post("/sales", {"items": items, "payments": [{"method": "CARD"}]})
+        assert [one["sold"] for one in suggested(office, supplier).values()] == [4 * number] * 3
+        assert readings.call_count == number

@@ -19,8 +19,8 @@ from cassandra import ConsistencyLevel
 
 from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
-from store_manager.database.context import deadline, statements
-from store_manager.errors import DatabaseUnavailable, ReportNotReady, RequestInvalid, StoreError
+from store_manager.database.context import statements
+from store_manager.errors import DatabaseUnavailable, RequestInvalid, StoreError
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.sales import PARTS_PER_GROUP, LocationSum
 from store_manager.services.common import leases
@@ -203,20 +203,6 @@ def test_the_background_makes_what_reports_will_need(year: int) -> None:
         with counted() as stats:
             assert sales_sums.make_missing(since=now) == now
         assert stats.statements == 0
-
-
-def test_a_report_without_time_to_sum_its_orders_says_so_and_goes_on_next_time(
-    year: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    product, user = shops.new_product(99), shops.new_user()
-    for month in (1, 3):
-        sell(datetime(year, month, 2, 12), user.user_id, (product.product_id, 1))
-    monkeypatch.setattr(sales_sums, "LAST_S", 60)
-    with deadline(50):
-        for _ in range(2):
-            with pytest.raises(ReportNotReady, match="no time to sum"):
-                units_of(whole(year))
-        assert units_of(whole(year)) == {product.product_id: 2}
 
 
 def test_sums_of_any_size_are_kept(year: int) -> None:

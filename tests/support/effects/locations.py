@@ -119,6 +119,7 @@ def list_tills(shop):
     "report_best_sellers",
     "report_highest_spenders",
     "report_margins",
+    "report_last_year",
     "report_takings",
     "report_taxes",
     "report_journal",

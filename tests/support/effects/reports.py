@@ -42,6 +42,11 @@ def sales_by_clerk(shop):
     return report(shop, "sales-by-clerk", {})
 
 
+@case("report_last_year")
+def last_year(shop):
+    return report(shop, "last-year", {"?by": "product"})
+
+
 @case("report_takings")
 def takings(shop):
     shop.order(shop.product(9), steps=["payment"])

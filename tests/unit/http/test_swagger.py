@@ -91,7 +91,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /orders/reports/best-sellers", "GET /orders/reports/highest-spenders"),
         *("GET /orders/reports/sales-by-day", "GET /orders/reports/takings", "GET /orders/reports/locations"),
         *("GET /orders/reports/sales-by-hour", "GET /orders/reports/sales-by-clerk"),
-        *("GET /orders/reports/margins", "GET /stocks/reports/value"),
+        *("GET /orders/reports/margins", "GET /orders/reports/last-year", "GET /stocks/reports/value"),
         *("GET /products/scan", "GET /products/{product_id}/barcode.svg", "POST /products/{product_id}/restoration"),
         *("GET /catalogue", "POST /catalogue/availability"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),

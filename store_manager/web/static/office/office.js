@@ -11,6 +11,7 @@ import { useRoute } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { Menu, MenuButton } from "./menu.js";
+import { ReportProgress } from "./report-progress.js";
 import { viewNamed } from "./views.js";
 
 /** @import { Route } from "../ui/routes.js" */
@@ -45,6 +46,7 @@ function Office() {
     h(
       "main",
       { id: "main", class: "stack" },
+      h(ReportProgress, null),
       entry
         ? h(LazyView, { key: `${entry.name} ${session?.role}`, entry, parts: parts.slice(1), query })
         : [h(Heading, { title: t("page_office") }), h(Empty, { title: t("no_view"), text: t("no_view_text") })],

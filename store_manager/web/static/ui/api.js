@@ -27,6 +27,7 @@ export class Unanswered extends Error {
   constructor(problem) {
     super(problem?.detail ?? "");
     this.code = problem?.code;
+    this.progress = problem?.progress;
   }
 }
 
@@ -55,6 +56,8 @@ export const hooks = {
   bookAgain: async () => false,
   /** Set by a till. It gets the records of what a call has booked. @type {((texts: string[], customerId?: string) => Promise<void>) | null} */
   keepRecords: null,
+  /** Told how far a long report is, and with null that it has ended. @type {(address: string, percent: number | null) => void} */
+  progress: () => {},
 };
 
 /** @type {WeakMap<object, string>} */
@@ -219,10 +222,32 @@ export function newKey() {
 }
 
 /**
- * Send a request, and send it again after a sign-in or an approval.
+ * Send a request, and send it again while the store is making its report and the person stays on this page.
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
  */
 async function send(method, path, address, options) {
+  const page = globalThis.location?.hash;
+  try {
+    for (;;) {
+      try {
+        return await sendAllowed(method, path, address, options);
+      } catch (error) {
+        if (!(error instanceof Unanswered) || error.progress === undefined || globalThis.location?.hash !== page) {
+          throw error;
+        }
+        hooks.progress(address, error.progress);
+      }
+    }
+  } finally {
+    hooks.progress(address, null);
+  }
+}
+
+/**
+ * Send a request, and send it again after a sign-in or an approval.
+ * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
+ */
+async function sendAllowed(method, path, address, options) {
   let headers = {
     ...headersOf(options),
     ...(hooks.keepRecords && method !== "GET" && { "Till-Records": "customers" }),

@@ -18,7 +18,7 @@ import { barPlot, columnPlot } from "./plots.js";
 const t = texts("reports");
 
 const MAX_RANKED = 100;
-const MAX_ROWS = 400;
+export const MAX_ROWS = 400;
 const MAX_PLOTTED_DAYS = 92;
 const DAY_MS = 86400000;
 
@@ -126,15 +126,27 @@ export function HighestSpenders(props) {
   ]);
 }
 
+/** @typedef {"product" | "category" | "supplier" | "day" | "month"} Grouping */
+
+/** @param {Grouping} by @param {string | null} name */
+export const groupName = (by, name) =>
+  !name
+    ? t(by === "supplier" ? "no_supplier" : "no_category")
+    : by === "day"
+      ? date(name)
+      : by === "month"
+        ? monthName(name)
+        : name;
+
+/** @param {number | string | null} value */
+export const percent = (value) => (value === null ? "–" : t("percent", { value: number(value, 1) }));
+
 /** @param {ReportProps} props */
 export function Margins(props) {
-  const by = /** @type {"product" | "category" | "day" | "month"} */ (props.option);
+  const by = /** @type {Grouping} */ (props.option);
   const load = async () => (await call("GET", "/orders/reports/margins", { query: { ...props.days, by } })).margins;
   /** @param {Schema<"Margin">} row */
-  const nameOf = ({ name }) =>
-    !name ? t("no_category") : by === "day" ? date(name) : by === "month" ? monthName(name) : name;
-  /** @param {number | string | null} value */
-  const percent = (value) => (value === null ? "–" : t("percent", { value: number(value, 1) }));
+  const nameOf = ({ name }) => groupName(by, name);
   return useReport(props, load, (rows) => {
     const [revenue, costed, margin] = /** @type {const} */ (["revenue", "costed_revenue", "margin"]).map((name) =>
       total(rows, (row) => row[name]),
@@ -169,7 +181,8 @@ export function Margins(props) {
           moneyColumn("revenue", (row) => row.revenue, true),
           moneyColumn("cost", (row) => row.cost, true),
           moneyColumn("margin", (row) => row.margin),
-          { title: t("margin_rate"), isNumber: true, cell: (row) => percent(row.percent) },
+          { title: t("margin_rate"), isNumber: true, isWide: by === "supplier", cell: (row) => percent(row.percent) },
+          by === "supplier" && moneyColumn("purchases", (row) => row.purchases ?? "0"),
           Number(writtenOff) > 0 && moneyColumn("written_off", (row) => row.written_off, true),
         ],
       }),

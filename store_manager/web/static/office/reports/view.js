@@ -18,6 +18,7 @@ import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
 import { Comparison } from "./comparison.js";
 import { Inventory, Unsold, WriteOffs } from "./goods.js";
+import { LastYear } from "./last-year.js";
 import { RollForward } from "./roll-forward.js";
 import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
 
@@ -106,7 +107,15 @@ const REPORTS = [
     component: Margins,
     path: "/orders/reports/margins",
     covers: "period",
-    option: { name: "by", values: named("product", "category", "day", "month") },
+    option: { name: "by", values: named("product", "category", "supplier", "day", "month") },
+  },
+  {
+    name: "last-year",
+    needs: "report_last_year",
+    component: LastYear,
+    path: "/orders/reports/last-year",
+    covers: "period",
+    option: { name: "by", values: named("month", "day", "category", "supplier", "product") },
   },
   {
     name: "promotions",

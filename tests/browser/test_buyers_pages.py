@@ -1,0 +1,42 @@
+"""Margins by supplier, a period beside last year, and the progress of a long report, in the back office."""
+
+import threading
+from datetime import timedelta
+
+from store_manager import clocks
+from store_manager.errors import ReportNotReady
+from store_manager.services.reports import last_year
+from tests.support.order_pages import save_file
+from tests.support.times import at
+
+
+def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(page, site, seller, tmp_path, monkeypatch):
+    product = site.product(10, price="10.00", cost="4.00", supplier="Orchard")
+    with at(clocks.now() - timedelta(days=370)):
+        seller.sell(product, 2)
+    seller.sell(product, 3)
+    page.open("/office#/reports/margins")
+    page.fill("For each", "Supplier")
+    page.see("Purchases", "Orchard $30.00 $12.00 $18.00")
+    page.check("margins-by-supplier")
+
+    is_ready, compare = threading.Event(), last_year.compare
+
+    def compare_slowly(*arguments):
+        if not is_ready.wait(0.3):
+            raise ReportNotReady("Not yet.", progress=40)
+        return compare(*arguments)
+
+    monkeypatch.setattr(last_year, "compare", compare_slowly)
+    page.click("Compare with last year")
+    page.see("Adding up the sales: 40%")
+    page.check("report-progress")
+    is_ready.set()
+    page.fill("For each", "Supplier")
+    page.see("Orchard $30.00 $20.00 50")
+    page.wait(lambda: "Adding up" not in page.text(), "the end of the progress")
+    page.check("last-year")
+    assert "Orchard,,30.00,20.00,50" in save_file(page, tmp_path, "Save as CSV", "*.csv").read_text()
+    page.open("/office?lang=fr#/reports/last-year", width=390)
+    page.see("an dernier", "20,00 $")
+    page.check("last-year-phone")
