@@ -76,6 +76,10 @@ bench-peers: $(INSTALLED) $(PEERS)/python/.installed $(PEERS)/vendure/.installed
 bench-scale: $(INSTALLED)  ## Count the work of the busiest of 3, 6 and 9 nodes for each sale, and plot it (ARGS="--nodes 3,4 --sales 20")
 	@$(BIN)/python -m benchmarks.scaling $(ARGS)
 
+.PHONY: bench-growth
+bench-growth: $(INSTALLED)  ## Measure a chain's reports and backups at 3 and 30 months, beside version 1.1.0 (ARGS=--audit)
+	@$(BIN)/python -m benchmarks.growth $(ARGS)
+
 .PHONY: bench-till
 bench-till: $(INSTALLED)  ## Measure scans and reopenings of the till with 20,000 products (needs Chromium)
 	@$(BIN)/python -m benchmarks.till $(ARGS)

@@ -1,0 +1,134 @@
+"""Writes a chain with months of sales. `benchmarks.growth` runs this file with the modules of each version.
+
+Only the sums of the sales are written, not their orders or movements. Each stock was counted on the first day, and one
+in `DAMAGED_EVERY` lost a unit ten days ago. Arguments: products, locations, months.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import random
+import sys
+from collections import Counter
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Any
+from uuid import uuid4
+
+from benchmarks import catalogues
+from store_manager import logs
+from store_manager.dao import listings
+from store_manager.database.connections import connect
+from store_manager.database.queries import prepare
+from store_manager.models import LedgerMovement, Stock
+from store_manager.models.locations import MAIN
+from store_manager.models.stocks import HEAD, NO_OPERATION, stock_id_of
+from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import sales_sums as sums
+from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.shop import locations
+from store_manager.services.stock import stock_lists
+from store_manager.settings import load
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from store_manager.models import Product
+
+LINES_PER_PRODUCT = 0.6
+"""Lines a day: a chain with 50,000 products has 10,000 sales of three lines."""
+
+DAMAGED_EVERY, MAX_ON_HAND = 50, 10
+PRICE, COST = 299_900, 120_000
+"""In 1/10,000, as in a tally."""
+
+_STOCK = prepare(Stock.objects.insert(), at_start=False)
+_MOVEMENT = prepare(LedgerMovement.objects.insert(), at_start=False)
+
+
+def write_stocks(writer: catalogues.Writer, product_ids: list[UUID], location: str, first: datetime) -> None:
+    """Write a branch's stocks with their movements."""
+    heads, movements = [], []
+    for number, product_id in enumerate(product_ids):
+        changes = [("COUNTED", number % MAX_ON_HAND, first)]
+        changes += [("DAMAGED", -1, _now() - timedelta(days=10))] * (number % DAMAGED_EVERY == 1)
+        stock_id, version = stock_id_of(product_id, location), len(changes)
+        for sequence, (reason, delta, at) in enumerate(changes, start=1):
+            row = LedgerMovement(product_id=stock_id, span=0, sequence=sequence, reason=reason, delta=delta)
+            movements.append(row.replace(reserved_delta=0, created_at=at, movement_id=uuid4(), operation_id=uuid4()))
+        head = Stock(product_id=stock_id, kind=HEAD, sequence=0, operation_id=NO_OPERATION, reserved=0)
+        head.branch, head.branch_product_id = location, product_id
+        on_hand = sum(delta for _, delta, _ in changes)
+        heads.append(head.replace(on_hand=on_hand, version=version, drained=version, updated_at=changes[-1][2]))
+    writer.write(_STOCK, map(_STOCK.bind, heads))
+    writer.write(_MOVEMENT, map(_MOVEMENT.bind, movements))
+
+
+def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) -> None:
+    """Write the sums of a day. The same day has the same sales in each chain."""
+    chance = random.Random(day.start.toordinal())  # noqa: S311
+    lines = math.ceil(len(product_ids) * LINES_PER_PRODUCT / len(codes))
+    opening = (day.start - tallies.EPOCH) // periods.QUARTER_HOUR + 36
+    sold: dict[Dimension, dict[str, tallies.Tally]] = {dimension: {} for dimension in Dimension}
+    for code in codes:
+        numbers = Counter(chance.choices(range(len(product_ids)), k=lines))
+        labels = [[f"SKU-{number:06}", f"Product {number:06}"] for number in numbers]
+        sold[Dimension.PRODUCT][code] = _tally({product_ids[key].hex: units for key, units in numbers.items()}, labels)
+        sold[Dimension.TIME][code] = _tally(Counter(chance.choices(range(opening, opening + 40), k=lines)), None)
+    for dimension, by_location in sold.items():
+        _store(day, dimension, by_location)
+
+
+def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> tallies.Tally:
+    """Return a tally by way of its stored form, which all versions share."""
+    counts = list(units.values())
+    costs = [[key, str(PRICE * count), str(COST * count)] for key, count in units.items()]
+    return tallies.decode([json.dumps([list(units), counts, counts, [PRICE * one for one in counts], labels, *costs])])
+
+
+def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, tallies.Tally]) -> None:
+    of_version: Any = sums
+    if hasattr(of_version, "store"):
+        of_version.store(day, dimension, by_location, summed_at=_now())
+        return
+    whole = {  # version 1.1.0 has one sum for all locations
+        key if code == MAIN else f"{code}/{key}": sold for code, one in by_location.items() for key, sold in one.items()
+    }
+    rows = [(of_version._place_of(day, dimension), tallies.encode(whole))]  # noqa: SLF001
+    of_version.sales_sums.keep(rows, summed_at=_now())
+
+
+def _now() -> datetime:
+    return datetime.now(UTC).replace(tzinfo=None, microsecond=0)
+
+
+def write(products: int, location_count: int, months: int) -> None:
+    """Write the chain into the keyspace of the settings."""
+    logs.configure("ERROR", "console")
+    today = periods.containing(_now())[1].start
+    days = [periods.containing(today - ago * periods.DAY)[1] for ago in range(30 * months, 0, -1)]
+    codes = [MAIN, *(f"shop-{number}" for number in range(1, location_count))]
+
+    def backdate(product: Product, place: int) -> None:
+        product.created_at = product.updated_at = days[0].start - timedelta(seconds=products - place)
+
+    with closing(connect(load())) as database:
+        database.prepare()
+        for code in codes[1:]:
+            locations.create({"location": code, "name": code})
+        writer = catalogues.Writer(database)
+        product_ids = catalogues.write(database, number=products, a_day=products, adjust=backdate).product_ids
+        for code in codes[1:]:
+            write_stocks(writer, product_ids, code, days[0].start)
+        if list_at_branches := getattr(vars(stock_lists)["low_stock"], "list_at_branches", None):  # not in 1.1.0
+            list_at_branches(product_ids)
+        writer.add(listings.ORDERS, [(listings.ALL, uuid4(), day.start) for day in days])
+        for day in days:
+            write_day(day, product_ids, codes)
+        list_timezones = getattr(locations, "list_timezones", None)  # version 1.1.0 sums by UTC
+        sums.make_missing(*([list_timezones(UTC)] if list_timezones else []))
+
+
+if __name__ == "__main__":
+    write(*map(int, sys.argv[1:]))
