@@ -1,7 +1,8 @@
 """Writes a chain with months of sales. `benchmarks.growth` runs this file with the modules of each version.
 
 Only the sums of the sales are written, not their orders or movements. Each stock was counted on the first day, and one
-in `DAMAGED_EVERY` lost a unit ten days ago. Arguments: products, locations, months.
+in `DAMAGED_EVERY` lost a unit ten days ago. The records of yearly stocktakes are written for as long as the store keeps
+them. Arguments: products, locations, months.
 """
 
 from __future__ import annotations
@@ -18,10 +19,12 @@ from uuid import uuid4
 
 from benchmarks import catalogues
 from store_manager import logs
-from store_manager.dao import listings
+from store_manager.dao import batches, changes, listings
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
 from store_manager.models import LedgerMovement, Stock
+from store_manager.models.batches import COUNTS, MAX_LINES, BatchLine
+from store_manager.models.changes import KEPT_DAYS, STOCK, Change
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import HEAD, NO_OPERATION, stock_id_of
 from store_manager.services.indexes import periods, tallies
@@ -63,6 +66,18 @@ def write_stocks(writer: catalogues.Writer, product_ids: list[UUID], location: s
         heads.append(head.replace(on_hand=on_hand, version=version, drained=version, updated_at=changes[-1][2]))
     writer.write(_STOCK, map(_STOCK.bind, heads))
     writer.write(_MOVEMENT, map(_MOVEMENT.bind, movements))
+
+
+def write_stocktake(at: datetime, product_ids: list[UUID], stocks: int) -> None:
+    """Write the batches and the listed changes of a day's share of the yearly stocktakes."""
+    counted = random.Random(at.toordinal()).choices(product_ids, k=math.ceil(stocks / 365))  # noqa: S311
+    for first in range(0, len(counted), MAX_LINES):
+        some, batch_id = counted[first : first + MAX_LINES], uuid4()
+        lines = [BatchLine(batch_id=batch_id, line=number, product_id=key) for number, key in enumerate(some)]
+        lines[0] = lines[0].replace(kind=COUNTS, created_at=at, change_id=uuid4())
+        batches.insert(lines)
+        listed = [Change(kind=STOCK, key=key, position=listings.position_of(uuid4(), at)) for key in some]
+        changes.add(part for one in listed for part in changes.additions_of(one, [STOCK, str(one.key)]))
 
 
 def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) -> None:
@@ -126,6 +141,8 @@ def write(products: int, location_count: int, months: int) -> None:
         writer.add(listings.ORDERS, [(listings.ALL, uuid4(), day.start) for day in days])
         for day in days:
             write_day(day, product_ids, codes)
+        for day in days[-KEPT_DAYS + 1 :]:
+            write_stocktake(day.start, product_ids, products * location_count)
         list_timezones = getattr(locations, "list_timezones", None)  # version 1.1.0 sums by UTC
         sums.make_missing(*([list_timezones(UTC)] if list_timezones else []))
 

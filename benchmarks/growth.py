@@ -41,7 +41,7 @@ SALES_BETWEEN_BACKUPS = 25
 LOADER = f"import runpy; runpy.run_path({str(Path(__file__).with_name('aged_chains.py'))!r}, run_name='__main__')"
 MARGINS = "/orders/reports/margins?by=product&from={first}&to={last}"
 DASHBOARD, BACKUP, NEXT_BACKUP = (
-    "the dashboard's reports, for a week",
+    "the dashboard's reports for a week, with two shops' low stock",
     "a full backup",
     "the next backup, 25 sales later",
 )
@@ -70,6 +70,7 @@ WORKS = (
     Work("a branch's roll-forward", ("/stocks/reports/roll-forward?location=shop-1&from={month_ago}",)),
     Work("stock value, all shops", ("/stocks/reports/value?location=all",)),
     Work("low stock in a branch", ("/stocks/reports/low-stock?location=shop-1&limit=100{counted}",)),
+    Work("unsold goods, one shop", ("/stocks/reports/unsold?days=30&location=shop-1&limit=100",)),
     Work("a till's catalogue", ("/catalogue",)),
     Work(
         DASHBOARD,
@@ -79,6 +80,7 @@ WORKS = (
             "/orders/reports/sales-by-day?location=all&from={week_ago}",
             "/orders/reports/locations",
             "/stocks/reports/low-stock?limit=100",
+            "/stocks/reports/low-stock?limit=100&location=shop-1{counted}",
         ),
         max_ageing=1.5,
     ),
@@ -198,9 +200,8 @@ def measure_backups(side: Side, folder: Path) -> None:
         items = [{"product_id": product["product_id"], "quantity": 1}]
         side.send("POST", "/sales", {"items": items, "payments": [{"method": "CARD"}]})
     side.run(NEXT_BACKUP, "backup", str(folder))
-    click.echo(
-        f"{side.name}: the next backup is {'an increment' if any(folder.glob('*.increment-*')) else 'a full one'}"
-    )
+    if side.checkout == checkouts.ROOT and not any(folder.glob("*.increment-*")):
+        raise click.ClickException(f"{side.name}: the second backup is not an increment")
 
 
 def describe(young: Side, old: Side, other: Side) -> str:
@@ -264,7 +265,7 @@ def main(
     click.echo(
         f"Not measured: a chain with {CHAIN_PRODUCTS:,} products. If costs grow with the products, "
         f"its reports take {CHAIN_PRODUCTS / products:.0f} times as long.\n"
-        "Only the sums have aged, not the orders or the stocks' movements. So a real chain's stock reports and full "
+        "Only sums and stocktakes have aged, not orders, movements or customers. So a real chain's stock reports and "
         "backups cost more. A young chain's year has only its months."
     )
 
