@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from store_manager.backups import encryption, files, generations, merging, places
-from store_manager.backups.errors import BackupInvalid
+from store_manager.backups.errors import BackupInvalid, StorageFailed
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -40,7 +41,15 @@ def fetch(address: str, settings: Settings, read_key: Callable[[], bytes]) -> It
             if lacks_key or not generations.number_of(name):
                 raise
             raise BackupInvalid(f"{error.message}. {merging.describe_last_state(place, name, open_backup)}") from error
-        yield backup
+        yield replace(backup, later_increment=_find_later_increment(place, name))
+
+
+def _find_later_increment(place: places.Place, name: str) -> str:
+    with suppress(StorageFailed):  # a key may read a file, and not list its folder
+        if keyspace := generations.keyspace_of(name):
+            chain = generations.list_chain(name, generations.select(place.list_names(), keyspace))
+            return place.address_of(chain[-1]) if chain and chain[-1] > name else ""
+    return ""
 
 
 @contextmanager

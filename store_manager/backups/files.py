@@ -80,6 +80,8 @@ class OpenBackup:
 
     address: str
     file: IO[bytes]
+    later_increment: str = ""
+    """The address of the newest increment that follows this backup, if any."""
 
     def __str__(self) -> str:
         return self.address

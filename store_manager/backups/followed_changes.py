@@ -1,7 +1,7 @@
 """Finds the rows that the list of changes has gained since the last backup.
 
-A change is listed among all of its kind, by its person, and by its thing. Only the changes of orders grow with the
-sales, and they are read by time. The other kinds are read whole, because a row may be added long after its time.
+A change is listed among all of its kind, by its person, and by its thing. The changes of orders and stocks are many,
+and they are read by time. The other kinds are read whole, because a row may be added long after its time.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import changes, listings
-from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER
+from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK
 from store_manager.models.orders import PENDING
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.batches import records
@@ -25,6 +25,9 @@ if TYPE_CHECKING:
     from store_manager.models import BackupChain
     from store_manager.models.orders import Order
 
+LATE_REPEAT = timedelta(days=1)
+"""If a call dies before it has listed the change of a stock, its repeat adds the row, at the time of the change."""
+
 
 class FollowedChanges:
     """The changes of one increment."""
@@ -32,6 +35,7 @@ class FollowedChanges:
     def __init__(self, copier: TableCopier, base: BackupChain) -> None:
         self._copier, self._base = copier, base
         self._start = listings.time_of(base.complete_until)
+        self._start_of_stocks = listings.time_of(base.complete_until - LATE_REPEAT)
         self._names: set[str | None] = {callers.SERVICE.name, callers.LOCKED_TILL}
         self._starts: dict[tuple[Any, ...], str | None] = {}
         """What is to be read: a partition from a position on, or a single row."""
@@ -51,7 +55,8 @@ class FollowedChanges:
                 self._starts[*key, position] = None
 
     def note_batch(self, head: dict[str, Any]) -> None:
-        """Take note of a batch that has changed."""
+        """Take note of a batch that has changed. The first counts of its products are listed at its time."""
+        self._start_of_stocks = min(self._start_of_stocks, listings.time_of(head["created_at"]))
         position = listings.position_of(head["batch_id"], head["created_at"])
         self._want(records.scopes_of(head.get("reference"))[1:], head["batch_id"], position)
 
@@ -65,7 +70,8 @@ class FollowedChanges:
         until = listings.time_of(clocks.now() + timedelta(hours=1))
         oldest = listings.time_of(clocks.now() - timedelta(days=KEPT_DAYS))
         of_orders = {scope for name in self._names for scope in change_log.scopes_of(ORDER, name)}
-        for scopes, start in ((of_orders, self._start), ({*KINDS, records.SCOPE} - {ORDER}, oldest)):
+        rare = {*KINDS, records.SCOPE} - {ORDER, STOCK}
+        for scopes, start in ((of_orders, self._start), ({STOCK}, self._start_of_stocks), (rare, oldest)):
             for partition in changes.list_partitions(sorted(scopes), after=start, before=until):
                 rows = self._read_new(partition, start)
                 for one in (row.values for row in rows if "kind" in row.values):

@@ -18,6 +18,7 @@ from store_manager.backups.copying import CopiedStock, StoreCopy
 from store_manager.dao import consignments, intents, journal, listings, orders, shifts
 from store_manager.dao.copies import TableCopier
 from store_manager.models import GiftCard, Product
+from store_manager.models.batches import BatchLine
 from store_manager.models.claims import DRAFT, REFUSED
 from store_manager.models.consignments import CONSIGNING
 from store_manager.models.events import PRODUCT, STOCK
@@ -42,12 +43,12 @@ if TYPE_CHECKING:
 
     from store_manager.backups.files import Writer
     from store_manager.dao.copies import RowCopy
-    from store_manager.models import BackupChain
+    from store_manager.models import BackupChain, StoreModel
 
 ORDER_SCOPES = (*watermark.ORDER_SCOPES, REVALUING)
 LISTS = ("order_listing", "open_order_listing", "user_order_listing", "user_order_listing_directory", "order_numbers")
 
-REPLACED = ("orders", "consignments", "stocks", "shifts", "gift_cards", "invoice_pins", *LISTS)
+REPLACED = ("orders", "consignments", "stocks", "shifts", "gift_cards", "invoice_pins", "batches", *LISTS)
 ADDED = ("order_intents", "changes", "journal", "stock_ledger", "invoices")
 FOLLOWED = frozenset({*REPLACED, *ADDED})
 """Every other table is copied whole, except for the sums."""
@@ -89,6 +90,7 @@ class IncrementCopy(StoreCopy):
         self._plan_stocks()
         self._plan_cards()
         self._plan_tills()
+        self._plan_by_write_time(BatchLine, "batch_id", "change_id")
         super().run()
         manifest = self._writer.manifest
         manifest.sold_at, manifest.booked_at = (sorted(map(str, one)) for one in (self._sold_at, self._booked_at))
@@ -136,10 +138,14 @@ class IncrementCopy(StoreCopy):
                 created.append(key[0])
         self._plan_places(created, [MAIN])
 
+    def _plan_by_write_time(self, model: type[StoreModel], key: str, column: str) -> None:
+        """Name the changed partitions of a table in which every change writes this static column."""
+        heads = TableCopier(model, {key, column}, is_owned=True).scan_first_rows()
+        self._keys[model.__table_name__] |= {(row.values[key],) for row in heads if self._is_new(row)}
+
     def _plan_cards(self) -> None:
-        """Not every change of a card has an intent, but each one writes its version."""
-        heads = TableCopier(GiftCard, {"card_id", "version"}, is_owned=True).scan_first_rows()
-        self._keys["gift_cards"] |= {(row.values["card_id"],) for row in heads if self._is_new(row)}
+        """Not every change of a card has an intent."""
+        self._plan_by_write_time(GiftCard, "card_id", "version")
         for card_id in self._list_subjects(card_bookings.PAYING_OUT):
             self._keys["gift_cards"].add((card_id,))
         for (card_id,) in self._keys["gift_cards"]:
@@ -228,7 +234,7 @@ class IncrementCopy(StoreCopy):
         super()._add(table, key, rows, replaces=replaces)
         if table == "till_records" and any(map(self._is_new, rows)):  # they bring back writes with old dates
             raise FullBackupNeeded
-        if table == "batches" and rows and self._is_new(rows[0]):
+        if table == "batches" and rows:
             self._changes.note_batch(rows[0].values)
         if table == "orders" and rows and "product_id" in rows[0].values:
             self._plan_lists(Order(tuple(row.read_as(OrderRow) for row in rows)))

@@ -13,6 +13,7 @@ import click
 from store_manager import logs
 from store_manager.backups import fetching, restoring, saving
 from store_manager.backups.errors import BackupInvalid
+from store_manager.backups.files import OpenBackup
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
 from store_manager.services.common import upgrades
@@ -23,7 +24,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from contextlib import AbstractContextManager
 
-    from store_manager.backups.files import OpenBackup
     from store_manager.settings import Settings
 
 Command = TypeVar("Command", bound="Callable[..., Any]")
@@ -105,6 +105,8 @@ def describe_backup(planned: restoring.Restore) -> None:
     """Print which backup is about to be restored."""
     content = f"{planned.manifest.rows:,} rows of keyspace {planned.manifest.keyspace}"
     click.echo(f"{planned.backup}: {content} from {_began(planned)}, verified")
+    if isinstance(planned.backup, OpenBackup) and (later := planned.backup.later_increment):
+        click.echo(f"This is not the latest state. To get the later sales too, restore {later}")
 
 
 def _began(planned: restoring.Restore) -> str:

@@ -7,7 +7,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.backups import following
+from store_manager.backups import fetching, following
 from store_manager.backups.errors import BackupInvalid
 from store_manager.dao import orders
 from store_manager.models.parties import Party
@@ -24,7 +24,7 @@ from tests.support.increments import SECRET, Chain
 from tests.support.invoices import BUYER, SELLER
 from tests.support.keyspaces import own_keyspace, used
 from tests.support.ledgers import balance
-from tests.support.tills import configured_shop
+from tests.support.tills import TillClient, configured_shop
 
 pytestmark = pytest.mark.slow
 
@@ -68,12 +68,27 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatc
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
     assert chain.save()
-    assert chain.saved.manifest.columns.keys() >= following.FOLLOWED - {"consignments"}
+    assert chain.saved.manifest.columns.keys() >= following.FOLLOWED - {"consignments", "batches"}
     assert f"orders {untouched}" not in chain.saved.manifest.editions
 
     gift_cards.issue()
     users.delete(shops.new_user().user_id, None)
     assert chain.compare() == {}
+
+
+def test_only_new_and_undone_deliveries_are_copied(chain, app):
+    api, item = TillClient(app), {"product_id": str(new_product().product_id), "delta": 3, "reason": "RECEIVED"}
+
+    def deliver():
+        return api.post("/batches/adjustments", {"lines": [item], "reference": uuid4().hex})["batch_id"]
+
+    untouched, undone = deliver(), deliver()
+    chain.save()
+    new = deliver()
+    assert api.send("DELETE", f"/batches/{undone}").json["lines"][0]["taken_back"] == "changed"
+    assert chain.compare() == {}
+    copied = {key for key in (untouched, undone, new) if f"batches {key}" in chain.saved.manifest.editions}
+    assert copied == {undone, new}
 
 
 def test_a_change_without_an_intent_is_caught(chain, counter):
@@ -108,7 +123,9 @@ def test_what_intents_do_not_tell_causes_a_full_backup(chain, database, travel):
 def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):
     for _ in range(4):
         chain.save()
-    *_, good, bad, _ = chain.names
+    full, good, bad, last = chain.names
+    with fetching.fetch(str(chain.folder / full), chain.settings, SECRET.encode) as named, chain.fetch() as newest:
+        assert (named.later_increment, newest.later_increment) == (str(chain.folder / last), "")
     for spoil, fault in (
         (lambda path: path.write_bytes(path.read_bytes()[:-9]), "truncated"),
         (lambda path: path.unlink(), "missing"),

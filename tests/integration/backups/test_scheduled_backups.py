@@ -75,6 +75,13 @@ def test_the_interval_follows_the_duration_up_to_a_day(keyed, tmp_path, travel, 
     assert schedule.save_if_due(quiet)
 
 
+def test_machines_that_share_a_place_take_turns(keyed, tmp_path):
+    schedule = Schedule(keyed, own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), timedelta(hours=1))
+    of_others = []
+    assert schedule.save_if_due(lambda *_: of_others.append(schedule.save_if_due(quiet)))
+    assert set(of_others) == {None}
+
+
 def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_moved(keyed, tmp_path):
     schedule = Schedule(keyed, own_backups.find_target(replace(keyed, backup_to=str(tmp_path))), timedelta(hours=1))
     newer = {tmp_path / f"{keyed.cassandra_keyspace}-2020-01-0{day}T000000Z.backup" for day in (2, 3)}
