@@ -37,6 +37,9 @@ PATIENCE_S = 60.0
 
 MAX_OVERDUE = 4
 
+IDLE_S = 2.0
+"""An overdue report that nobody has waited for this long makes room for another one."""
+
 UNHINDERED_S = 0.2
 """How long a report runs before it gives way."""
 
@@ -84,19 +87,30 @@ def _wait_for(key: Hashable, report: Callable[[], object], timeout_s: float) -> 
         run.wanted_until_s = now_s + timeout_s + PATIENCE_S
         if key not in overdue:
             threading.Thread(target=copy_context().run, args=(_work, run, report), name="report", daemon=True).start()
-    wait([run.outcome], timeout_s)
+    with pacing.waiting_for_report():
+        wait([run.outcome], timeout_s)
     with _lock:
         if run.outcome.done():
             if overdue.get(key) is run:
                 del overdue[key]
             return run.outcome.result()
-        if key not in overdue and len(overdue) >= MAX_OVERDUE:
+        if key not in overdue and not _make_room(overdue):
             run.wanted_until_s = 0.0
-            raise ReportNotReady("Too many long reports are being made. Try again later.")
+            raise ReportNotReady("Other long reports are being made. Send the same request again.", progress=0)
         if overdue.setdefault(key, run) is not run:  # another request began the same report, and that one goes on
             run.wanted_until_s = 0.0
         percent = min(int(100 * overdue[key].progress), 99)
     raise ReportNotReady("The report is still being made. Send the same request again.", progress=percent)
+
+
+def _make_room(overdue: dict[Hashable, _Run]) -> bool:
+    """Tell whether another report may go on. If needed, drop the one that has been idle for the longest time."""
+    if len(overdue) < MAX_OVERDUE:
+        return True
+    key = min(overdue, key=lambda one: overdue[one].wanted_until_s)
+    if is_idle := overdue[key].wanted_until_s - PATIENCE_S + IDLE_S < time.monotonic():
+        overdue.pop(key).wanted_until_s = 0.0
+    return is_idle
 
 
 def _work(run: _Run, report: Callable[[], object]) -> None:

@@ -20,9 +20,25 @@ def writing() -> Iterator[None]:
     try:
         yield
     finally:
-        with _changed:
-            _writers.discard(threading.get_ident())
-            _changed.notify_all()
+        _stop_writing()
+
+
+@contextmanager
+def waiting_for_report() -> Iterator[None]:
+    """Mark a request that waits for a report. Even if it writes afterwards, no report gives way to it meanwhile."""
+    was_writing = threading.get_ident() in _writers
+    _stop_writing()
+    try:
+        yield
+    finally:
+        if was_writing:
+            _writers.add(threading.get_ident())
+
+
+def _stop_writing() -> None:
+    with _changed:
+        _writers.discard(threading.get_ident())
+        _changed.notify_all()
 
 
 def give_way(max_s: float) -> bool:

@@ -6,13 +6,11 @@ A first page reads the sales, and the further pages share them for a while. Each
 from __future__ import annotations
 
 import sys
-import time
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.dao import consignments, listings, products
-from store_manager.dao.caches import StoreCache
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
 from store_manager.models.locations import ALL
@@ -20,6 +18,7 @@ from store_manager.models.suppliers import Supplier
 from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.common import long_reports, pages
+from store_manager.services.common.page_shares import PageShare
 from store_manager.services.consignments import purchases, transit
 from store_manager.services.consignments.costs import UsualCosts
 from store_manager.services.consignments.steps import Item
@@ -43,9 +42,6 @@ if TYPE_CHECKING:
 
 LEVELS, SALES = "LEVELS", "SALES"
 """Where the levels of a suggestion come from: the product, or recent sales."""
-
-SHARED_S = 120.0
-"""For how long further pages use the sales that a page has read."""
 
 MAX_NAMED = 10
 """How many products an error names."""
@@ -85,10 +81,9 @@ class _Demand(NamedTuple):
 
     sold: dict[str, dict[str, int]]
     sent: Counter[UUID]
-    read_s: float
 
 
-_shared: StoreCache[dict[tuple[DayRange, tuple[str, ...]], _Demand]] = StoreCache(dict)
+_shared = PageShare[_Demand]()
 
 
 @long_reports.resumable
@@ -98,7 +93,7 @@ def _read_demand(recent: DayRange, codes: tuple[str, ...]) -> _Demand:
         with long_reports.step(number / len(codes), (number + 1) / len(codes)):
             tally = reading.find(Subject(code, Dimension.PRODUCT), recent.timezone)
         sold[code] = {sys.intern(key): one.units for key, one in tally.items()}
-    return _Demand(sold, transit.count_sent(recent.location, recent.bounds[0]), time.monotonic())
+    return _Demand(sold, transit.count_sent(recent.location, recent.bounds[0]))
 
 
 class _Planner:
@@ -108,6 +103,7 @@ class _Planner:
         self._recent, self._supplier_id, self._shares_sales = recent, supplier_id, shares_sales
         chain = [one.location for one in shop.current().all_locations]
         self._locations = chain if recent.location == ALL else [recent.location]
+        self.subject = recent, tuple(self._locations)
         self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), self._locations[0]))
         if supplier_id:
             suppliers.require_active(supplier_id)
@@ -118,12 +114,8 @@ class _Planner:
 
     @cached_property
     def _demand(self) -> _Demand:
-        key, oldest_s = (self._recent, tuple(self._locations)), time.monotonic() - SHARED_S
-        found = _shared.value.get(key)
-        if not self._shares_sales or found is None or found.read_s < oldest_s:
-            found = _read_demand(*key)
-            _shared.value = {one: kept for one, kept in _shared.value.items() if kept.read_s > oldest_s} | {key: found}
-        return found
+        read = partial(_read_demand, *self.subject)
+        return _shared.get(self.subject, read) if self._shares_sales else read()
 
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
@@ -176,9 +168,10 @@ def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor:
 
     Raises `ReferenceInvalid` for an unknown or retired supplier, and `ReportNotReady`.
     """
-    if cursor is None:  # this page may need no sales, and then the next one must not find older ones
-        _shared.value = {key: kept for key, kept in _shared.value.items() if key[0] != recent}
-    return _Planner(recent, supplier_id, shares_sales=True).find_page(limit=limit, cursor=cursor)
+    planner = _Planner(recent, supplier_id, shares_sales=True)
+    if cursor is None:
+        _shared.begin(planner.subject)
+    return planner.find_page(limit=limit, cursor=cursor)
 
 
 def create_draft(

@@ -12,6 +12,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.common import pages
+from store_manager.services.common.page_shares import PageShare
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.reports import sales, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued
@@ -39,13 +40,23 @@ class UnsoldStock:
         return bool(self.product.state == RETIRED)
 
 
+_sold = PageShare[frozenset[object]]()
+
+
+def _list_sold(days: DayRange) -> frozenset[object]:
+    tally = sales.sum_sales(Dimension.PRODUCT, days)
+    return frozenset(key for key, sold in tally.items() if sold.orders or sold.units > 0)
+
+
 def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[UnsoldStock]:
     """Return a page of the stocks whose product was there on all these days, and was not sold.
 
     In the whole chain, a sale at any location counts, and so do the units of any. Raises `ReportNotReady`.
     """
     after, scope, since = pages.decode_cursor(cursor, stock_scans.CURSOR), Scope(days.location), days.bounds[0]
-    sold = sales.sum_sales(Dimension.PRODUCT, days)
+    if after is None:
+        _sold.begin(days)
+    sold = _sold.get(days, partial(_list_sold, days))
 
     def was_there(stock: Stock) -> bool:
         if _count_units_since(stock, since)[0]:
@@ -56,8 +67,7 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[U
         return any(_count_units_since(one, since)[1] for key, one in found.items() if key != stock.stock_id)
 
     def describe(stock: Stock, product: Product) -> UnsoldStock | None:
-        sale = sold.get(product.product_id.hex)
-        if not stock.on_hand or (sale and (sale.orders or sale.units > 0)) or not was_there(stock):
+        if not stock.on_hand or product.product_id.hex in sold or not was_there(stock):
             return None
         on_hand = Estimator(product).value((stock.on_hand, stock.value), clocks.now())
         return UnsoldStock(product, stock.place.location, on_hand)

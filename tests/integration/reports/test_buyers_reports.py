@@ -139,7 +139,43 @@ def test_a_report_pauses_while_a_sale_is_served(monkeypatch):
     monkeypatch.setattr(long_reports, "PAUSE_PER_WORK", 10**9)
     monkeypatch.setattr(long_reports, "MAX_PAUSE_S", 60)
     report = long_reports.resumable(long_reports.advance)
-    with pacing.writing(), deadline(0.2), pytest.raises(ReportNotReady):
+    is_selling, is_sold = threading.Event(), threading.Event()
+
+    def sell():
+        with pacing.writing():
+            is_selling.set()
+            is_sold.wait(60)
+
+    threading.Thread(target=sell).start()
+    assert is_selling.wait(60)
+    with deadline(0.2), pytest.raises(ReportNotReady):
         report()
+    is_sold.set()
     with deadline(30):
         report()
+    with pacing.writing(), deadline(30):  # as a draft of reorder suggestions: it does not wait for itself
+        report()
+
+
+def test_an_abandoned_report_makes_room_for_the_one_that_is_wanted(monkeypatch):
+    may_end, begun = threading.Event(), []
+
+    @long_reports.resumable
+    def report(number):
+        begun.append(number)
+        may_end.wait(60)
+        return number
+
+    def ask(number):
+        with deadline(0.02), pytest.raises(ReportNotReady) as late:
+            report(number)
+        assert late.value.details["progress"] == 0
+
+    monkeypatch.setattr(long_reports, "MAX_OVERDUE", 1)
+    for number, idle_s in ((1, 600), (2, 600), (3, -600)):
+        monkeypatch.setattr(long_reports, "IDLE_S", idle_s)
+        ask(number)
+    may_end.set()
+    with deadline(30):
+        assert report(3) == 3
+    assert begun.count(3) == 1

@@ -3,17 +3,19 @@
 import csv
 import io
 from decimal import Decimal
+from unittest.mock import Mock
 from uuid import UUID
 
 import pytest
 
+from store_manager.services.indexes import sales_sums
 from tests.support.counters import new_item, one, pick
 from tests.support.stockrooms import Stockroom
 
 pytestmark = pytest.mark.usefixtures("database", "chain")
 
 
-def test_goods_are_unsold_if_they_were_there_all_the_time_and_nobody_bought_them(app, travel):
+def test_goods_are_unsold_if_they_were_there_all_the_time_and_nobody_bought_them(app, travel, monkeypatch):
     api = Stockroom(app)
     items = {name: new_item(on_hand=10, cost=Decimal(2)) for name in ("idle", "sold", "packed", "retired", "renewed")}
     items |= {"uncosted": new_item(on_hand=4), "moved": new_item(on_hand=3), "empty": new_item(on_hand=0)}
@@ -44,11 +46,15 @@ def test_goods_are_unsold_if_they_were_there_all_the_time_and_nobody_bought_them
         ("retired", "main", 10, "20.00", True),
         ("uncosted", "main", 4, None, False),
     }
+    monkeypatch.setattr(sales_sums, "Reading", readings := Mock(wraps=sales_sums.Reading))
     assert read("days=7") == at_main
+    assert readings.call_count == 1, "the pages share their sales"
     assert read("days=7&location=north") == {("sold", "north", 5, "15.00", False)}
     assert read("days=7&location=all") == at_main | {("moved", "north", 3, None, False)}
     assert read("days=30") == set()
     table = app.test_client().get("/stocks/reports/unsold?days=7", headers={"Accept": "text/csv"})
     rows = csv.DictReader(io.StringIO(table.data.decode("utf-8-sig")))
     assert sorted(row["value"] for row in rows) == ["", "18.00", "20.00"]
+    api.sell(one(items["idle"]))
+    assert {name for name, *_ in read("days=7")} == {"retired", "uncosted"}
     api.call("GET", "/stocks/reports/unsold?days=0", status=400)

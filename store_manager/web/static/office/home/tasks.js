@@ -1,7 +1,7 @@
 // What is low, due or flagged, by name. Each entry leads to where one acts on it.
 
 import { CustomerName } from "../../shared/orders/labels.js";
-import { call } from "../../ui/api.js";
+import { call, Refused } from "../../ui/api.js";
 import { dayAndMonth, money, shopClock, timeOfDay, timezoneOf } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
@@ -80,14 +80,29 @@ async function readLow(location) {
   let cursor = /** @type {string | null} */ (null);
   let requests = 0;
   do {
-    /** @type {Schema<"StockLinePage">} */
-    const page = await call("GET", "/stocks/reports/low-stock", {
-      query: { cursor, limit: PAGE, location: named(location), counted: true },
-    });
-    lines.push(...page.stocks);
+    const page = await readLowPage(location, cursor);
+    lines.push(...page.stocks.filter((line) => line.counted));
     cursor = page.next;
   } while (cursor && ++requests < MAX_STOCK_PAGES);
   return { lines: lines.map((line) => ({ ...line, location })), isPartial: Boolean(cursor) };
+}
+
+/**
+ * A server of version 1.1.0 refuses `counted`.
+ * @param {string} location
+ * @param {string | null} cursor
+ * @returns {Promise<Schema<"StockLinePage">>}
+ */
+async function readLowPage(location, cursor) {
+  const query = { cursor, limit: PAGE, location: named(location) };
+  try {
+    return await call("GET", "/stocks/reports/low-stock", { query: { ...query, counted: true } });
+  } catch (error) {
+    if (error instanceof Refused && error.problem.errors?.some(({ param }) => param === "counted")) {
+      return call("GET", "/stocks/reports/low-stock", { query });
+    }
+    throw error;
+  }
 }
 
 /** @param {Scope} props */
