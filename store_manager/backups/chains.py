@@ -17,7 +17,7 @@ from store_manager.services.events import feed, watermark
 from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
-    from store_manager.backups.saving import Target
+    from store_manager.backups.targets import Target
     from store_manager.database.connections import Database
 
 SLOW_FULL_BACKUP = timedelta(minutes=5)

@@ -8,6 +8,7 @@ from contextlib import closing
 
 from store_manager import logs
 from store_manager.backups import saving
+from store_manager.backups.targets import Target
 from store_manager.database import connections
 from store_manager.errors import StoreError
 
@@ -17,7 +18,7 @@ def main() -> None:
     settings, folder = pickle.load(sys.stdin.buffer)  # noqa: S301 - from the server that started this process
     logs.configure("ERROR", settings.log_format)
     try:
-        target = saving.Target.at(folder, settings, is_recorded=False)
+        target = Target.at(folder, settings, is_recorded=False)
         with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
             saving.save(database, target, on_progress=lambda *_: None)
     except StoreError as error:

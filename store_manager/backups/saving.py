@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,8 +13,8 @@ from store_manager.backups import chains, encryption, files, generations, places
 from store_manager.backups.copying import StoreCopy
 from store_manager.backups.errors import BackupFailed, StorageFailed
 from store_manager.backups.following import FullBackupNeeded, IncrementCopy
+from store_manager.backups.targets import Target
 from store_manager.dao import backup_chains
-from store_manager.errors import SettingError
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
 from store_manager.services.common import restores
@@ -22,9 +22,7 @@ from store_manager.services.till_records import seals
 from store_manager.services.upkeep import backup_records
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
-
-    from pyrage.x25519 import Recipient
+    from collections.abc import Callable, Iterator
 
     from store_manager.database.connections import Database
     from store_manager.models import BackupChain
@@ -34,47 +32,6 @@ MARGIN_S = 30.0
 """How much earlier than its commit a write may be dated, by its duration and by the clocks of the nodes."""
 
 TIMEOUT_S = 10.0
-
-
-@dataclass(frozen=True)
-class Target:
-    """Where a backup goes, and who can decrypt it. Without a `name`, it gets a dated one.
-
-    A backup that `is_recorded` counts as the store's last one, in `/health` and in the back office. `shop` has the
-    key of the shop's root, so only an encrypted backup gets it.
-    """
-
-    place: places.Place
-    name: str | None = None
-    recipients: Sequence[Recipient] = ()
-    retention: generations.Retention | None = None
-    is_recorded: bool = True
-    shop: dict[str, str] | None = field(default=None, repr=False)
-    increments: str = "never"
-    full_interval: timedelta = timedelta(days=7)
-
-    @classmethod
-    def at(
-        cls,
-        address: str,
-        settings: Settings,
-        retention: generations.Retention | None = None,
-        *,
-        is_folder: bool = False,
-        is_recorded: bool = True,
-    ) -> Target:
-        """Return the target of an address, without reading it. Raises `SettingError`."""
-        is_remote = places.is_remote(address)
-        place, name = (places.open_place(address, settings), None) if is_folder else places.locate(address, settings)
-        if is_remote and name:
-            raise BackupFailed(f"A backup in a storage gets a dated name. Name only its folder: {place}")
-        if is_remote and not settings.backup_public_keys:
-            raise SettingError(
-                f"A backup in {place} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
-                setting="BACKUP_PUBLIC_KEYS",
-            )
-        recipients, days = encryption.parse_public_keys(settings.backup_public_keys), settings.backup_full_every_days
-        return cls(place, name, recipients, retention, is_recorded, None, settings.backup_increments, timedelta(days))
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from contextlib import AbstractContextManager
 
+    from store_manager.backups.targets import Target
     from store_manager.settings import Settings
 
 CHECK_EVERY_S = 300
@@ -32,7 +33,7 @@ class Schedule:
     """The backups of a store into one folder or bucket."""
 
     settings: Settings
-    target: saving.Target
+    target: Target
     interval: timedelta
 
     def save_if_due(self, on_progress: Callable[[str, int], object]) -> saving.Saved | None:

@@ -14,6 +14,7 @@ from store_manager import logs
 from store_manager.backups import encryption, places, saving
 from store_manager.backups.generations import Retention
 from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.backups.targets import Target
 from store_manager.cli import signals
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
@@ -44,7 +45,7 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
     if (keep or every_hours) and address and not (places.is_remote(address) or Path(address).is_dir()):
         raise click.BadParameter("must be an existing folder for --keep and --every-hours", param_hint="FILE")
     retention = Retention(keep, thin) if keep else None
-    target = saving.Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
+    target = Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
     target = shop_copies.attach(target, settings)
     if every_hours is None:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
@@ -63,7 +64,7 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
         time.sleep(CHECK_EVERY_S)
 
 
-def _describe(saved: saving.Saved, target: saving.Target) -> None:
+def _describe(saved: saving.Saved, target: Target) -> None:
     content = f"{saved.manifest.rows:,} rows of keyspace {saved.manifest.keyspace}, {saved.size_bytes:,} bytes"
     click.echo(f"{saved.address}: {content}, {'encrypted, ' if target.recipients else ''}verified")
     if saved.unsaved_tables:

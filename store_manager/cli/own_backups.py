@@ -13,6 +13,7 @@ from store_manager.backups import saving
 from store_manager.backups.errors import BackupFailed
 from store_manager.backups.generations import Retention
 from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.backups.targets import Target
 from store_manager.cli import own_nodes
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
@@ -38,11 +39,11 @@ class _StoreEnds(Exception):
     """Interrupts a backup, which then removes its partial file."""
 
 
-def find_target(settings: Settings) -> saving.Target | None:
+def find_target(settings: Settings) -> Target | None:
     """Return where the scheduled backups go, if anywhere. Raises `SettingError`."""
     if not settings.backup_to:
         return None
-    target = saving.Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+    target = Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
     return shop_copies.attach(target, settings)
 
 
@@ -68,7 +69,7 @@ def _save_here(database: Database, settings: Settings) -> str:
     folder = own_nodes.find_home() / "before-upgrade"
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        target = saving.Target.at(str(folder), settings, BEFORE_UPGRADES, is_recorded=False)
+        target = Target.at(str(folder), settings, BEFORE_UPGRADES, is_recorded=False)
         with showing_rows() as report:
             return saving.save(database, target, on_progress=report).address
     except (StoreError, OSError) as error:
@@ -79,7 +80,7 @@ def _save_here(database: Database, settings: Settings) -> str:
 
 
 @contextmanager
-def scheduled(settings: Settings, target: saving.Target | None) -> Iterator[None]:
+def scheduled(settings: Settings, target: Target | None) -> Iterator[None]:
     """Back up into the target every BACKUP_EVERY_HOURS, while the store runs."""
     if target is None:
         yield

@@ -14,7 +14,7 @@ from store_manager.settings import format_value
 from store_manager.setup import certificates
 
 if TYPE_CHECKING:
-    from store_manager.backups.saving import Target
+    from store_manager.backups.targets import Target
     from store_manager.machines.certificates import Identity
     from store_manager.settings import Settings
 

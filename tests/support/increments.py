@@ -7,6 +7,7 @@ from unittest.mock import patch
 from benchmarks import backup_comparisons
 from store_manager import clocks
 from store_manager.backups import encryption, fetching, generations, saving
+from store_manager.backups.targets import Target
 from tests.support.keyspaces import finish_background_work
 from tests.support.receivers import advance_feed
 from tests.support.waiting import until
@@ -27,7 +28,7 @@ class Chain:
         advance_feed()
         if self.names:
             until(lambda: clocks.now().replace(microsecond=0) > generations.time_of(self.names[-1]), "the next second")
-        target = saving.Target.at(str(self.folder), replace(self.settings, **changed))
+        target = Target.at(str(self.folder), replace(self.settings, **changed))
         with patch.object(saving, "MARGIN_S", 0):
             self.saved = saving.save(self.database, target, on_progress=on_progress)
         self.names.append(Path(self.saved.address).name)
@@ -39,9 +40,7 @@ class Chain:
     def compare(self):
         """Add an increment, and return how the chain differs from a full backup."""
         assert self.save()
-        full = saving.Target.at(
-            str(self.folder / "full"), replace(self.settings, backup_public_keys=()), is_recorded=False
-        )
+        full = Target.at(str(self.folder / "full"), replace(self.settings, backup_public_keys=()), is_recorded=False)
         saving.save(self.database, full, on_progress=lambda *_: None)
         with self.fetch() as merged:
             return backup_comparisons.compare(merged, self.folder / "full")

@@ -21,6 +21,7 @@ from store_manager.audit.findings import GracePeriod
 from store_manager.backups import files, restoring, saving, tables
 from store_manager.backups.errors import BackupFailed, BackupInvalid, RestoreRefused
 from store_manager.backups.generations import Retention
+from store_manager.backups.targets import Target
 from store_manager.dao import copies, metadata, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.models.parties import Party
@@ -540,7 +541,7 @@ def test_only_the_oldest_generations_of_the_keyspace_are_deleted(database, resto
     others = ["notes.txt", "other-2020-01-01T000000Z.backup"]
     for name in dated + others:
         (tmp_path / name).touch()
-    saved = saving.save(database, saving.Target.at(str(tmp_path), restored.target, Retention(2)), on_progress=quiet)
+    saved = saving.save(database, Target.at(str(tmp_path), restored.target, Retention(2)), on_progress=quiet)
     assert {one.name for one in tmp_path.iterdir()} == {saved.address.rpartition("/")[2], dated[-1], *others}
 
 

@@ -228,7 +228,7 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
     def count_by_month() -> int:
         month = today.replace(day=1)
         return len(
-            Change.objects.filter(scope=change_log._scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3])
+            Change.objects.filter(scope=change_log.scopes_of("ORDER", name)[1], day=month, shard__in=[0, 1, 2, 3])
         )
 
     with monkeypatch.context() as upgrading:

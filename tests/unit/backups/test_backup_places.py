@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from store_manager.backups import encryption, fetching, files, generations, places, saving
 from store_manager.backups.errors import BackupInvalid
 from store_manager.backups.generations import Retention
+from store_manager.backups.targets import Target
 from store_manager.cli import main
 from store_manager.errors import SettingError
 from store_manager.settings import Settings, load
@@ -28,7 +29,7 @@ def named(hours, keyspace="store"):
 
 
 def write(folder, name, began_at="2026-01-01"):
-    target = saving.Target.at(str(folder), Settings(backup_public_keys=(PUBLIC,)))
+    target = Target.at(str(folder), Settings(backup_public_keys=(PUBLIC,)))
     with saving._writing(target, name, files.Manifest("store", began_at)):
         pass
     return folder / name
@@ -104,7 +105,7 @@ def test_a_missing_setting_of_a_storage_is_named(monkeypatch, missing):
     monkeypatch.setattr(places, "S3Store", lambda *_, **options: built.append(options))
     given = {name: value for name, value in {**LOGIN, "backup_public_keys": (PUBLIC,)}.items() if name != missing}
     with pytest.raises(SettingError, match=missing.upper()):
-        saving.Target.at("s3://backups/shop", Settings(**given))
+        Target.at("s3://backups/shop", Settings(**given))
     assert bool(built) == (missing not in LOGIN)  # a client without a login would look for one in a cloud
 
 
