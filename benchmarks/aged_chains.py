@@ -62,6 +62,8 @@ def write_stocks(writer: catalogues.Writer, product_ids: list[UUID], location: s
             movements.append(row.replace(reserved_delta=0, created_at=at, movement_id=uuid4(), operation_id=uuid4()))
         head = Stock(product_id=stock_id, kind=HEAD, sequence=0, operation_id=NO_OPERATION, reserved=0)
         head.branch, head.branch_product_id = location, product_id
+        if len(changes) > 1 and hasattr(head, "lost_at"):  # not in 1.1.0
+            head.lost_at = changes[-1][2]
         on_hand = sum(delta for _, delta, _ in changes)
         heads.append(head.replace(on_hand=on_hand, version=version, drained=version, updated_at=changes[-1][2]))
     writer.write(_STOCK, map(_STOCK.bind, heads))

@@ -14,6 +14,7 @@ from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
+from store_manager import clocks
 from store_manager.audit.findings import Check, Code, Finding, Severity, inspect_repeatedly, inspect_unchanged
 from store_manager.audit.orders import find_missing_data
 from store_manager.dao import chunks, products, scans, stocks
@@ -27,6 +28,7 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.common import upgrades
 from store_manager.services.indexes.tallies import EPOCH, Dimension, tally_order, to_money
 from store_manager.services.reports import write_offs
+from store_manager.services.reports.estimates import Estimator
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
@@ -160,21 +162,33 @@ class StockBooksCheck(Check[Product, UUID]):
         found = [
             Finding(Code.STOCK_BOOKS_WRONG, f"The stock {problem}", f"stocks {one.stock.stock_id}")
             for one in histories
-            for problem in (*_compare_reports(one.stock, product, reports), *_find_false_surplus(one))
+            for problem in (
+                *_compare_reports(one.stock, Estimator(product), reports),
+                *_find_false_surplus(one),
+                *_find_unnoted_loss(one),
+            )
         ]
         return [*found, *_compare_margins(product_id, histories, scanned)]
 
 
-def _compare_reports(stock: Stock, product: Product, reports: _Reports) -> Iterator[str]:
-    opening, entries, closing = reports.books.read(stock, product)
+def _compare_reports(stock: Stock, estimator: Estimator, reports: _Reports) -> Iterator[str]:
+    opening, entries, closing = reports.books.read(stock, estimator)
     if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
         yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
     if stock.updated_at > reports.books.until:
         return
-    line = reports.losses.describe(stock, product)
+    line = reports.losses.describe(stock, estimator)
     losses = -sum((one.value or ZERO for one in entries if one.figure == Flow.LOST.amount), ZERO)
     if losses != (written_off := (line and line.total.value) or ZERO) and not (line and line.total.is_estimated):
         yield f"has lost {losses}, but its write-offs show {written_off}"
+
+
+def _find_unnoted_loss(history: _History) -> Iterator[str]:
+    """Compare `lost_at`, by which the write-offs choose their stocks. Version 1.1.0 did not write it."""
+    newest, noted_at = next(filter(flows.may_be_loss, history.newest_first), None), history.stock.lost_at
+    is_noted = newest is None or (noted_at is not None and noted_at >= newest.created_at)
+    if newest and not is_noted and not upgrades.TO_1_2.was_unfinished_at(newest.created_at - clocks.USUAL_SKEW):
+        yield f"has not noted its loss in version {newest.sequence}, so the write-offs may lack it"
 
 
 def _find_false_surplus(history: _History) -> Iterator[str]:

@@ -4,22 +4,30 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from store_manager.dao import chunks
 from store_manager.database.queries import param, prepare
 from store_manager.models.former_costs import FormerCost
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from uuid import UUID
 
-_LIST = prepare(FormerCost.objects.filter(product_id=param()))
+MAX_KEYS = 100
+
+_LIST = prepare(FormerCost.objects.filter(product_id__in=param("ids")))
 _INSERT = prepare(FormerCost.objects.insert())
 
 
-def list_all(product_id: UUID) -> list[FormerCost]:
-    """Return the former costs of a product, oldest first.
+def list_many(product_ids: Iterable[UUID]) -> dict[UUID, list[FormerCost]]:
+    """Return the former costs of those products that have any, oldest first.
 
-    Consistency: the read level. Idempotent. Partition: (product_id).
+    Consistency: the read level. Idempotent. Partitions: each (product_id), `MAX_KEYS` a statement.
     """
-    return _LIST.all(product_id=product_id)
+    found: dict[UUID, list[FormerCost]] = {}
+    for ids in chunks.split(product_ids, MAX_KEYS):
+        for row in _LIST.all(ids=ids):
+            found.setdefault(row.product_id, []).append(row)
+    return found
 
 
 def insert(row: FormerCost) -> None:

@@ -49,7 +49,7 @@ _INSERT = prepare(Stock.objects.if_not_exists().insert())
 _CHANGE = prepare(
     _HEAD.iff(version=param(), drained=param()).update(
         **params("on_hand", "reserved", "version", "updated_at", "drained", "value", "counted"),
-        **params("missing", "sold_ahead"),
+        **params("missing", "sold_ahead", "lost_at"),
     )
 )
 
@@ -102,6 +102,11 @@ class StockChange:
     expected: RecordedOperation | None = None
     reserving: StockMovement | None = None
     already_sold: StockMovement | None = None
+
+    @property
+    def movements(self) -> list[StockMovement]:
+        """Its movements, oldest first."""
+        return [one for one in (self.reserving, self.movement, self.already_sold) if one is not None]
 
 
 @dataclass(frozen=True)
@@ -172,10 +177,9 @@ def commit(before: Stock | None, after: Stock, changes: list[StockChange], copie
     for change in changes:
         if change.operation is not None:
             parts.append(_write_operation(change.operation, change.expected))
-        for movement in (change.reserving, change.movement, change.already_sold):
-            if movement is not None:
-                movement.batch_id = batch_id
-                parts.append(_INSERT_MOVEMENT.part(movement))
+        for movement in change.movements:
+            movement.batch_id = batch_id
+            parts.append(_INSERT_MOVEMENT.part(movement))
     if copied is not None:
         parts += _delete_copied(after.stock_id, copied)
     first = changes[0].movement.sequence
@@ -187,12 +191,12 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
         return _INSERT.part(after)
     value = UNSET_VALUE if before.value is None and after.value is None else after.value  # null would be a tombstone
     counted = UNSET_VALUE if after.counted == before.counted else after.counted
-    lots = {
+    others = {
         name: UNSET_VALUE if (getattr(after, name) or None) == (getattr(before, name) or None) else getattr(after, name)
-        for name in ("missing", "sold_ahead")
+        for name in ("missing", "sold_ahead", "lost_at")
     }
     return _CHANGE.part(
-        after, if_version=before.version, if_drained=before.drained, value=value, counted=counted, **lots
+        after, if_version=before.version, if_drained=before.drained, value=value, counted=counted, **others
     )
 
 

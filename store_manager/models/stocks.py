@@ -107,6 +107,8 @@ class Stock(StockPartition):
     """The units that were written off and may turn up again, and their value."""
     sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
     """The units that were sold beyond the stock since the last count, and their value. The next delivery lacks them."""
+    lost_at = hidden(columns.DateTime())
+    """When its newest movement that counts in the write-offs was made. Servers of 1.1.0 don't update it."""
     branch = hidden(columns.Text())
     branch_product_id = hidden(columns.UUID())
     """The location and the product. Both are null at the main location, where the key is the product's id."""

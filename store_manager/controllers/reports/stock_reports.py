@@ -261,9 +261,9 @@ class InventoryReport(StoreResource):
 
         Stocks without units are left out. Units in transit count at the location that sent them.
         """
-        scope, cursor = _scope_of(query), query["cursor"]
-        inventory = holdings.Inventory(_moment_of(query, scope), cursor)
-        return answer(INVENTORY, inventory.find_page(scope, limit=query["limit"], cursor=cursor))
+        scope = _scope_of(query)
+        page = holdings.find_page(scope, _moment_of(query, scope), limit=query["limit"], cursor=query["cursor"])
+        return answer(INVENTORY, page)
 
 
 @ns.route("/write-offs")

@@ -82,11 +82,19 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
     return bought
 
 
-def in_transit_at(moment: datetime) -> Iterator[TransferredGoods]:
-    """Yield what had left one stock at a moment (naive UTC), and had neither reached another nor been declared lost."""
+def list_transfers(moment: datetime) -> list[Consignment]:
+    """Return the transfers that had not ended at a moment (naive UTC), and perhaps some that just had."""
     # The open ones come first: a transfer is listed as closed before it leaves their list.
     found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, moment - clocks.USUAL_SKEW))
-    for transfer in {one.head.consignment_id: one for one in found}.values():
+    return list({one.head.consignment_id: one for one in found}.values())
+
+
+def in_transit_at(moment: datetime, transfers: list[Consignment] | None = None) -> Iterator[TransferredGoods]:
+    """Yield what had left one stock at a moment (naive UTC), and had neither reached another nor been declared lost.
+
+    `transfers` are those of `list_transfers` for this moment or an earlier one, if the caller has read them.
+    """
+    for transfer in list_transfers(moment) if transfers is None else transfers:
         items: dict[tuple[UUID, bool], list[ConsignmentRow]] = defaultdict(list)
         for step in transfer.steps:
             for item in step.items:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import cached_property
+from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import former_costs
@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import datetime
     from decimal import Decimal
+    from uuid import UUID
 
     from store_manager.models.former_costs import FormerCost
     from store_manager.models.products import Product
@@ -37,11 +38,26 @@ def sum_valued(several: Iterable[Valued]) -> Valued:
     return Valued(units, None if without_value else value, is_estimated)
 
 
-class Estimator:
-    """Values the units of one product. It reads the former costs only if an estimate needs them."""
+class FormerCosts:
+    """The former costs of some products. All are read when an estimate first needs one, in whichever thread."""
 
-    def __init__(self, product: Product) -> None:
-        self._product = product
+    def __init__(self, product_ids: Iterable[UUID]) -> None:
+        self._product_ids, self._lock = list(product_ids), Lock()
+        self._found: dict[UUID, list[FormerCost]] | None = None
+
+    def list_of(self, product_id: UUID) -> list[FormerCost]:
+        """Return those of one of the products, oldest first."""
+        with self._lock:
+            if self._found is None:
+                self._found = former_costs.list_many(self._product_ids)
+            return self._found.get(product_id, [])
+
+
+class Estimator:
+    """Values the units of one product. Products that are reported together share their `former` costs."""
+
+    def __init__(self, product: Product, former: FormerCosts | None = None) -> None:
+        self.product, self._former = product, former or FormerCosts([product.product_id])
 
     def value(self, lot: tuple[int, Decimal | None], at: datetime) -> Valued:
         """Return units with their value, or with its estimate for a moment (naive UTC). Units may be negative."""
@@ -49,13 +65,9 @@ class Estimator:
         if value is not None or not units:
             return Valued(units, value or ZERO)
         cost = self._find_cost(at)
-        estimate = None if cost is None else values.at_unit_cost(self._product, units, cost)
+        estimate = None if cost is None else values.at_unit_cost(self.product, units, cost)
         return Valued(units, estimate, is_estimated=True)
 
     def _find_cost(self, at: datetime) -> Decimal | None:
-        later = self._former if self._product.updated_at > at else []
-        return next((one.cost for one in later if one.held_until > at), self._product.estimated_cost)
-
-    @cached_property
-    def _former(self) -> list[FormerCost]:
-        return former_costs.list_all(self._product.product_id)
+        later = self._former.list_of(self.product.product_id) if self.product.updated_at > at else []
+        return next((one.cost for one in later if one.held_until > at), self.product.estimated_cost)

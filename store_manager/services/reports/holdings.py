@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
@@ -13,6 +14,7 @@ from store_manager.errors import RequestInvalid, field_error
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.common import pages
+from store_manager.services.common.page_shares import PageShare
 from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
@@ -21,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from decimal import Decimal
 
+    from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
     from store_manager.services.reports.stock_scans import Scope
@@ -64,44 +67,54 @@ class HoldingPage:
 class Inventory:
     """The stocks at one moment (naive UTC), by default now. Raises `RequestInvalid` for the future.
 
-    A cursor brings its own moment, so that all pages show the same one.
+    A cursor brings its own moment, so that all pages show the same one. `transfers` are as for `in_transit_at`.
     """
 
-    def __init__(self, at: datetime | None = None, cursor: str | None = None) -> None:
+    def __init__(
+        self, at: datetime | None = None, cursor: str | None = None, transfers: list[Consignment] | None = None
+    ) -> None:
         if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
             raise field_error("at", "is in the future")
         self.at = read_cursor(cursor)[0] or at or clocks.now()
         self._in_transit: dict[StockPlace, list[tuple[int, Decimal | None]]] = defaultdict(list)
-        for one in transit.in_transit_at(self.at):
+        for one in transit.in_transit_at(self.at, transfers):
             self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append((one.quantity, one.value))
 
-    def find_page(self, scope: Scope, *, limit: int, cursor: str | None) -> HoldingPage:
-        """Return a page of the stocks that had units on hand or in transit."""
-        lines, last = stock_scans.read_lines(scope, self.look_back, after=read_cursor(cursor)[1], limit=limit)
-        return HoldingPage(self.at, lines, write_cursor(self.at, last))
-
-    def _describe(self, stock: Stock, product: Product) -> Holding | None:
+    def _describe(self, stock: Stock, estimator: Estimator) -> Holding | None:
         """Return the holding of a stock with this balance, or None if it has no units."""
-        estimator = Estimator(product)
         on_hand = estimator.value((stock.on_hand, stock.value), self.at)
         in_transit = sum_valued(estimator.value(one, self.at) for one in self._in_transit.get(stock.place, ()))
-        has_units = on_hand.units or in_transit.units
-        return Holding(product, stock.place.location, stock.version, on_hand, in_transit) if has_units else None
+        holding = Holding(estimator.product, stock.place.location, stock.version, on_hand, in_transit)
+        return holding if on_hand.units or in_transit.units else None
 
     def look_back(
-        self, stock: Stock, product: Product, movements: Iterable[StockMovement | LedgerMovement] | None = None
+        self, stock: Stock, estimator: Estimator, movements: Iterable[StockMovement | LedgerMovement] | None = None
     ) -> Holding | None:
         """Return what a stock held at the moment, or None if it had no units. `movements` are those of `walk_back`."""
         if stock.updated_at is None or stock.updated_at <= self.at:
-            return self._describe(stock, product)
+            return self._describe(stock, estimator)
         on_hand, value = stock.on_hand, stock.value or ZERO
         for movement in movements or stock_scans.walk_back(stock):
             if movement.created_at <= self.at:
                 known = value if movement.leaves_known_value else None
-                return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), product)
+                return self._describe(stock.replace(on_hand=on_hand, value=known, version=movement.sequence), estimator)
             on_hand -= movement.delta
             value -= movement.value_delta or ZERO
         return None
+
+
+_shared = PageShare[Inventory]()
+
+
+def find_page(scope: Scope, at: datetime | None, *, limit: int | None, cursor: str | None) -> HoldingPage:
+    """Return a page of the stocks that had units on hand or in transit. `limit` is that of `stock_scans.read_lines`."""
+    moment, after = read_cursor(cursor)
+    if moment:
+        inventory = _shared.get(moment, partial(Inventory, at, cursor))
+    else:
+        _shared.begin((inventory := Inventory(at)).at)
+    lines, last = stock_scans.read_lines(scope, inventory.look_back, after=after, limit=limit)
+    return HoldingPage(inventory.at, lines, write_cursor(inventory.at, last))
 
 
 def write_cursor(at: datetime, after: str | None) -> str | None:

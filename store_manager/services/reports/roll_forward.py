@@ -3,27 +3,31 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager.database import context
 from store_manager.money import ZERO
+from store_manager.services.common.page_shares import PageShare
 from store_manager.services.common.pages import Page
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.stock_books import CHANGES, StockBooks
 from store_manager.services.reports.stock_scans import Scope
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.services.reports.estimates import Estimator
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.reports.stock_books import Entry
 
 FIGURES = ("opening", *CHANGES, "closing")
 
-STOCKS_PER_PAGE = 500
+_shared = PageShare[StockBooks]()
 
 
 @dataclass
@@ -52,10 +56,10 @@ def sum_stocks(days: DayRange, product_id: UUID | None, cursor: str | None) -> t
     """Return the figures of all stocks. If the time runs out, the cursor leads to the figures of the others."""
     allowed_s, total = context.require_time(), Figures()
     until, after = holdings.read_cursor(cursor)
-    books, first = StockBooks(days, until), after
+    books, first = _open_books(days, until), after
     with stock_scans.stopping_at_deadline(lambda: after != first):
         while True:
-            lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, STOCKS_PER_PAGE)
+            lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, None)
             for line in lines:
                 for name in FIGURES:
                     total.add(name, line.figures.amounts[name], line.figures.unknown_units[name])
@@ -69,22 +73,31 @@ def find_stocks(
 ) -> Page[StockFigures]:
     """Return a page of the stocks that add to this figure, or to any."""
     until, after = holdings.read_cursor(cursor)
-    books, wanted = StockBooks(days, until), (figure,) if figure else FIGURES
+    books, wanted = _open_books(days, until), (figure,) if figure else FIGURES
     lines, last = _read_stocks(books, Scope(days.location, product_id), wanted, after, limit)
     return Page(lines, holdings.write_cursor(books.until, last))
 
 
+def _open_books(days: DayRange, until: datetime | None) -> StockBooks:
+    """Return new books for a first page. The later pages, whose cursors have a moment, share theirs."""
+    if until:
+        return _shared.get((days, until), partial(StockBooks, days, until))
+    books = StockBooks(days)
+    _shared.begin((days, books.until))
+    return books
+
+
 def _read_stocks(
-    books: StockBooks, scope: Scope, wanted: tuple[str, ...], after: str | None, limit: int
+    books: StockBooks, scope: Scope, wanted: tuple[str, ...], after: str | None, limit: int | None
 ) -> tuple[list[StockFigures], str | None]:
-    def describe(stock: Stock, product: Product) -> StockFigures | None:
-        (opening, entries, closing), figures = books.read(stock, product), Figures()
+    def describe(stock: Stock, estimator: Estimator) -> StockFigures | None:
+        (opening, entries, closing), figures = books.read(stock, estimator), Figures()
         figures.add("opening", opening.value, opening.unknown_units)
         figures.add("closing", closing.value, closing.unknown_units)
         for entry in entries:
             figures.add(entry.figure, entry.value, entry.unknown_units)
         is_wanted = any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
-        return StockFigures(product, stock.place.location, figures) if is_wanted else None
+        return StockFigures(estimator.product, stock.place.location, figures) if is_wanted else None
 
     return stock_scans.read_lines(scope, describe, after=after, limit=limit)
 
@@ -94,7 +107,7 @@ def find_entries(
 ) -> Page[Entry]:
     """Return a page of the entries of one stock for this figure, or for all, newest first."""
     until, after = holdings.read_cursor(cursor, r"\d{1,9}")
-    books, start = StockBooks(days, until), int(after or 0)
+    books, start = _open_books(days, until), int(after or 0)
     found, _ = stock_scans.read_lines(Scope(place.location, place.product_id), books.read, after=None, limit=1)
     entries = [entry for account in found for entry in account.entries if figure in (None, entry.figure)]
     rest = str(start + limit) if len(entries) > start + limit else None

@@ -15,12 +15,11 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.models.consignments import CLOSING, TRANSFER
+from store_manager.models.consignments import CLOSING
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
-from store_manager.services.consignments import finding
+from store_manager.services.consignments import transit
 from store_manager.services.reports import stock_scans
-from store_manager.services.reports.estimates import Estimator
 from store_manager.services.reports.holdings import Inventory
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
@@ -32,8 +31,8 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.consignments import Consignment
-    from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
+    from store_manager.services.reports.estimates import Estimator
     from store_manager.services.reports.holdings import Holding
     from store_manager.services.reports.sales import DayRange
 
@@ -89,26 +88,27 @@ class StockBooks:
     def __init__(self, days: DayRange, until: datetime | None = None) -> None:
         start, end = (max(bound, _BEFORE_ANY_STORE) - clocks.TICK for bound in days.bounds)
         self.until = min(end, until or clocks.now())
-        self._closing, self._opening = Inventory(self.until), Inventory(min(start, self.until))
-        self._since = self._opening.at + clocks.TICK
-        found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, self._since - clocks.USUAL_SKEW))
-        self._transfers = {one.head.consignment_id: one for one in found}
+        start = min(start, self.until)
+        found = transit.list_transfers(start)
+        self._closing, self._opening = Inventory(self.until, transfers=found), Inventory(start, transfers=found)
+        self._since = start + clocks.TICK
+        self._transfers = {one.head.consignment_id for one in found}
         self._in_transit: dict[StockPlace, list[Entry]] = defaultdict(list)
         self._sent_without_value: set[tuple[UUID, UUID]] = set()
-        for transfer_id, transfer in self._transfers.items():
+        for transfer in found:
             for product_id, entry in _list_transit_entries(transfer):
                 self._in_transit[StockPlace(product_id, transfer.head.source)].append(entry)
                 if entry.unknown_units:
-                    self._sent_without_value.add((transfer_id, product_id))
+                    self._sent_without_value.add((transfer.head.consignment_id, product_id))
 
-    def read(self, stock: Stock, product: Product) -> Account:
+    def read(self, stock: Stock, estimator: Estimator) -> Account:
         """Return the books of a stock. It reads the movements since the first day once."""
         to_opening, to_closing, movements = tee(stock_scans.walk_back(stock), 3)
-        in_transit, estimator = self._in_transit.get(stock.place, []), Estimator(product)
-        opening = _sum_holding(self._opening.look_back(stock, product, to_opening), in_transit, self._opening.at)
-        closing = _sum_holding(self._closing.look_back(stock, product, to_closing), in_transit, self.until)
+        in_transit = self._in_transit.get(stock.place, [])
+        opening = _sum_holding(self._opening.look_back(stock, estimator, to_opening), in_transit, self._opening.at)
+        closing = _sum_holding(self._closing.look_back(stock, estimator, to_closing), in_transit, self.until)
         found = chain(
-            self._list_moved(product.product_id, movements) if stock.updated_at >= self._since else (),
+            self._list_moved(stock.place.product_id, movements) if stock.updated_at >= self._since else (),
             reversed(in_transit),
         )
         entries = [

@@ -7,6 +7,7 @@ import time
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 from uuid import UUID
 
@@ -20,12 +21,12 @@ from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import StockId, stock_id_of
 from store_manager.services.common import pacing, pages, parallel, upgrades
+from store_manager.services.reports.estimates import Estimator, FormerCosts
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-    from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
 
 T = TypeVar("T")
@@ -59,44 +60,65 @@ class Scope:
 
 
 class _Portion(NamedTuple):
-    """Balances, each with its position, and the position after which more may follow."""
+    """Balances by their position, and the position after which more may follow."""
 
-    heads: list[tuple[str, Stock]]
+    heads: dict[str, list[Stock]]
     next: str | None
 
 
 def read_lines(
-    scope: Scope, describe: Callable[[Stock, Product], T | None], *, after: str | None, limit: int
+    scope: Scope,
+    describe: Callable[[Stock, Estimator], T | None],
+    *,
+    after: str | None,
+    limit: int | None,
+    keep: Callable[[Stock], bool] = lambda _: True,
 ) -> tuple[list[T], str | None]:
     """Return up to `limit` lines, and the position after which more may follow. `describe` returns None for no line.
 
-    There are fewer lines if the request's time is nearly over.
+    There are fewer lines if the request's time is nearly over. Without a limit, it returns those of one portion, to be
+    added up. Once the upgrade is finished, these have all stocks of their products. `keep` passes over stocks before
+    their products are read.
     """
     allowed_s, lines, locations = context.require_time(), list[T](), set(scope.locations)
     done = None
     with stopping_at_deadline(lambda: done is not None):
         while True:
             started_s = time.monotonic()
-            heads, after = _read_portion(scope, after)
-            wanted = [(place, head) for place, head in heads if head.version and head.place.location in locations]
-            found = products.find_many({head.place.product_id for _, head in wanted})
-            known = {key: product for key, product in found.items() if product.state in (ACTIVE, RETIRED)}
-            wanted = [(position, head) for position, head in wanted if head.place.product_id in known]
-            for some in (wanted[start : start + STOCKS_AT_ONCE] for start in range(0, len(wanted), STOCKS_AT_ONCE)):
+            heads, after = _read_portion(scope, after, is_for_sums=limit is None)
+            wanted = _prepare(heads, lambda head: head.version and head.place.location in locations and keep(head))
+            at_once = max(STOCKS_AT_ONCE // max((len(one) for _, one in wanted), default=1), 1)
+            for some in (wanted[start : start + at_once] for start in range(0, len(wanted), at_once)):
                 pacing.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
                 started_s = time.monotonic()
-                work = [partial(describe, head, known[head.place.product_id]) for _, head in some]
-                for (position, _), line in zip(some, parallel.run(*work, pool="stock-reports"), strict=True):
-                    lines += [] if line is None else [line]
+                work = [partial(describe, *one) for _, at_position in some for one in at_position]
+                described = iter(parallel.run(*work, pool="stock-reports"))
+                for position, at_position in some:
+                    lines += (line for line in islice(described, len(at_position)) if line is not None)
                     done = after if position == wanted[-1][0] else position
                     if len(lines) == limit or done is None:
                         return lines, done
                 if context.require_time() < allowed_s / 4:
                     return lines, done
             done = after
-            if after is None or context.require_time() < allowed_s / 4:
+            if after is None or limit is None or context.require_time() < allowed_s / 4:
                 break
     return lines, done
+
+
+def _prepare(
+    heads: dict[str, list[Stock]], keep: Callable[[Stock], bool]
+) -> list[tuple[str, list[tuple[Stock, Estimator]]]]:
+    """Return the positions that have wanted stocks, and give each of these stocks the estimator of its product."""
+    kept = {position: list(filter(keep, some)) for position, some in heads.items()}
+    found = products.find_many({head.place.product_id for some in kept.values() for head in some})
+    former = FormerCosts(found)
+    known = {key: Estimator(one, former) for key, one in found.items() if one.state in (ACTIVE, RETIRED)}
+    return [
+        (position, [(head, estimator) for head in some])
+        for position, some in kept.items()
+        if some and (estimator := known.get(some[0].place.product_id))
+    ]
 
 
 @contextmanager
@@ -110,44 +132,48 @@ def stopping_at_deadline(has_advanced: Callable[[], bool]) -> Iterator[None]:
 
 
 def estimate_progress(cursor: str | None) -> int | None:
-    """Return about how many percent of all stocks come before a cursor, or None for one of version 1.1.0.
-
-    Stocks and products are read in the order of their tokens, which are spread evenly.
-    """
+    """Return about how many percent of all stocks come before a cursor, or None for one of version 1.1.0."""
     if cursor is None:
         return 100
     key = re.search("[0-9a-f]{32}$", pages.decode_cursor(cursor, re.compile(".+")) or "")
-    return None if key is None else int(Murmur3Token.hash_fn(UUID(key[0]).bytes) + 2**63) * 100 // 2**64
+    return None if key is None else min(int(100 * estimate_share(key[0])), 99)
 
 
-def _read_portion(scope: Scope, after: str | None) -> _Portion:
+def estimate_share(position: str) -> float:
+    """Return about which share of all stocks comes before a position. They are in the order of evenly spread tokens."""
+    return float(Murmur3Token.hash_fn(UUID(position.removeprefix(_BY_PRODUCT)).bytes) + 2**63) / 2**64
+
+
+def _read_portion(scope: Scope, after: str | None, *, is_for_sums: bool) -> _Portion:
     key = UUID(after.removeprefix(_BY_PRODUCT)) if after else None
     if scope.product_id is not None:
         stock_ids = [stock_id_of(scope.product_id, location) for location in scope.locations]
         rest = stock_ids[stock_ids.index(StockId(key)) + 1 :] if key in stock_ids else stock_ids
         found = stocks.find_many(rest)
-        return _Portion([(one.hex, found[one]) for one in rest if one in found], None)
-    if after.startswith(_BY_PRODUCT) if after else _is_one_of_several(scope):
-        return _read_by_product(scope, key)
-    last = StockId(key) if key else None
-    heads = [(head.stock_id.hex, head) for head in stock_heads.list_after(last, HEADS_PER_READ)]
-    return _Portion(heads, heads[-1][0] if len(heads) == HEADS_PER_READ else None)
+        return _Portion({one.hex: [found[one]] for one in rest if one in found}, None)
+    fits_products = is_for_sums or scope.location != ALL  # a page of lines must be able to end after any stock
+    if after.startswith(_BY_PRODUCT) if after else fits_products and _may_read_by_product():
+        if not fits_products:
+            raise field_error("cursor", "is that of another report")
+        return _read_by_product(scope.locations, key)
+    heads = stock_heads.list_after(StockId(key) if key else None, HEADS_PER_READ)
+    last = heads[-1].stock_id.hex if len(heads) == HEADS_PER_READ else None
+    return _Portion({head.stock_id.hex: [head] for head in heads}, last)
 
 
-def _is_one_of_several(scope: Scope) -> bool:
-    """Tell whether to find the stocks by their products. A server of 1.1.0 would refuse the next cursor."""
-    return scope.location != ALL and len(shop.current().all_locations) > 1 and upgrades.TO_1_2.is_finished()
+def _may_read_by_product() -> bool:
+    """Only a chain gains by it. A server of 1.1.0 would refuse the next cursor."""
+    return len(shop.current().all_locations) > 1 and upgrades.TO_1_2.is_finished()
 
 
-def _read_by_product(scope: Scope, after: UUID | None) -> _Portion:
-    """Read the stocks of the next products at one location, and none of the others."""
-    if scope.location == ALL:
-        raise field_error("cursor", "is that of a report on one location")
-    product_ids = stock_heads.list_product_ids_after(after, PRODUCTS_PER_READ)
-    positions = {stock_id_of(key, scope.location): _BY_PRODUCT + key.hex for key in product_ids}
-    found = stocks.find_many(positions)
-    heads = [(position, found[key]) for key, position in positions.items() if key in found]
-    return _Portion(heads, _BY_PRODUCT + product_ids[-1].hex if len(product_ids) == PRODUCTS_PER_READ else None)
+def _read_by_product(locations: list[str], after: UUID | None) -> _Portion:
+    """Read the stocks of the next products at these locations, and none of the others."""
+    limit = max(min(PRODUCTS_PER_READ, HEADS_PER_READ // len(locations)), 1)
+    product_ids = stock_heads.list_product_ids_after(after, limit)
+    stock_ids = {_BY_PRODUCT + key.hex: [stock_id_of(key, one) for one in locations] for key in product_ids}
+    found = stocks.find_many([key for some in stock_ids.values() for key in some])
+    heads = {position: [found[key] for key in some if key in found] for position, some in stock_ids.items()}
+    return _Portion(heads, _BY_PRODUCT + product_ids[-1].hex if len(product_ids) == limit else None)
 
 
 def walk_back(stock: Stock) -> Iterator[StockMovement | LedgerMovement]:

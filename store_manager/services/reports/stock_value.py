@@ -9,7 +9,8 @@ from store_manager.database import context
 from store_manager.money import ZERO, round_amount
 from store_manager.services.common import texts, upgrades
 from store_manager.services.common.pages import Page
-from store_manager.services.reports import stock_scans
+from store_manager.services.reports import holdings, stock_scans
+from store_manager.services.reports.estimates import Estimator
 from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory, has_moment
 from store_manager.services.stock import balances, stock_lists
 
@@ -69,14 +70,11 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
     """Return the value of all stocks at a moment (naive UTC), by default now, by category."""
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
     as_before = at is None and (not has_moment(cursor) if cursor else not upgrades.TO_1_2.is_finished())
-    inventory = Inventory(at, None if as_before else cursor)
-    first = cursor
+    now, first = Inventory() if as_before else None, cursor
     with stock_scans.stopping_at_deadline(lambda: cursor != first):
         while True:
             page: Page[Holding] | HoldingPage = (
-                _find_on_sale(inventory, scope, cursor)
-                if as_before
-                else inventory.find_page(scope, limit=PRODUCTS_PER_READ, cursor=cursor)
+                _find_on_sale(now, scope, cursor) if now else holdings.find_page(scope, at, limit=None, cursor=cursor)
             )
             for one in page.items:
                 category = one.product.category
@@ -94,5 +92,5 @@ def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Pag
     products = {line.product.product_id: line.product for line in page.items}
     stocks = [line.stock for line in page.items]
     stocks += [stock for location in others for stock in balances.find_many(products, location).values()]
-    found = (inventory.look_back(stock, products[stock.place.product_id]) for stock in stocks)
+    found = (inventory.look_back(stock, Estimator(products[stock.place.product_id])) for stock in stocks)
     return Page([one for one in found if one is not None], page.next)

@@ -15,7 +15,6 @@ from store_manager.services.common import pages
 from store_manager.services.common.page_shares import PageShare
 from store_manager.services.indexes.tallies import Dimension
 from store_manager.services.reports import sales, stock_scans
-from store_manager.services.reports.estimates import Estimator, Valued
 from store_manager.services.reports.stock_scans import Scope
 
 if TYPE_CHECKING:
@@ -23,6 +22,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock
+    from store_manager.services.reports.estimates import Estimator, Valued
     from store_manager.services.reports.sales import DayRange
 
 
@@ -66,11 +66,11 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[U
         found = stocks.find_many(map(partial(stock_id_of, stock.place.product_id), scope.locations))
         return any(_count_units_since(one, since)[1] for key, one in found.items() if key != stock.stock_id)
 
-    def describe(stock: Stock, product: Product) -> UnsoldStock | None:
-        if not stock.on_hand or product.product_id.hex in sold or not was_there(stock):
+    def describe(stock: Stock, estimator: Estimator) -> UnsoldStock | None:
+        if not stock.on_hand or stock.place.product_id.hex in sold or not was_there(stock):
             return None
-        on_hand = Estimator(product).value((stock.on_hand, stock.value), clocks.now())
-        return UnsoldStock(product, stock.place.location, on_hand)
+        on_hand = estimator.value((stock.on_hand, stock.value), clocks.now())
+        return UnsoldStock(estimator.product, stock.place.location, on_hand)
 
     lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit)
     return pages.Page(lines, pages.encode_cursor(last) if last else None)

@@ -1,17 +1,26 @@
-"""The units that left a stock without a sale, and what they were worth."""
+"""The units that left a stock without a sale, and what they were worth.
+
+Invariant: a stock's `lost_at` is the time of its newest loss, because one conditional batch writes both. So only the
+movements of stocks with a loss since the first day are read. For days on which servers of 1.1.0 may have run, those of
+all stocks that have changed are read.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import products
 from store_manager.models.stocks import StockPlace
-from store_manager.services.common import pages
+from store_manager.services.common import pages, upgrades
+from store_manager.services.common.page_shares import PageShare
 from store_manager.services.common.pages import Page
 from store_manager.services.consignments import transit
-from store_manager.services.reports import stock_scans
+from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow
@@ -49,6 +58,7 @@ class WriteOffs:
 
     def __init__(self, scope: Scope, days: DayRange) -> None:
         self._bounds, self._location = days.bounds, scope.location
+        self._knows_losses = not upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
         self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
         self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
         for one in transit.list_losses(*self._bounds):
@@ -56,12 +66,20 @@ class WriteOffs:
                 self.incoming[one.product_id].append(one)
             self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)
 
-    def describe(self, stock: Stock | None, product: Product) -> WriteOff | None:
+    def may_have_line(self, stock: Stock) -> bool:
+        """Tell whether a stock may have lost units on these days, also in a transfer."""
+        return self._may_have_loss(stock) or stock.place in self._in_transit or stock.place.product_id in self.incoming
+
+    def _may_have_loss(self, stock: Stock) -> bool:
+        latest = stock.lost_at if self._knows_losses else stock.updated_at
+        return latest is not None and latest >= self._bounds[0]
+
+    def describe(self, stock: Stock | None, estimator: Estimator) -> WriteOff | None:
         """Return what a stock has lost, or None if nothing."""
-        since, before = self._bounds
+        (since, before), product = self._bounds, estimator.product
         place = stock.place if stock else StockPlace(product.product_id, self._location)
-        estimator, found = Estimator(product), {flow: list[Valued]() for flow in flows.LOSSES}
-        movements = stock_scans.walk_back(stock) if stock and stock.updated_at >= since else ()
+        found = {flow: list[Valued]() for flow in flows.LOSSES}
+        movements = stock_scans.walk_back(stock) if stock and self._may_have_loss(stock) else ()
         for movement, parts in flows.split_since(movements, since):
             for flow in found.keys() & parts.keys() if movement.created_at < before else ():
                 found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
@@ -78,17 +96,24 @@ class WriteOffs:
         return WriteOff(product, place.location, total, lost_in_transit=in_transit, lost_incoming=incoming, **by_cause)
 
 
+_shared = PageShare[WriteOffs]()
+
+
 def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -> Page[WriteOff]:
     """Return a page of the stocks that lost units on these days."""
-    position = pages.decode_cursor(cursor, stock_scans.CURSOR)
-    report = WriteOffs(scope, days)
+    if cursor and holdings.has_moment(cursor):  # the later pages of one report share the transfers
+        began_at, position = holdings.read_cursor(cursor)
+        report = _shared.get((scope, days, began_at), partial(WriteOffs, scope, days))
+    else:
+        began_at = clocks.now() if upgrades.TO_1_2.is_finished() else None  # 1.1.0 would refuse such a cursor
+        position, report = pages.decode_cursor(cursor, stock_scans.CURSOR), WriteOffs(scope, days)
     describe, lost_incoming = report.describe, report.incoming
-    lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit)
+    lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit, keep=report.may_have_line)
     if lost_incoming and not last:  # a location has no stock of a product that never reached it
         heads = balances.find_many(lost_incoming, scope.location)
         unstocked = products.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
-        lines += filter(None, (describe(None, product) for product in unstocked.values()))
-    return Page(lines, pages.encode_cursor(last) if last else None)
+        lines += filter(None, (describe(None, Estimator(product)) for product in unstocked.values()))
+    return Page(lines, holdings.write_cursor(began_at, last) if began_at else last and pages.encode_cursor(last))
 
 
 def _set_against_losses(sums: dict[Flow, Valued]) -> None:

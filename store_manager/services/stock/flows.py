@@ -104,6 +104,15 @@ def split(movement: Movement, transfer_ids: Container[UUID] = ()) -> Parts:
     return add_parts(parts, {Flow.REVALUATIONS: Lot(0, left)})
 
 
+def may_be_loss(movement: Movement) -> bool:
+    """Tell whether a movement may add to the losses, or take some back. An undo without `flows` does not say."""
+    if movement.flows:
+        return any(name in LOSSES for name in movement.flows)
+    if movement.consignment_id is not None:
+        return False
+    return movement.reason == UNDO_REASON or flow_of(movement.reason, movement.delta or 0) in LOSSES
+
+
 def flow_of(reason: str | None, delta: int, *, has_order: bool = False) -> Flow:
     """Return the flow of a movement without a consignment. Version 1.1.0 accepted every reason with either sign."""
     if reason in _SALES or (has_order and reason == "RETURNED"):

@@ -50,7 +50,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import low_stock
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
-from store_manager.services.stock import averages
+from store_manager.services.stock import averages, flows
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS, Drains
 from store_manager.services.stock.rules import (
@@ -307,6 +307,8 @@ def _commit_operations(
         drained = 0 if head is None else head.drained
         removed = copied if copied is not None and copied.drained == drained else None
         after = build_head(place, last, at, removed.last_version if removed else drained)
+        has_loss = any(flows.may_be_loss(movement) for change in written for movement in change.movements)
+        after.lost_at = at if has_loss else head and head.lost_at
         _note_intent(place, balance.version, operations)
         if stocks.commit(head, after, written, removed):
             commits.note(after)

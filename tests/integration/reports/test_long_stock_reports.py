@@ -1,15 +1,23 @@
 """A stock report that needs longer than a request: it comes in pages, tells its progress, and gives way to sales."""
 
+import threading
+from datetime import UTC
 from decimal import Decimal
 from itertools import count
+from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
-from store_manager.dao import stocks
+from store_manager import clocks
+from store_manager.dao import caches, consignments, former_costs, stocks
 from store_manager.database import context
-from store_manager.errors import DatabaseUnavailable
+from store_manager.errors import DatabaseUnavailable, ReportNotReady
 from store_manager.services.common import pacing
-from store_manager.services.reports import stock_scans
+from store_manager.services.reports import stock_journal, stock_scans, stock_value
+from store_manager.services.reports.sales import DayRange
+from tests.support import shops
+from tests.support.consignments import transfer
 from tests.support.counters import new_item, one
 from tests.support.stockrooms import Stockroom
 
@@ -50,6 +58,70 @@ def test_a_report_whose_time_ends_in_a_long_history_goes_on_with_the_next_page(a
     progress = [page["progress"] for page in pages]
     assert (len(pages) > 1, progress[-1], sorted(progress)) == (True, 100, progress)
     assert sum(Decimal(page[amount]) for page in pages) == Decimal(whole)
+
+
+def read_pages(api, url):
+    pages = [api.call("GET", url)]
+    while pages[-1]["next"]:
+        pages.append(api.call("GET", f"{url}&cursor={pages[-1]['next']}"))
+    return pages
+
+
+@pytest.mark.usefixtures("chain")
+def test_a_product_of_two_shops_counts_once_in_the_pages_of_the_value(app, monkeypatch):
+    api, category = Stockroom(app), shops.new_key()
+    for _ in range(3):
+        api.adjust(new_item(on_hand=5, cost=Decimal(2), category=category), 1, "north")
+    seconds = (10**-number for number in count())
+    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 1)
+    monkeypatch.setattr(stock_value, "context", SimpleNamespace(require_time=lambda: next(seconds)))
+    pages = read_pages(api, "/stocks/reports/value?location=all")
+    own = [line for page in pages for line in page["categories"] if line["category"] == category]
+    assert [(line["products"], line["at_cost"]) for line in own] == [(1, "12.00")] * 3
+
+
+@pytest.mark.usefixtures("chain")
+@pytest.mark.parametrize("report", ["inventory", "write-offs", "roll-forward/stocks"])
+def test_the_later_pages_of_a_report_share_the_transfers(app, monkeypatch, report):
+    api, url = Stockroom(app), f"/stocks/reports/{report}?location=all&limit=1"
+    for _ in range(3):
+        transfer(api, one(new_item(on_hand=5), quantity=2)).sent().post("closing")
+    transfer(api, one(new_item(on_hand=5))).sent()
+    monkeypatch.setattr(consignments, "find_many", reads := Mock(wraps=consignments.find_many))
+    api.call("GET", url)
+    of_one_page = reads.call_count
+    pages = read_pages(api, url)
+    assert (len(pages) > 2, reads.call_count) == (True, 3 * of_one_page)
+    caches.forget()
+    assert api.call("GET", f"{url}&cursor={pages[0]['next']}") == pages[1], "another process reads the same"
+
+
+def test_estimates_of_a_past_stock_read_the_former_costs_together(app, monkeypatch, travel):
+    api, items = Stockroom(app), [new_item(on_hand=2) for _ in range(3)]
+    for cost, item in enumerate(items, start=1):
+        api.call("PATCH", f"/products/{item['product_id']}", cost=cost)
+    travel.by(seconds=1)
+    at = api.call("GET", "/stocks/reports/inventory")["at"]
+    travel.by(seconds=1)
+    for item in items:
+        api.call("PATCH", f"/products/{item['product_id']}", cost=9)
+    monkeypatch.setattr(former_costs, "list_many", reads := Mock(wraps=former_costs.list_many))
+    lines = api.call("GET", f"/stocks/reports/inventory?at={at}&limit=100")["stocks"]
+    values = {line["product_id"]: line["value"] for line in lines}
+    assert ([values[item["product_id"]] for item in items], reads.call_count) == (["2.00", "4.00", "6.00"], 1)
+
+
+def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch):
+    Stockroom(app).sell(one(new_item(on_hand=5, cost=Decimal(2))))
+    days, may_go_on, walk_back = DayRange(*[clocks.now().date()] * 2, UTC), threading.Event(), stock_scans.walk_back
+    whole = stock_journal.sum_debits(days)
+    monkeypatch.setattr(stock_scans, "HEADS_PER_READ", 2)
+    monkeypatch.setattr(stock_scans, "walk_back", lambda stock: may_go_on.wait(60) and walk_back(stock))
+    with pytest.raises(ReportNotReady), context.deadline(0.02):
+        stock_journal.sum_debits(days)
+    may_go_on.set()
+    with context.deadline(60):
+        assert stock_journal.sum_debits(days) == whole != {}
 
 
 def test_a_report_gives_way_while_a_sale_is_being_written(app, monkeypatch):

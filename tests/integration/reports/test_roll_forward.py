@@ -14,7 +14,7 @@ from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.common import upgrades
 from store_manager.services.common.pages import encode_cursor
-from store_manager.services.reports import accounting, roll_forward, stock_journal, stock_scans, stock_value
+from store_manager.services.reports import accounting, roll_forward, stock_scans, stock_value
 from store_manager.services.reports.roll_forward import FIGURES
 from tests.support.consignments import item, new_goods, purchase, transfer
 from tests.support.counters import pick
@@ -126,7 +126,7 @@ def test_a_figure_leads_to_its_stocks_and_their_movements(api, lamp):
 
 @pytest.mark.usefixtures("lamp")
 def test_the_pages_of_a_large_store_add_up(api, monkeypatch):
-    monkeypatch.setattr(roll_forward, "STOCKS_PER_PAGE", 1)
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
     seconds = []
     monkeypatch.setattr(context, "require_time", lambda: seconds.pop() if seconds else 1)
     read_stocks = roll_forward._read_stocks
@@ -193,7 +193,7 @@ def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuat
 
 @pytest.mark.usefixtures("lamp")
 def test_hledger_balances_a_month_of_a_chain_and_its_inventory_is_the_stores(api, monkeypatch):
-    monkeypatch.setattr(stock_journal, "STOCKS_PER_PAGE", 1)
+    monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 1)
     url = "/journal/export?layout=hledger&from=2019-05-01&to=2019-06-30"
     assert "inventory" not in api.request("GET", f"{url}&location=all").text
     for per in ("day", "document"):
@@ -237,6 +237,3 @@ def test_the_journal_has_a_stock_document_for_each_day_and_location_once(api, mo
         (north, "inventory"): -12,
         (north, "cost_of_goods_sold"): 12,
     }
-    monkeypatch.setattr(stock_journal, "STOCKS_PER_PAGE", 1)
-    monkeypatch.setattr(stock_journal, "MAX_READING_S", -1)
-    assert api.get(f"{url}&per=day", status=400)["errors"][0]["param"] == "include"

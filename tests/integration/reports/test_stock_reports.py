@@ -9,9 +9,13 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
+from store_manager.audit.findings import GracePeriod
+from store_manager.audit.stock_books import StockBooksCheck
+from store_manager.services.common import upgrades
 from store_manager.services.consignments import transfers
 from store_manager.services.consignments.steps import Item
 from store_manager.services.reports import stock_scans
+from store_manager.services.stock import flows
 from tests.support import shops
 from tests.support.counters import new_item, one, pick
 from tests.support.stockrooms import Stockroom
@@ -118,6 +122,54 @@ def test_write_offs_are_neither_sales_nor_undone_batches(api):
         "15.00",
     )
     assert read_all(api, "write-offs", item, "&to=2020-01-01") == []
+
+
+def test_write_offs_read_only_the_stocks_that_have_lost_units_since_the_first_day(api, monkeypatch, travel):
+    sold, lost_before, lost, found = items = [new_item(on_hand=9) for _ in range(4)]
+    for item in (lost_before, found):
+        api.adjust(item, -2, reason="LOST")
+    travel.by(days=2)
+    api.adjust(lost, -3, reason="DAMAGED")
+    api.adjust(found, 1, reason="FOUND")
+    for item in items:
+        api.sell(one(item))
+    walk_back, walked = stock_scans.walk_back, []
+    monkeypatch.setattr(stock_scans, "walk_back", lambda stock: walked.append(str(stock.stock_id)) or walk_back(stock))
+    lines = [read_all(api, "write-offs", item, f"&from={clocks.now().date() - timedelta(days=1)}") for item in items]
+    assert [[line["quantity"] for line in some] for some in lines] == [[], [], [3], [-1]]
+    assert {sold["product_id"], lost_before["product_id"]}.isdisjoint(walked)
+
+
+def lose_without_noting(api, item, monkeypatch):
+    """Write off a unit as a server of version 1.1.0 does."""
+    with monkeypatch.context() as older:
+        older.setattr(flows, "may_be_loss", lambda _: False)
+        api.adjust(item, -1, reason="DAMAGED")
+
+
+def audit(item):
+    return [finding.what for finding in StockBooksCheck(GracePeriod(timedelta(0))).inspect(UUID(item["product_id"]))]
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_2")
+def test_the_losses_of_an_older_server_stay_in_the_write_offs(api, monkeypatch, travel):
+    item, since = new_item(on_hand=9), f"&from={clocks.now().date()}"
+    lose_without_noting(api, item, monkeypatch)
+    assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
+    upgrades.finish()
+    travel.by(days=2)
+    assert [line["damaged"] for line in read_all(api, "write-offs", item, since)] == [1]
+    assert audit(item) == []
+
+
+def test_the_audit_finds_a_loss_that_its_stock_has_not_noted(api, monkeypatch, travel):
+    item = new_item(on_hand=9)
+    api.adjust(item, -1, reason="DAMAGED")
+    travel.by(days=1)
+    assert audit(item) == []
+    lose_without_noting(api, item, monkeypatch)
+    travel.by(days=1)
+    assert audit(item) == ["The stock has not noted its loss in version 3, so the write-offs may lack it"]
 
 
 def test_margins_and_returns_use_the_value_that_left(api):

@@ -109,13 +109,12 @@ export const journalCursor = (per) => (per === "document" ? "start" : null);
 export function Journal(props) {
   const { shop: settings } = useSession();
   const query = { ...props.days, per: /** @type {"day" | "document"} */ (props.option), include: props.include };
-  const timeoutMs = props.include ? 660_000 : 60_000; // the server may read the stocks for ten minutes
   async function load() {
     /** @type {Schema<"JournalLine">[][]} */
     const pages = [];
     let cursor = journalCursor(query.per);
     do {
-      const page = await call("GET", "/orders/reports/journal", { query: { ...query, cursor }, timeoutMs });
+      const page = await call("GET", "/orders/reports/journal", { query: { ...query, cursor }, timeoutMs: 60_000 });
       pages.push(page.lines);
       cursor = page.next;
     } while (cursor);
