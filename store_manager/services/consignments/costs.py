@@ -11,9 +11,11 @@ from store_manager.services.consignments import finding
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
     from uuid import UUID
 
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
     from store_manager.models.suppliers import Supplier
 
 LATEST_ORDERS = 50
@@ -30,13 +32,19 @@ class UsualCosts:
         """Tell whether a product's code, pack size and purchase cost hold for this supplier."""
         return not (product.supplier and self._supplier) or suppliers.has_name(self._supplier, product.supplier)
 
-    def find(self, product: Product) -> Decimal | None:
-        """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the stock's average."""
+    def find(self, product: Product, stocks: Mapping[UUID, Stock] | None = None) -> Decimal | None:
+        """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the stock's average.
+
+        `stocks` are those of the location by product, if the caller has read them.
+        """
         cost: Decimal | None = product.purchase_cost if self.is_own(product) else None
         if cost is None:
             cost = self._last_paid.get((product.product_id, product.price_per), product.cost)
-        if cost is None and (stock := balances.find(product.product_id, self._location)) and stock.value:
-            cost = (stock.value * product.price_per / stock.on_hand).quantize(Decimal("0.0001"))
+        if cost is None:
+            key = product.product_id
+            stock = balances.find(key, self._location) if stocks is None else stocks.get(key)
+            if stock and stock.value:
+                cost = (stock.value * product.price_per / stock.on_hand).quantize(Decimal("0.0001"))
         return cost
 
     @cached_property

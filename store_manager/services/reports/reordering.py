@@ -1,14 +1,15 @@
 """Reorder suggestions. Only `create_draft` writes.
 
-A first page reads the sales, and the further pages share them for a while. Each page reads the present stocks.
+The pages share the sales and the prices paid for a while. Each page reads the present stocks.
 """
 
 from __future__ import annotations
 
 import sys
 from dataclasses import dataclass, replace
-from functools import cache, cached_property, partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, NamedTuple
+from uuid import UUID
 
 from store_manager.dao import consignments, listings, products
 from store_manager.errors import Conflict, field_error
@@ -33,7 +34,6 @@ if TYPE_CHECKING:
     from collections import Counter
     from collections.abc import Collection, Sequence
     from decimal import Decimal
-    from uuid import UUID
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
@@ -83,7 +83,7 @@ class _Demand(NamedTuple):
     sent: Counter[UUID]
 
 
-_shared = PageShare[_Demand]()
+_shared_demand, _shared_costs = PageShare[_Demand](), PageShare[dict[UUID | None, UsualCosts]]()
 
 
 @long_reports.resumable
@@ -99,12 +99,11 @@ def _read_demand(recent: DayRange, codes: tuple[str, ...]) -> _Demand:
 class _Planner:
     """Makes the suggestions for the location of `recent`, or the chain. It reads sales and incoming units once."""
 
-    def __init__(self, recent: DayRange, supplier_id: UUID | None, *, shares_sales: bool = False) -> None:
-        self._recent, self._supplier_id, self._shares_sales = recent, supplier_id, shares_sales
+    def __init__(self, recent: DayRange, supplier_id: UUID | None, *, is_shared: bool = False) -> None:
+        self._recent, self._supplier_id, self._is_shared = recent, supplier_id, is_shared
         chain = [one.location for one in shop.current().all_locations]
         self._locations = chain if recent.location == ALL else [recent.location]
         self.subject = recent, tuple(self._locations)
-        self._costs_of = cache(lambda key: UsualCosts(key and suppliers.get(key), self._locations[0]))
         if supplier_id:
             suppliers.require_active(supplier_id)
 
@@ -115,7 +114,16 @@ class _Planner:
     @cached_property
     def _demand(self) -> _Demand:
         read = partial(_read_demand, *self.subject)
-        return _shared.get(self.subject, read) if self._shares_sales else read()
+        return _shared_demand.get(self.subject, read) if self._is_shared else read()
+
+    @cached_property
+    def _costs(self) -> dict[UUID | None, UsualCosts]:
+        return _shared_costs.get(self.subject, dict) if self._is_shared else {}
+
+    def _costs_of(self, supplier_id: UUID | None) -> UsualCosts:
+        if supplier_id not in self._costs:
+            self._costs[supplier_id] = UsualCosts(supplier_id and suppliers.get(supplier_id), self._locations[0])
+        return self._costs[supplier_id]
 
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
@@ -140,7 +148,7 @@ class _Planner:
             available = sum(some[key].available for some in stocks if key in some)
             made[key] = self._decide(product, supplier, available, incoming[key])
         return {
-            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product))
+            key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product, stocks[0]))
             for key, one in made.items()
             if one.packs
         }
@@ -168,9 +176,10 @@ def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor:
 
     Raises `ReferenceInvalid` for an unknown or retired supplier, and `ReportNotReady`.
     """
-    planner = _Planner(recent, supplier_id, shares_sales=True)
+    planner = _Planner(recent, supplier_id, is_shared=True)
     if cursor is None:
-        _shared.begin(planner.subject)
+        _shared_demand.begin(planner.subject)
+        _shared_costs.begin(planner.subject)
     return planner.find_page(limit=limit, cursor=cursor)
 
 
