@@ -10,7 +10,7 @@ from typing import IO, TYPE_CHECKING
 import pyrage
 from pyrage.x25519 import Identity, Recipient
 
-from store_manager.backups.errors import BackupFailed, BackupInvalid
+from store_manager.backups.errors import BackupFailed, BackupInvalid, SecretKeyUnusable
 from store_manager.errors import SettingError
 
 if TYPE_CHECKING:
@@ -42,11 +42,11 @@ def parse_secret_keys(content: bytes) -> list[Identity]:
     """Return the secret keys in a key file, in any encoding that an editor writes. Raises `BackupInvalid`."""
     found = _SECRET_KEY.findall(content.replace(b"\0", b"").decode("latin-1"))
     if not found:
-        raise BackupInvalid("This is not a secret key. A secret key begins with AGE-SECRET-KEY-1")
+        raise SecretKeyUnusable("This is not a secret key. A secret key begins with AGE-SECRET-KEY-1")
     try:
         return [Identity.from_str(key.upper()) for key in found]
     except pyrage.IdentityError as error:
-        raise BackupInvalid("The secret key is mistyped or incomplete: compare it with your copy") from error
+        raise SecretKeyUnusable("The secret key is mistyped or incomplete: compare it with your copy") from error
 
 
 def is_encrypted(file: IO[bytes]) -> bool:
@@ -82,7 +82,7 @@ def decrypt(encrypted: IO[bytes], plain: IO[bytes], keys: Sequence[Identity], na
         pyrage.decrypt_io(encrypted, plain, list(keys))
     except (pyrage.DecryptError, OSError) as error:
         if "No matching keys" in str(error):
-            raise BackupInvalid(f"{name} was encrypted for another key. Use the key file of this shop") from error
+            raise SecretKeyUnusable(f"{name} was encrypted for another key. Use the key file of this shop") from error
         if "os error" in str(error) or "Errno" in str(error):
             raise BackupInvalid(f"{name} can't be decrypted on this disk: {error}") from error
         raise BackupInvalid(f"{name} is truncated or damaged ({error}). Use another backup") from error

@@ -2,7 +2,7 @@
 
 from store_manager.errors import BackupFailed, StoreError
 
-__all__ = ["BackupFailed", "BackupInvalid", "KeyspaceInUse", "RestoreRefused", "StorageFailed"]
+__all__ = ["BackupFailed", "BackupInvalid", "KeyspaceInUse", "RestoreRefused", "SecretKeyUnusable", "StorageFailed"]
 
 
 class StorageFailed(StoreError):
@@ -15,6 +15,10 @@ class BackupInvalid(StoreError):
     """A file is not a complete backup that this release can read."""
 
     code = "BACKUP_INVALID"
+
+
+class SecretKeyUnusable(BackupInvalid):
+    """The secret key is missing, mistyped or another one, so the backup itself may be whole."""
 
 
 class RestoreRefused(StoreError):

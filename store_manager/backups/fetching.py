@@ -8,7 +8,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from store_manager.backups import encryption, files, generations, merging, places
-from store_manager.backups.errors import BackupInvalid, StorageFailed
+from store_manager.backups.errors import BackupInvalid, SecretKeyUnusable, StorageFailed
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -37,7 +37,7 @@ def fetch(address: str, settings: Settings, read_key: Callable[[], bytes]) -> It
                 merging.merge(place, name, backup, open_backup, merged)
                 backup = files.OpenBackup(backup.address, merged)
         except BackupInvalid as error:
-            lacks_key = name.endswith(encryption.SUFFIX) and not read_keys.cache_info().currsize
+            lacks_key = isinstance(error, SecretKeyUnusable) and not read_keys.cache_info().currsize
             if lacks_key or not generations.number_of(name):
                 raise
             raise BackupInvalid(f"{error.message}. {merging.describe_last_state(place, name, open_backup)}") from error

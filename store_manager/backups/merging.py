@@ -7,7 +7,7 @@ from functools import partial
 from typing import IO, TYPE_CHECKING, Any
 
 from store_manager.backups import files, following, generations, tables
-from store_manager.backups.errors import BackupInvalid
+from store_manager.backups.errors import BackupInvalid, SecretKeyUnusable
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -71,13 +71,15 @@ def merge(place: Place, name: str, newest: files.OpenBackup, open_backup: Opener
 def describe_last_state(place: Place, name: str, open_backup: Opener) -> str:
     """Say which is the newest backup before this one that can be restored."""
     names = generations.select(place.list_names(), generations.keyspace_of(name))
+    lacks_key = False
     for full in (one for one in names if one < name and not generations.number_of(one)):
         last, began_at = "", ""
         for one in (one for one in generations.list_chain(full, names) if one < name):
             try:
                 with open_backup(one) as backup:
                     manifest = files.verify(backup)
-            except BackupInvalid:
+            except BackupInvalid as error:
+                lacks_key |= isinstance(error, SecretKeyUnusable)
                 break
             if (manifest.previous, manifest.previous_began_at) != (last, began_at):
                 break
@@ -85,4 +87,6 @@ def describe_last_state(place: Place, name: str, open_backup: Opener) -> str:
         if last:
             when = began_at[:19].replace("T", " ")
             return f"The last state that can be restored is that of {when} UTC: name {place.address_of(last)}"
+    if lacks_key:
+        return "Earlier backups can't be checked without their secret key"
     return f"{place} has no earlier backup that can be restored"

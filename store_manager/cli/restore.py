@@ -12,7 +12,7 @@ import click
 
 from store_manager import logs
 from store_manager.backups import fetching, restoring, saving
-from store_manager.backups.errors import BackupInvalid
+from store_manager.backups.errors import SecretKeyUnusable
 from store_manager.backups.files import OpenBackup
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
@@ -96,7 +96,7 @@ def read_key(key: Path | None) -> bytes:
         with key.open("rb") as file:
             return file.read(MAX_KEY_BYTES)
     if not sys.stdin.isatty():
-        raise BackupInvalid("The backup is encrypted. Name the file with its secret key: --key FILE")
+        raise SecretKeyUnusable("The backup is encrypted. Name the file with its secret key: --key FILE")
     typed: str = click.prompt("The backup is encrypted. Its secret key", hide_input=True)
     return "".join(typed.split()).encode()
 

@@ -11,7 +11,7 @@ import click
 
 from store_manager import clocks
 from store_manager.backups import encryption, fetching, files, places
-from store_manager.backups.errors import BackupInvalid
+from store_manager.backups.errors import SecretKeyUnusable
 from store_manager.cli import own_nodes, restore, setup_backups
 from store_manager.setup import env_edits, shop_copies, units
 
@@ -42,7 +42,9 @@ def opening(questions: Questions, before: Settings, address: str, key: Path | No
         if key is not None:
             return restore.read_key(key)
         if not questions.is_asking:
-            raise BackupInvalid("The backup is encrypted. Name the sheet, or a file with its secret key: --key FILE")
+            raise SecretKeyUnusable(
+                "The backup is encrypted. Name the sheet, or a file with its secret key: --key FILE"
+            )
         return questions.text("The backup's secret key", parse=check, secret=True).encode()
 
     values = setup_backups.ask_for_place(questions, before, address)

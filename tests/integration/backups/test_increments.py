@@ -7,7 +7,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.backups import fetching, following
+from store_manager.backups import encryption, fetching, following
 from store_manager.backups.errors import BackupInvalid
 from store_manager.dao import orders
 from store_manager.models.parties import Party
@@ -133,6 +133,22 @@ def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):
         spoil(chain.folder / bad)
         with pytest.raises(BackupInvalid, match=f"{bad} is {fault}.*last state.*{good}"), chain.fetch():
             pass
+
+
+def test_an_empty_increment_is_named_with_the_last_state_and_a_wrong_key_denies_no_backup(chain):
+    def refuse(key):
+        with pytest.raises(BackupInvalid) as refusal, fetching.fetch(str(chain.folder), chain.settings, key.encode):
+            pass
+        return refusal.value.message
+
+    assert [chain.save(), chain.save()] == [False, True]
+    full, increment = chain.names
+    unchecked = "Earlier backups can't be checked without their secret key"
+    assert refuse(encryption.create_key()[0]).endswith(f"another key. Use the key file of this shop. {unchecked}")
+    assert refuse(SECRET[:-1]).endswith("compare it with your copy")
+    (chain.folder / increment).write_bytes(b"")
+    assert refuse(SECRET).endswith(f"name {chain.folder / full}")
+    assert refuse("").endswith(f"{increment} is not a backup of Store Manager. {unchecked}")
 
 
 def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, settings, cassandra):
