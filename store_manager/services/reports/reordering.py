@@ -122,7 +122,8 @@ class _Planner:
 
     def _costs_of(self, supplier_id: UUID | None) -> UsualCosts:
         if supplier_id not in self._costs:
-            self._costs[supplier_id] = UsualCosts(supplier_id and suppliers.get(supplier_id), self._locations[0])
+            supplier = suppliers.get(supplier_id) if supplier_id else None
+            self._costs[supplier_id] = UsualCosts(supplier, self._locations[0])
         return self._costs[supplier_id]
 
     def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
