@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import sys
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
@@ -98,8 +99,9 @@ def _console_renderer() -> Any:
 
 
 def _is_not_batch_warning(record: logging.LogRecord) -> bool:
-    """Leave out the nodes' advice against a batch of many partitions: index rows and restores use it by design."""
-    return not record.getMessage().startswith("Server warning: Unlogged batch covering")
+    """Leave out the nodes' advice against a batch of many partitions: indexes, sums and restores use it by design."""
+    meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\])"
+    return not re.match(meant, record.getMessage())
 
 
 def _drop_driver_traceback(_: Any, __: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:

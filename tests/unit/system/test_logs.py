@@ -46,13 +46,16 @@ def test_an_exception_stays_on_its_line_and_libraries_log_in_the_same_format_the
     assert "ZeroDivisionError" in other["exception"]
 
 
-def test_a_node_s_warnings_are_logged_except_its_advice_on_unlogged_batches() -> None:
+def test_a_node_s_warnings_are_logged_except_its_advice_on_batches_that_are_meant() -> None:
+    large = "Batch for [shop.{}] is of size 5685, exceeding specified threshold of 5120 by 565."
+    shown = ("Read 1 live rows and 2000 tombstone cells", large.format("orders"))
+    hidden = ("Unlogged batch covering 11 partitions detected", large.format("location_sums"))
     events = events_of(
-        "for text in ('Unlogged batch covering 11 partitions detected', 'Read 1 live rows and 2000 tombstone cells'):\n"
+        f"for text in {hidden + shown}:\n"
         "    logging.getLogger('cassandra.protocol').warning('Server warning: %s', text)"
     )
 
-    assert [event["event"] for event in events] == ["Server warning: Read 1 live rows and 2000 tombstone cells"]
+    assert [event["event"] for event in events] == [f"Server warning: {text}" for text in shown]
 
 
 def test_events_below_the_level_are_left_out() -> None:
