@@ -1,7 +1,7 @@
 """Margins by supplier, a period beside last year, and the progress of a long report, in the back office."""
 
 import threading
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from store_manager import clocks
 from store_manager.errors import ReportNotReady
@@ -17,7 +17,7 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
     seller.sell(product, 3)
     page.open("/office#/reports/margins")
     page.fill("For each", "Supplier")
-    page.see("Purchases", "Orchard $30.00 $12.00 $18.00")
+    page.see("Purchases", "Orchard $30.00 $12.00 $18.00", "the supplier that it has now")
     page.check("margins-by-supplier")
 
     is_ready, compare = threading.Event(), last_year.compare
@@ -40,3 +40,16 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
     page.open("/office?lang=fr#/reports/last-year", width=390)
     page.see("an dernier", "20,00 $")
     page.check("last-year-phone")
+
+
+def test_a_part_of_a_month_is_named_by_its_days(page, site, seller):
+    product = site.product(10, price="10.00", cost="4.00")
+    for month in (1, 2, 3):
+        with at(datetime(2024, month, 15, 12)):  # noqa: DTZ001 - naive UTC
+            seller.sell(product, month)
+    for report in ("last-year", "margins"):
+        page.open(f"/office#/reports/{report}")
+        for label, value in (("Period", "Other days"), ("From", "2024-01-10"), ("To", "2024-03-20")):
+            page.fill(label, value)
+        page.fill("For each", "Month")
+        page.see("Jan 10 – 31, 2024 $10.00", "Feb 2024 $20.00", "Mar 1 – 20, 2024 $30.00")  # noqa: RUF001

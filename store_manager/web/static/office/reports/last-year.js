@@ -37,7 +37,7 @@ export function LastYear({ days, option }) {
         label: t("report_last-year"),
         rows: groups.slice(0, MAX_ROWS),
         columns: [
-          { title: t(by), cell: (row) => groupName(by, row.name) },
+          { title: t(by), cell: (row) => groupName(by, row.name, days) },
           moneyColumn("revenue", (row) => row.revenue),
           moneyColumn("last_year", (row) => row.last_year_revenue),
           { title: t("growth"), isNumber: true, isWide: true, cell: (row) => percent(row.change_percent) },

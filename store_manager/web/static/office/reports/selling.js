@@ -26,6 +26,16 @@ const DAY_MS = 86400000;
 const monthName = (month) =>
   new Intl.DateTimeFormat(language, { year: "numeric", month: "short", timeZone: "UTC" }).format(new Date(month));
 
+/** Return a month's name, or the days that a period has of it. @param {string} month @param {Days} days */
+function partOfMonth(month, { from, to }) {
+  const first = new Date(month);
+  const last = Date.UTC(first.getUTCFullYear(), first.getUTCMonth() + 1, 0);
+  const [start, end] = [Math.max(Number(first), Date.parse(from)), Math.min(last, Date.parse(to))];
+  return start === Number(first) && end === last
+    ? monthName(month)
+    : new Intl.DateTimeFormat(language, { dateStyle: "medium", timeZone: "UTC" }).formatRange(start, end);
+}
+
 /**
  * Return a point for each day of a period, also for those without sales. A long period gets one for each month.
  * @param {Days} days @param {{ day: string, amount: string }[]} rows
@@ -128,14 +138,14 @@ export function HighestSpenders(props) {
 
 /** @typedef {"product" | "category" | "supplier" | "day" | "month"} Grouping */
 
-/** @param {Grouping} by @param {string | null} name */
-export const groupName = (by, name) =>
+/** @param {Grouping} by @param {string | null} name @param {Days} days */
+export const groupName = (by, name, days) =>
   !name
     ? t(by === "supplier" ? "no_supplier" : "no_category")
     : by === "day"
       ? date(name)
       : by === "month"
-        ? monthName(name)
+        ? partOfMonth(name, days)
         : name;
 
 /** @param {number | string | null} value */
@@ -146,7 +156,7 @@ export function Margins(props) {
   const by = /** @type {Grouping} */ (props.option);
   const load = async () => (await call("GET", "/orders/reports/margins", { query: { ...props.days, by } })).margins;
   /** @param {Schema<"Margin">} row */
-  const nameOf = ({ name }) => groupName(by, name);
+  const nameOf = ({ name }) => groupName(by, name, props.days);
   return useReport(props, load, (rows) => {
     const [revenue, costed, margin] = /** @type {const} */ (["revenue", "costed_revenue", "margin"]).map((name) =>
       total(rows, (row) => row[name]),
@@ -187,6 +197,7 @@ export function Margins(props) {
         ],
       }),
       rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+      by === "supplier" && h("p", { class: "soft small" }, t("about_suppliers")),
     ];
   });
 }
