@@ -46,6 +46,7 @@ ROWS: dict[str, Any] = {
     "boolean": True,
     "date": "2026-11-22",
     "decimal": Decimal("1.50"),
+    "double": 1.5,
     "int": 7,
     "list<text>": ["seven"],
     "list<frozen<list<text>>>": [["size", "7"]],
