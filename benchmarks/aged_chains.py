@@ -87,7 +87,7 @@ def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) ->
     chance = random.Random(day.start.toordinal())  # noqa: S311
     lines = math.ceil(len(product_ids) * LINES_PER_PRODUCT / len(codes))
     opening = (day.start - tallies.EPOCH) // periods.QUARTER_HOUR + 36
-    sold: dict[Dimension, dict[str, tallies.Tally]] = {dimension: {} for dimension in Dimension}
+    sold: dict[Dimension, dict[str, tallies.Tally]] = {one: {code: {} for code in codes} for one in Dimension}
     for code in codes:
         numbers = Counter(chance.choices(range(len(product_ids)), k=lines))
         labels = [[f"SKU-{number:06}", f"Product {number:06}"] for number in numbers]

@@ -85,8 +85,8 @@ WORKS = (
         max_ageing=1.5,
     ),
 )
-AUDIT = "the audit"
-COMMANDS = (Work(BACKUP, ()), Work(NEXT_BACKUP, (), max_ageing=1.5), Work(AUDIT, ()))
+AUDIT = Work("the audit", ())
+COMMANDS = (Work(BACKUP, ()), Work(NEXT_BACKUP, (), max_ageing=1.5))
 
 
 class Figures(NamedTuple):
@@ -207,7 +207,7 @@ def measure_backups(side: Side, folder: Path) -> None:
 def describe(young: Side, old: Side, other: Side) -> str:
     """Return the table, with the gain over the other version and the cost of age."""
     rows = []
-    for work in (*WORKS, *(one for one in COMMANDS if one.name in young.figures)):
+    for work in (*WORKS, *COMMANDS):
         own_s, old_s, other_s = (side.seconds(work) for side in (young, old, other))
         gain, ageing = "", ""
         if own_s and other_s:
@@ -259,9 +259,10 @@ def main(
         measure_reports(sides, rounds)
         for place, side in enumerate(sides):
             measure_backups(side, folder / f"backups-{place}")
-        for side in sides if audit else ():  # it reports the orders that the sums lack
-            side.run(AUDIT, "audit", max_status=1, expected="wrong")
         click.echo(f"\n{describe(*sides)}\n")
+        for side in sides if audit else ():  # it reports the orders that the sums lack
+            side.run(AUDIT.name, "audit", max_status=1, expected="wrong")
+            click.echo(f"{AUDIT.name}, {side.name}: {side.describe(AUDIT)}")
     click.echo(
         f"Not measured: a chain with {CHAIN_PRODUCTS:,} products. If costs grow with the products, "
         f"its reports take {CHAIN_PRODUCTS / products:.0f} times as long.\n"
