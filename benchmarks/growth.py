@@ -242,12 +242,13 @@ def main(
     click.echo(harness.format_run())
     versions = [("store", checkouts.ROOT, months), ("store", checkouts.ROOT, OLDER * months)]
     with ExitStack() as stack:
-        host = host or stack.enter_context(harness.new_cluster("growth", 1, heap_mb=1024)).addresses[0]
+        address = host or stack.enter_context(harness.new_cluster("growth", 1, heap_mb=1024)).addresses[0]
         folder, chains = Path(stack.enter_context(TemporaryDirectory())), []
         for name, checkout, age in (*versions, (against, checkouts.find(against), months)):
-            settings = Settings(cassandra_hosts=(host,), cassandra_replication_factor=1)
+            settings = Settings(cassandra_hosts=(address,), cassandra_replication_factor=1)
             settings = replace(settings, cassandra_keyspace=f"bench_{uuid4().hex[:10]}")
-            stack.callback(_drop, settings)
+            if host:
+                stack.callback(_drop, settings)
             click.echo(f"Writing {age} months for {name}", err=True)
             run_command(settings, "schema", "sync", cli=checkouts.cli_of(checkout))
             run_command(settings, *map(str, (products, locations, age)), cli=checkouts.cli_of(checkout, LOADER))
