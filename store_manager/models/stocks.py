@@ -67,6 +67,14 @@ class StockPlace(NamedTuple):
         return stock_id_of(self.product_id, self.location)
 
 
+class FrozenMap(columns.Map):
+    """A map that is written whole. Cassandra sorts it by its name, so it is no late column in a wide table."""
+
+    def __init__(self, key_type: columns.Column, value_type: columns.Column) -> None:
+        super().__init__(key_type, value_type)
+        self._freeze_db_type()
+
+
 class StockPartition(StoreModel):
     """The key columns that all rows of a stock partition share."""
 
@@ -190,7 +198,7 @@ class MovementColumns(StoreModel):
     correction_value = shown(
         Cost(), "The part of `value_delta` that corrected the value of the units that stayed", example="0.00"
     )
-    flows = hidden(columns.Map(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal())))
+    flows = hidden(FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal())))
     """Units and value by `services.stock.flows.Flow`, if the reason does not tell them."""
     consignment_id = shown(columns.UUID(), "The transfer or purchase order that changed the stock; null if none did")
     batch_id = hidden(columns.UUID())

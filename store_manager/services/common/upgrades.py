@@ -23,7 +23,8 @@ servers of  removed in  shim
                         `web/static/till/till.js`
 1.1.0       2.0.0       every use of `TO_1_2`
 1.1.0       2.0.0       a late change is noted for each of their sums: `services/indexes/sales_sums.py`
-1.1.0       2.0.0       reports follow their cursors: `services/reports/stock_value.py`, `write_offs.py`
+1.1.0       2.0.0       reports follow their cursors: `services/reports/stock_value.py`,
+                        `services/reports/write_offs.py`
 1.1.0       2.0.0       the till omits `for_sale` if they refuse it: `web/static/till/checkout.js`
 1.1.0       2.0.0       the dashboard omits `counted` if they refuse it: `web/static/office/home/tasks.js`
 """
