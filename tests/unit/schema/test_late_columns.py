@@ -27,9 +27,10 @@ CREATED_WIDE = {
         low_stock_at name open_price option_names options pack_size pending_barcode photo_id price price_per prices
         purchase_cost reorder_points reorder_targets request_digest requested_claims sale_from sale_price sale_until
         scale_code sku state supplier supplier_sku tax_class tracked unit updated_at updated_by version
-    """
+    """,
+    "stocks": "version",  # its only column after place 32, which every release has
 }
-"""The tables with more than 32 columns of a kind, as 1.1.0 or their first release has them. Never add a column here."""
+"""The released columns of the tables with more than 32 of a kind. Never add one that an upgrade would have to add."""
 
 
 def list_late_columns(models):
