@@ -10,7 +10,7 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
 import { ALL } from "../scope.js";
-import { useLongLoad } from "./long-load.js";
+import { readPages, useLongLoad } from "./long-load.js";
 import { cutNote, tiles, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -30,14 +30,7 @@ const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected",
  * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null, progress: number | null }>} readPage
  */
 const readAll = (readPage) => async (/** @type {import("./long-load.js").OnPage} */ onPage) => {
-  const all = [];
-  let cursor = /** @type {string | null} */ (null);
-  do {
-    const page = await readPage(cursor);
-    onPage(page);
-    all.push(...page.rows);
-    cursor = page.next;
-  } while (cursor);
+  const all = (await readPages(onPage, readPage)).flatMap((page) => page.rows);
   return all.sort((one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name));
 };
 

@@ -9,6 +9,19 @@ import { texts } from "../../ui/texts.js";
 
 const t = texts("reports");
 
+/** @template {Parameters<OnPage>[0]} Page @param {OnPage} onPage @param {(cursor: string | null) => Promise<Page>} readPage */
+export async function readPages(onPage, readPage) {
+  const pages = [];
+  let cursor = /** @type {string | null} */ (null);
+  do {
+    const page = await readPage(cursor);
+    onPage(page);
+    pages.push(page);
+    cursor = page.next;
+  } while (cursor);
+  return pages;
+}
+
 /**
  * @template T
  * @param {(onPage: OnPage) => Promise<T>} read @param {unknown[]} dependencies @param {(data: T) => ComponentChildren} show

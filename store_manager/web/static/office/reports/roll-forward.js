@@ -12,7 +12,7 @@ import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
 import { MAX_ROWS, PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
-import { useLongLoad } from "./long-load.js";
+import { readPages, useLongLoad } from "./long-load.js";
 import { cutNote, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -41,19 +41,6 @@ const isBalance = (figure) => figure === "opening" || figure === "closing";
 
 /** @param {Line | Schema<"RollForward">} sums @param {Figure} figure */
 const unknownOf = (sums, figure) => sums[`${figure}_unknown_units`];
-
-/** @template {Parameters<OnPage>[0]} Page @param {OnPage} onPage @param {(cursor: string | null) => Promise<Page>} readPage */
-async function readPages(onPage, readPage) {
-  const pages = [];
-  let cursor = /** @type {string | null} */ (null);
-  do {
-    const page = await readPage(cursor);
-    onPage(page);
-    pages.push(page);
-    cursor = page.next;
-  } while (cursor);
-  return pages;
-}
 
 /** @param {ReportProps} props */
 export function RollForward({ days }) {

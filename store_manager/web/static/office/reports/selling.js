@@ -8,7 +8,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
-import { useLongLoad } from "./long-load.js";
+import { readPages, useLongLoad } from "./long-load.js";
 import { cutNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
 import { barPlot, columnPlot } from "./plots.js";
 
@@ -204,16 +204,10 @@ export function Margins(props) {
 
 /** Return the value of each category. A large catalogue comes in parts, which add up. @param {ReportProps["moment"]} moment @param {import("./long-load.js").OnPage} onPage */
 async function loadStockValue(moment, onPage) {
-  /** @type {Schema<"CategoryValue">[]} */
-  const parts = [];
-  let cursor = /** @type {string | null} */ (null);
-  do {
-    /** @type {Schema<"StockValue">} */
-    const page = await call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 });
-    onPage(page);
-    parts.push(...page.categories);
-    cursor = page.next;
-  } while (cursor);
+  const pages = await readPages(onPage, (cursor) =>
+    call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 }),
+  );
+  const parts = pages.flatMap((page) => page.categories);
   return [...new Set(parts.map((part) => part.category))].map((category) => {
     const own = parts.filter((part) => part.category === category);
     return {
