@@ -58,6 +58,9 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[U
         _sold.begin(days)
     sold = _sold.get(days, partial(_list_sold, days))
 
+    def has_no_sale(stock: Stock) -> bool:
+        return bool(stock.on_hand) and stock.place.product_id.hex not in sold
+
     def was_there(stock: Stock) -> bool:
         if _count_units_since(stock, since)[0]:
             return True
@@ -67,12 +70,12 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[U
         return any(_count_units_since(one, since)[1] for key, one in found.items() if key != stock.stock_id)
 
     def describe(stock: Stock, estimator: Estimator) -> UnsoldStock | None:
-        if not stock.on_hand or stock.place.product_id.hex in sold or not was_there(stock):
+        if not was_there(stock):
             return None
         on_hand = estimator.value((stock.on_hand, stock.value), clocks.now())
         return UnsoldStock(estimator.product, stock.place.location, on_hand)
 
-    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit)
+    lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit, keep=has_no_sale)
     return pages.Page(lines, pages.encode_cursor(last) if last else None)
 
 
