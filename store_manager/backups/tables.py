@@ -13,16 +13,11 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.models import StoreModel
 
-UPKEEP = frozenset(
-    {
-        *("store_facts", "recovery_marks", "repairs", "schema_migrations"),
-        *("location_sums", "sales_sums", "large_sales_sums", "journal_sums"),
-    }
-)
-"""The tables that have rows even in a store that nobody has used."""
-
 SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_sums"})
 """An increment leaves these out. The restored store makes the missing and the outdated sums again."""
+
+UPKEEP = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
+"""The tables that have rows even in a store that nobody has used."""
 
 LEFT_OUT = (Repair, Lease, BackupChain)
 """These describe the cluster and its servers, not the store."""

@@ -16,7 +16,7 @@ from store_manager.services.indexes import periods, tallies
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW
 from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
-from store_manager.services.shop import locations, shop
+from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -124,7 +124,7 @@ class Month:
 
 def list_months(store_timezone: tzinfo) -> list[Month]:
     """Return the months that may have orders, oldest first."""
-    timezones = {one.location: locations.timezone_of(one.location, store_timezone) for one in shop.read().all_locations}
+    timezones = locations.list_timezones(store_timezone)
     firsts = set()
     for day in sales_sums.find_days(date.min, date.max):
         start, end = clocks.bounds_of_day(day, UTC)
