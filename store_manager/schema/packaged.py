@@ -14,4 +14,5 @@ PACKAGED: tuple[str, ...] = (
     "0008_find_low_stock_by_weight",
     "0009_give_product_details_columns",
     "0010_begin_the_upgrade_to_1_2",
+    "0011_list_consignments_by_location",
 )

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from functools import partial
-from itertools import dropwhile, islice
+from itertools import chain, dropwhile, islice
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
 from store_manager.dao import consignments, indexes, listings
 from store_manager.dao.consignments import LISTING
 from store_manager.models.consignments import CLOSED, CLOSING, DRAFT, SENT, TRANSFER, VOID, Consignment, ConsignmentRow
-from store_manager.services.common import pages
+from store_manager.models.locations import ALL
+from store_manager.services.common import pages, upgrades
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.shop import locations
 
@@ -29,11 +31,29 @@ def _rows_of(consignment: Consignment) -> Iterator[IndexRow]:
     scopes = [head.kind, f"number {consignment.number}", *(f"{head.kind} at {one}" for one in consignment.locations)]
     scopes += [f"supplier {head.supplier_id}"] if head.supplier_id else []
     yield from (LISTING.row(scope, head.consignment_id, head.created_at) for scope in scopes)
-    yield from (LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, at) for at in _list_earlier_ends(consignment))
+    for ended_at in _list_earlier_ends(consignment):
+        yield from _rows_in(CLOSED, consignment, ended_at)
     if head.status == CLOSED:
-        yield LISTING.row(f"{head.kind} {CLOSED}", head.consignment_id, _ended_at(consignment))
+        yield from _rows_in(CLOSED, consignment, _ended_at(consignment))
     else:
-        yield _open_row(consignment)
+        yield from _open_rows(consignment)
+
+
+def _rows_in(state: str, consignment: Consignment, at: datetime) -> list[IndexRow]:
+    """Return its rows among the open or the closed ones: those of the chain, and of each of its locations."""
+    head = consignment.head
+    return [
+        LISTING.row(_scope_of(head.kind, state, one), head.consignment_id, at) for one in (ALL, *consignment.locations)
+    ]
+
+
+def _scope_of(kind: str, state: str, location: str) -> str:
+    return f"{kind} {state}" if location == ALL else f"{kind} {state} at {location}"
+
+
+def _find_scope(kind: str, state: str, location: str) -> str:
+    """Return the smallest list that is complete. Servers of 1.1.0 write only those of the chain."""
+    return _scope_of(kind, state, location if upgrades.TO_1_2.is_finished() else ALL)
 
 
 def _ended_at(consignment: Consignment) -> datetime:
@@ -51,10 +71,10 @@ def _list_earlier_ends(consignment: Consignment) -> Iterator[datetime]:
             yield max([consignment.head.closed_at, *(item.moved_at for item in step.items if item.moved_at)])
 
 
-def _open_row(consignment: Consignment) -> IndexRow:
-    """Return its row among the open ones. A removed row can't come back, so each reopening has a new one."""
-    head, again = consignment.head, consignment.reopenings
-    return LISTING.row(f"{head.kind} {OPEN}", head.consignment_id, again[-1].made_at if again else head.created_at)
+def _open_rows(consignment: Consignment) -> list[IndexRow]:
+    """Return its rows among the open ones. A removed row can't come back, so each reopening has new ones."""
+    again = consignment.reopenings
+    return _rows_in(OPEN, consignment, again[-1].made_at if again else consignment.head.created_at)
 
 
 INDEXED = IndexedResource[Consignment](
@@ -70,11 +90,10 @@ INDEXED.index(LISTING, _rows_of)
 
 
 def update_lists(consignment: Consignment) -> None:
-    """List a new draft, or move a closed consignment from the open ones to the closed ones. Idempotent."""
-    if consignment.head.status != SENT or consignment.reopenings:
-        INDEXED.add(consignment)
+    """List a consignment, and take a closed one off the open ones. Idempotent."""
+    INDEXED.add(consignment)
     if consignment.head.status == CLOSED:
-        indexes.remove([_open_row(consignment)], for_good=True)
+        indexes.remove(_open_rows(consignment), for_good=True)
 
 
 def find_page(
@@ -103,7 +122,7 @@ def find_page(
     if number:
         scope = f"number {number}"
     elif status in (DRAFT, SENT, OPEN):
-        scope = f"{kind} {OPEN}"
+        scope = _find_scope(kind, OPEN, location or ALL)
     elif supplier_id:
         scope = f"supplier {supplier_id}"
     else:
@@ -117,16 +136,25 @@ def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
     return list(islice(_walk(f"supplier {supplier_id}", listings.BEFORE_ALL, listings.AFTER_ALL), limit))
 
 
-def list_open(kind: str) -> Iterator[Consignment]:
-    """Yield the drafts and the sent consignments of all locations, and perhaps some that were just closed."""
-    return _walk(f"{kind} {OPEN}", listings.BEFORE_ALL, listings.AFTER_ALL)
+def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:
+    """Yield the drafts and the sent consignments of a location, and perhaps some others."""
+    return _walk(_find_scope(kind, OPEN, location), listings.BEFORE_ALL, listings.AFTER_ALL)
 
 
-def list_closed(kind: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
-    """Yield the consignments of all locations that ended from one time on and before another (naive UTC)."""
-    return _walk(
-        f"{kind} {CLOSED}", listings.time_of(since), listings.time_of(before) if before else listings.AFTER_ALL
-    )
+def list_closed(kind: str, location: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
+    """Yield the consignments of a location that ended in a range (naive UTC), and perhaps others."""
+    end = listings.time_of(before) if before else listings.AFTER_ALL
+    return _walk(_find_scope(kind, CLOSED, location), listings.time_of(since), end)
+
+
+def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consignment]:
+    """Yield once each consignment of a location that had not ended at a moment (naive UTC), and perhaps others."""
+    seen = set()
+    # The open ones come first: a consignment is listed as closed before it leaves their list.
+    for one in chain(list_open(kind, location), list_closed(kind, location, moment - clocks.USUAL_SKEW)):
+        if one.head.consignment_id not in seen:
+            seen.add(one.head.consignment_id)
+            yield one
 
 
 def _walk(scope: str, after: str, before: str | None) -> Iterator[Consignment]:

@@ -8,7 +8,6 @@ from itertools import chain, dropwhile
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
-from store_manager import clocks
 from store_manager.models.consignments import (
     ARRIVAL,
     CLOSING,
@@ -44,7 +43,7 @@ class TransferredGoods(NamedTuple):
 def count_incoming(location: str) -> Counter[UUID]:
     """Return by product the units that were sent to a location or ordered for it, and have not arrived."""
     incoming = Counter[UUID]()
-    for one in chain(finding.list_open(TRANSFER), finding.list_open(PURCHASE_ORDER)):
+    for one in chain(finding.list_open(TRANSFER, location), finding.list_open(PURCHASE_ORDER, location)):
         if location in (one.head.destination, ALL):
             incoming += Counter({key: line.outstanding.units for key, line in one.lines.items()})
     return incoming
@@ -53,8 +52,7 @@ def count_incoming(location: str) -> Counter[UUID]:
 def count_sent(location: str, since: datetime) -> Counter[UUID]:
     """Return by product the units that a location has sent to others from a time on (naive UTC), and not recalled."""
     sent = Counter[UUID]()
-    found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, since))
-    for transfer in {one.head.consignment_id: one for one in found}.values():
+    for transfer in finding.list_unended(TRANSFER, location, since) if location != ALL else ():
         if transfer.head.source == location and transfer.steps and transfer.steps[0].row.made_at >= since:
             sent += Counter({key: line.sent.units - line.recalled.units for key, line in transfer.lines.items()})
     return sent
@@ -66,13 +64,10 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
     A return, a correction and late freight count with the order's latest arrival before them.
     """
     bought: dict[UUID, Decimal] = defaultdict(Decimal)
-    seen = set()
-    closed_since = max(since, EPOCH) - clocks.USUAL_SKEW
-    for order in chain(finding.list_open(PURCHASE_ORDER), finding.list_closed(PURCHASE_ORDER, closed_since)):
+    for order in finding.list_unended(PURCHASE_ORDER, location, max(since, EPOCH)):
         long_reports.advance()
-        if location not in (order.head.destination, ALL) or order.head.consignment_id in seen:
+        if location not in (order.head.destination, ALL):
             continue
-        seen.add(order.head.consignment_id)
         counts = False
         for step in order.steps:
             counts = since <= step.row.made_at < before if step.row.action == ARRIVAL else counts
@@ -82,19 +77,17 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
     return bought
 
 
-def list_transfers(moment: datetime) -> list[Consignment]:
-    """Return the transfers that had not ended at a moment (naive UTC), and perhaps some that just had."""
-    # The open ones come first: a transfer is listed as closed before it leaves their list.
-    found = chain(finding.list_open(TRANSFER), finding.list_closed(TRANSFER, moment - clocks.USUAL_SKEW))
-    return list({one.head.consignment_id: one for one in found}.values())
+def list_transfers(moment: datetime, location: str) -> list[Consignment]:
+    """Return a location's transfers that had not ended at a moment (naive UTC), and perhaps others."""
+    return list(finding.list_unended(TRANSFER, location, moment))
 
 
-def in_transit_at(moment: datetime, transfers: list[Consignment] | None = None) -> Iterator[TransferredGoods]:
+def in_transit_at(moment: datetime, transfers: list[Consignment]) -> Iterator[TransferredGoods]:
     """Yield what had left one stock at a moment (naive UTC), and had neither reached another nor been declared lost.
 
-    `transfers` are those of `list_transfers` for this moment or an earlier one, if the caller has read them.
+    `transfers` are those of `list_transfers` for this moment or an earlier one.
     """
-    for transfer in list_transfers(moment) if transfers is None else transfers:
+    for transfer in transfers:
         items: dict[tuple[UUID, bool], list[ConsignmentRow]] = defaultdict(list)
         for step in transfer.steps:
             for item in step.items:
@@ -119,9 +112,10 @@ class Loss(NamedTuple):
     at: datetime
 
 
-def list_losses(since: datetime, before: datetime) -> Iterator[Loss]:
-    """Yield what was declared lost, or turned up, from one time on and before another (naive UTC)."""
-    for transfer in {one.head.consignment_id: one for one in finding.list_closed(TRANSFER, since, before)}.values():
+def list_losses(since: datetime, before: datetime, location: str = ALL) -> Iterator[Loss]:
+    """Yield what a location's transfers lost or found again in a range (naive UTC), and perhaps what others did."""
+    closed = finding.list_closed(TRANSFER, location, since, before)
+    for transfer in {one.head.consignment_id: one for one in closed}.values():
         for step in dropwhile(lambda one: one.row.action != CLOSING, transfer.steps):
             for item in step.items:
                 sign, at = (1, step.row.made_at) if step.row.action == CLOSING else (-1, item.moved_at)

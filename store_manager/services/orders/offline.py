@@ -372,7 +372,7 @@ def _find_ordered(order: Order, heads: dict[UUID, Stock]) -> dict[UUID, Lot]:
     wanted = (uncosted & order.stock_demand.keys()) - stocked
     return {
         key: Lot(line.row.quantity, line.row.value)
-        for one in (finding.list_open(PURCHASE_ORDER) if wanted else ())
+        for one in (finding.list_open(PURCHASE_ORDER, order.location) if wanted else ())
         for key, line in one.lines.items()
         if key in wanted and line.outstanding.units and one.head.destination == order.location
     }

@@ -65,17 +65,14 @@ class HoldingPage:
 
 
 class Inventory:
-    """The stocks at one moment (naive UTC), by default now. Raises `RequestInvalid` for the future.
+    """The stocks of a location or of `ALL` at one moment (naive UTC), by default now.
 
-    A cursor brings its own moment, so that all pages show the same one. `transfers` are as for `in_transit_at`.
+    `transfers` are as for `in_transit_at`, if the caller has read them.
     """
 
-    def __init__(
-        self, at: datetime | None = None, cursor: str | None = None, transfers: list[Consignment] | None = None
-    ) -> None:
-        if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
-            raise field_error("at", "is in the future")
-        self.at = read_cursor(cursor)[0] or at or clocks.now()
+    def __init__(self, location: str, at: datetime | None = None, transfers: list[Consignment] | None = None) -> None:
+        self.at = at or clocks.now()
+        transfers = transit.list_transfers(self.at, location) if transfers is None else transfers
         self._in_transit: dict[StockPlace, list[tuple[int, Decimal | None]]] = defaultdict(list)
         for one in transit.in_transit_at(self.at, transfers):
             self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append((one.quantity, one.value))
@@ -107,12 +104,18 @@ _shared = PageShare[Inventory]()
 
 
 def find_page(scope: Scope, at: datetime | None, *, limit: int | None, cursor: str | None) -> HoldingPage:
-    """Return a page of the stocks that had units on hand or in transit. `limit` is that of `stock_scans.read_lines`."""
+    """Return a page of the stocks that had units on hand or in transit. `limit` is that of `stock_scans.read_lines`.
+
+    A cursor brings its own moment, so that all pages show the same one. Raises `RequestInvalid` for the future.
+    """
+    if at is not None and at > clocks.now() + clocks.USUAL_SKEW:
+        raise field_error("at", "is in the future")
     moment, after = read_cursor(cursor)
     if moment:
-        inventory = _shared.get(moment, partial(Inventory, at, cursor))
+        inventory = _shared.get((scope.location, moment), partial(Inventory, scope.location, moment))
     else:
-        _shared.begin((inventory := Inventory(at)).at)
+        inventory = Inventory(scope.location, at)
+        _shared.begin((scope.location, inventory.at))
     lines, last = stock_scans.read_lines(scope, inventory.look_back, after=after, limit=limit)
     return HoldingPage(inventory.at, lines, write_cursor(inventory.at, last))
 

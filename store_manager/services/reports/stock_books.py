@@ -89,8 +89,8 @@ class StockBooks:
         start, end = (max(bound, _BEFORE_ANY_STORE) - clocks.TICK for bound in days.bounds)
         self.until = min(end, until or clocks.now())
         start = min(start, self.until)
-        found = transit.list_transfers(start)
-        self._closing, self._opening = Inventory(self.until, transfers=found), Inventory(start, transfers=found)
+        found = transit.list_transfers(start, days.location)
+        self._closing, self._opening = (Inventory(days.location, at, found) for at in (self.until, start))
         self._since = start + clocks.TICK
         self._transfers = {one.head.consignment_id for one in found}
         self._in_transit: dict[StockPlace, list[Entry]] = defaultdict(list)

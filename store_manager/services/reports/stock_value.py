@@ -70,7 +70,7 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
     """Return the value of all stocks at a moment (naive UTC), by default now, by category."""
     allowed_s, groups = context.require_time(), dict[str, CategoryValue]()
     as_before = at is None and (not has_moment(cursor) if cursor else not upgrades.TO_1_2.is_finished())
-    now, first = Inventory() if as_before else None, cursor
+    now, first = Inventory(scope.location) if as_before else None, cursor
     with stock_scans.stopping_at_deadline(lambda: cursor != first):
         while True:
             page: Page[Holding] | HoldingPage = (

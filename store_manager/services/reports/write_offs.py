@@ -61,7 +61,7 @@ class WriteOffs:
         self._knows_losses = not upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
         self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
         self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
-        for one in transit.list_losses(*self._bounds):
+        for one in transit.list_losses(*self._bounds, scope.location):
             if one.transfer.head.destination == scope.location and scope.product_id in (None, one.product_id):
                 self.incoming[one.product_id].append(one)
             self._in_transit[StockPlace(one.product_id, one.transfer.head.source)].append(one)

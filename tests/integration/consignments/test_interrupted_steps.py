@@ -81,7 +81,8 @@ def test_goods_are_in_transit_until_the_stock_has_followed_a_last_arrival(api, m
         transfers.receive(moving.id, [Item(UUID(product), 3)])
     assert settling.finish(moving.id)
     for minutes, expected in ((30, [3]), (0, [])):
-        on_the_way = transit.in_transit_at(clocks.now() - timedelta(minutes=minutes))
+        moment = clocks.now() - timedelta(minutes=minutes)
+        on_the_way = transit.in_transit_at(moment, transit.list_transfers(moment, "main"))
         assert [one.quantity for one in on_the_way if one.product_id == UUID(product)] == expected
 
 

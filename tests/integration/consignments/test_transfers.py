@@ -57,7 +57,8 @@ def test_a_transfer_arrives_in_parts_and_loses_a_unit(api):
     assert pick(closed["items"][0], f"{UNITS} {VALUES}") == (7, 6, 1, 0, "8.88", "7.61", "1.27", "0.00")
     assert moving.post("closing") == moving.read() == closed
     assert [step["action"] for step in closed["steps"]] == ["DISPATCH", "ARRIVAL", "ARRIVAL", "CLOSING"]
-    on_the_way = [[one[2:] for one in transit.in_transit_at(at) if one.product_id == key] for at in moments]
+    found = transit.list_transfers(moments[0], "main")
+    on_the_way = [[one[2:] for one in transit.in_transit_at(at, found) if one.product_id == key] for at in moments]
     assert on_the_way == [[], [(7, Decimal("8.88"))], [(3, Decimal("3.81"))], []]
     for since, until, lost in ((0, 3, [(1, Decimal("1.27"))]), (0, 2, [])):
         found = transit.list_losses(moments[since], moments[until] + clocks.TICK)

@@ -4,11 +4,15 @@ import json
 import os
 import subprocess
 import sys
+from decimal import Decimal
 
+from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.schema import own_tables
 from store_manager.schema.migrations import read_migrations
 from store_manager.schema.packaged import PACKAGED
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import products, suppliers
+from store_manager.services.consignments import finding, purchases
+from store_manager.services.consignments.steps import Item
 from store_manager.services.stock import stock_lists
 from store_manager.settings import to_environment
 from tests.support import shops
@@ -22,7 +26,11 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         product = shops.new_product(name="Kettle")
         cheese = shops.new_product(500, unit="g")
-        for table in ("schema_migrations", "search_terms", "low_stock"):
+        supplier = suppliers.create({"name": "Brie Ltd"})
+        ordered = purchases.create(
+            supplier.supplier_id, "main", [Item(cheese.product_id, 1, unit_cost=Decimal(1))], "CAD", key=None
+        )
+        for table in ("schema_migrations", "search_terms", "low_stock", "consignment_listing"):
             database.raw.execute(f"TRUNCATE {own.cassandra_keyspace}.{table}")
         record = {"name": applied.name, "checksum": applied.checksum, "outcome": own_tables.APPLIED}
         own_tables.write_migration(database, own_tables.SchemaMigration(book=own_tables.BOOK, **record))
@@ -42,3 +50,5 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
         assert found.product_id == product.product_id
         low = stock_lists.find_low(below=None, limit=5, cursor=None).items
         assert [line.product.product_id for line in low] == [cheese.product_id, product.product_id]
+        [listed] = finding.list_open(PURCHASE_ORDER, "main")
+        assert listed.head.consignment_id == ordered.head.consignment_id
