@@ -22,6 +22,7 @@ from uuid import uuid4
 
 import click
 from PIL import Image, ImageDraw
+from selenium.common.exceptions import TimeoutException
 from selenium.webdriver import Keys
 from selenium.webdriver.support.wait import WebDriverWait
 
@@ -131,11 +132,17 @@ def write_shop(settings: Settings, products: int, promotion_count: int) -> None:
             promotions.create(plan_promotion(number))
 
 
-def open_page(chrome: Chrome, address: str) -> float:
+def open_page(chrome: Chrome, address: str, patience_s: float = 30) -> float:
     """Return the milliseconds until the page shows its tiles, with the whole catalogue."""
     chrome.get("about:blank")
     chrome.get(address)
-    return float(WebDriverWait(chrome, PATIENCE_S).until(lambda page: page.execute_script("return window.openedMs")))
+    try:
+        return float(
+            WebDriverWait(chrome, patience_s).until(lambda page: page.execute_script("return window.openedMs"))
+        )
+    except TimeoutException:
+        shown = chrome.execute_script("return [document.visibilityState, window.openedMs, document.body.innerText]")
+        raise click.ClickException(f"{address} did not open. It shows: {shown}") from None
 
 
 class Side:
@@ -156,7 +163,8 @@ class Side:
 
     def install(self) -> None:
         """Open the till for the first time, and wait until it has stored everything."""
-        click.echo(f"{self.name}: first opening, with all products: {open_page(self.chrome, self.address):.0f} ms")
+        opened_ms = open_page(self.chrome, self.address, PATIENCE_S)
+        click.echo(f"{self.name}: first opening, with all products: {opened_ms:.0f} ms")
         WebDriverWait(self.chrome, PATIENCE_S).until(lambda page: page.execute_async_script(_IS_STORED))
         self.chrome.get("about:blank")
 
