@@ -17,7 +17,7 @@ from rich.table import Table
 
 from store_manager import logs
 from store_manager.audit import runs as audits
-from store_manager.audit.findings import Finding, GracePeriod, Severity
+from store_manager.audit.findings import Code, Finding, GracePeriod, Severity
 from store_manager.cli import checking
 from store_manager.database import connections
 from store_manager.services.common import upgrades
@@ -47,9 +47,12 @@ class _AuditSummary:
     counts: Counter[str] = field(default_factory=Counter)
     unfinished_upgrades: list[str] = field(default_factory=list)
     started_s: float = field(default_factory=time.monotonic)
+    lacks_listings: bool = False
+    """Whether a missing row was not restored. After the upgrade, reports would leave out what it lists."""
 
     def add(self, finding: Finding) -> None:
         self.counts[_state(finding)] += 1
+        self.lacks_listings |= finding.code is Code.LISTING_MISSING and _state(finding) == Severity.WRONG
         if len(self.shown) < MAX_SHOWN:
             self.shown.append(finding)
 
@@ -114,7 +117,7 @@ def audit(*, repair: bool, finish_upgrade: bool, as_json: bool) -> None:
                 else:
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
-        if finish_upgrade:
+        if finish_upgrade and not summary.lacks_listings:
             finishing_upgrades.finish()
         summary.unfinished_upgrades = [upgrade.release for upgrade in upgrades.list_unfinished()]
     if as_json:

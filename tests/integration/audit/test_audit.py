@@ -39,6 +39,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.database import connections
 from store_manager.errors import (
     CountBelowReserved,
+    DatabaseUnavailable,
     EmailTaken,
     NotFound,
     OutcomeUnknown,
@@ -64,6 +65,7 @@ from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import balances, ledger_drains, reservations
 from store_manager.services.unique import claims
+from store_manager.services.upkeep import backup_records
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 from store_manager.settings import to_environment
 from tests.support import rushes, shops
@@ -977,6 +979,18 @@ def test_the_audit_mentions_an_unfinished_upgrade_until_it_finishes_it(plants, m
         assert json.loads(run_here(plants, "--json")[1])["unfinished_upgrades"][:2] == ["1.1.0", "1.2.0"]
         assert "not finished" not in run_here(plants, "--finish-upgrade")[1]
         assert upgrades.read()
+
+
+def test_the_upgrade_stays_unfinished_while_a_list_cannot_be_repaired(plants, monkeypatch):
+    monkeypatch.setattr(legacy_search, "finish", Mock())
+    product = shops.new_product()
+    indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
+    with unfinished_upgrade():
+        with monkeypatch.context() as outage:
+            outage.setattr(backup_records, "announce_repair", Mock(side_effect=DatabaseUnavailable("No answer")))
+            status, printed = run_here(plants, "--finish-upgrade")[:2]
+        assert (status, "The upgrade is not finished" in printed, upgrades.read()) == (1, True, False)
+        assert (run_here(plants, "--finish-upgrade")[0], upgrades.read()) == (0, True)
 
 
 def change_and_create(made: list[Product], name: str, new_name: str) -> list[Product]:
