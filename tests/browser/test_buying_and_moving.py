@@ -170,7 +170,7 @@ def test_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site
     page.see("Expected: 6")
     page.click("Scan with the camera")
     scan(page, other, tea)
-    page.see(f"{other['name']} is not in this order.", "4 to come")
+    page.see("4 to come", f"{other['name']} is not in this order.")  # also after the later scans
     page.check("receiving-phone")
     assert not page.find("input", "Unit cost")
     assert not page.find("input", "Freight")

@@ -45,7 +45,10 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const [isBooking, setBooking] = useState(false);
   const [wasOvertaken, setOvertaken] = useState(false);
   const [allowsMore, setAllowsMore] = useState(false);
-  const [stranger, setStranger] = useState(/** @type {{ product: Item, units: number | null } | null} */ (null));
+  // Scanned goods that the order lacks. Later scans must not hide them.
+  const [strangers, setStrangers] = useState(/** @type {{ product: Item, units: number | null }[]} */ ([]));
+  const forget = (/** @type {Item} */ { product_id }) =>
+    setStrangers((all) => all.filter((one) => one.product.product_id !== product_id));
   const [asksApart, setAsksApart] = useState(false);
   useEffect(focusPicker, []);
   const { lines, reference, extras, pending } = tally.draft;
@@ -91,10 +94,10 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   /** @param {Item} product @param {number | null} units */
   function onPick(product, units) {
     const row = rows.find((one) => one.product.product_id === product.product_id);
-    setStranger(null);
+    forget(product);
     if (!row && isPurchaseArrival && !tally.draft.pending) {
       beep("ask");
-      return setStranger({ product, units });
+      return setStrangers((all) => [...all, { product, units }]);
     }
     if (!row || tally.draft.pending) {
       throw new Mistake(row ? goods("locked") : texts(area)("not_on_it", { name: nameOf(product) }));
@@ -110,7 +113,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   function receiveToo({ product, units }) {
     tally.add({ options: null, ...product }, units);
     setScanned((before) => [product.product_id, ...before]);
-    setStranger(null);
+    forget(product);
     focusPicker();
   }
 
@@ -266,15 +269,17 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   return [
     h("p", { class: "soft" }, t(`${step}_explanation`)),
     h(Picker, { onPick, onBusy: setScanning }),
-    stranger &&
+    strangers.map((stranger) =>
       h(
         Notice,
-        { kind: "warn" },
+        { key: stranger.product.product_id, kind: "warn" },
         h("p", null, texts(area)("not_on_it", { name: nameOf(stranger.product) })),
         may("change_purchase_order")
           ? h("button", { type: "button", onClick: () => receiveToo(stranger) }, t("receive_too"))
           : h("p", null, t("needs_manager")),
+        h("button", { type: "button", class: "bare", onClick: () => forget(stranger.product) }, goods("dismiss")),
       ),
+    ),
     showsApart && h("p", { class: "soft" }, t("damaged_hint")),
     h("ul", { class: "goods-lines" }, [...rows].sort((a, b) => rankOf(a) - rankOf(b)).map(drawRow)),
     h(
