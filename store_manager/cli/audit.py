@@ -37,6 +37,8 @@ REPAIRED = "repaired"
 out = Console(highlight=False)
 err = Console(stderr=True, highlight=False)
 
+_MISSING_ROWS = (Code.LISTING_MISSING, Code.WORD_MISSING)
+
 
 @dataclass
 class _AuditSummary:
@@ -48,11 +50,11 @@ class _AuditSummary:
     unfinished_upgrades: list[str] = field(default_factory=list)
     started_s: float = field(default_factory=time.monotonic)
     lacks_listings: bool = False
-    """Whether a missing row was not restored. After the upgrade, reports would leave out what it lists."""
+    """Whether a missing row was not restored. After the upgrade, reports and searches would leave out what it lists."""
 
     def add(self, finding: Finding) -> None:
         self.counts[_state(finding)] += 1
-        self.lacks_listings |= finding.code is Code.LISTING_MISSING and _state(finding) == Severity.WRONG
+        self.lacks_listings |= finding.code in _MISSING_ROWS and _state(finding) == Severity.WRONG
         if len(self.shown) < MAX_SHOWN:
             self.shown.append(finding)
 

@@ -981,10 +981,14 @@ def test_the_audit_mentions_an_unfinished_upgrade_until_it_finishes_it(plants, m
         assert upgrades.read()
 
 
-def test_the_upgrade_stays_unfinished_while_a_list_cannot_be_repaired(plants, monkeypatch):
+@pytest.mark.parametrize("lacking", ["list", "words"])
+def test_the_upgrade_stays_unfinished_while_a_list_cannot_be_repaired(plants, monkeypatch, lacking):
     monkeypatch.setattr(legacy_search, "finish", Mock())
     product = shops.new_product()
-    indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
+    if lacking == "list":
+        indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
+    else:
+        plants.run("TRUNCATE @search_terms")
     with unfinished_upgrade():
         with monkeypatch.context() as outage:
             outage.setattr(backup_records, "announce_repair", Mock(side_effect=DatabaseUnavailable("No answer")))
