@@ -13,6 +13,7 @@ from store_manager.models.consignments import CLOSED, CLOSING, DRAFT, SENT, TRAN
 from store_manager.models.locations import ALL
 from store_manager.services.common import pages, upgrades
 from store_manager.services.indexes.indexed_resources import IndexedResource
+from store_manager.services.indexes.tallies import EPOCH
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -151,7 +152,7 @@ def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consign
     """Yield once each consignment of a location that had not ended at a moment (naive UTC), and perhaps others."""
     seen = set()
     # The open ones come first: a consignment is listed as closed before it leaves their list.
-    for one in chain(list_open(kind, location), list_closed(kind, location, moment - clocks.USUAL_SKEW)):
+    for one in chain(list_open(kind, location), list_closed(kind, location, max(moment, EPOCH) - clocks.USUAL_SKEW)):
         if one.head.consignment_id not in seen:
             seen.add(one.head.consignment_id)
             yield one

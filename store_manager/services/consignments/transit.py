@@ -22,7 +22,6 @@ from store_manager.models.locations import ALL
 from store_manager.money import ZERO
 from store_manager.services.common import long_reports
 from store_manager.services.consignments import finding
-from store_manager.services.indexes.tallies import EPOCH
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -64,7 +63,7 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
     A return, a correction and late freight count with the order's latest arrival before them.
     """
     bought: dict[UUID, Decimal] = defaultdict(Decimal)
-    for order in finding.list_unended(PURCHASE_ORDER, location, max(since, EPOCH)):
+    for order in finding.list_unended(PURCHASE_ORDER, location, since):
         long_reports.advance()
         if location not in (order.head.destination, ALL):
             continue
