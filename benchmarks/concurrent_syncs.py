@@ -11,6 +11,7 @@ import multiprocessing
 import os
 import sys
 import time
+from collections import Counter
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -95,6 +96,10 @@ class SyncProcess:
         """Whether it changed the schema."""
         return bool(self.report.get("steps"))
 
+    def is_named_by(self, holder: str) -> bool:
+        """Whether it is the holder that the lock or the history names."""
+        return f"process {self.pid}," in holder
+
 
 @contextmanager
 def start_syncs(settings: Settings, number: int, directory: Path, *options: str) -> Iterator[list[SyncProcess]]:
@@ -153,7 +158,7 @@ class KeyspaceObserver:
     def wait_for_steps(self, number: int) -> None:
         """Return when this number of steps was applied."""
         deadline_s = time.monotonic() + END_TIMEOUT_S
-        while len(self._list_applied_steps()) < number:
+        while self.count_steps() < number:
             if time.monotonic() > deadline_s:
                 raise DrillError(f"There were never {number} steps")
             time.sleep(POLL_S)
@@ -163,7 +168,7 @@ class KeyspaceObserver:
         state = own_tables.find_lock(self.database)
         named = state.holder if state and state.holder_id and state.holder else ""
         for sync in syncs:
-            if f"process {sync.pid}," in named:
+            if sync.is_named_by(named):
                 return sync
         raise DrillError(f"None of these processes holds the lock: {state}")
 
@@ -188,20 +193,26 @@ class KeyspaceObserver:
         if self.find_table_ids() != expected:
             raise DrillError(f"The tables of {keyspace} are not what was declared: {self.find_table_ids()}")
 
-    def count_steps(self) -> dict[str, int]:
-        """Return how many times each step was applied."""
-        counts: dict[str, int] = {}
-        for what in self._list_applied_steps():
-            counts[what] = counts.get(what, 0) + 1
-        return counts
+    def count_steps(self) -> int:
+        """Return how many steps were applied."""
+        return len(self._list_applied_steps())
 
-    def _list_applied_steps(self) -> list[str]:
+    def list_repeated_steps(self, frozen: SyncProcess | None = None) -> list[str]:
+        """Return the steps that were applied twice, without the last step of a process that was frozen.
+
+        A process that freezes between its check of the lease and its statement sends that statement when it wakes.
+        """
+        steps = self._list_applied_steps()
+        last = next((step for step in steps if frozen and frozen.is_named_by(step.holder)), None)
+        return [what for what, times in Counter(step.what for step in steps if step is not last).items() if times > 1]
+
+    def _list_applied_steps(self) -> list[own_tables.SchemaEvent]:
         # Without a look at the driver's metadata, which may learn of new tables only after a short sync.
         try:
             events = own_tables.find_newest_events(self.database, 1000)
         except StoreError:
             return []  # the table is being created
-        return [event.what for event in events if (event.kind, event.outcome) == (own_tables.STEP, own_tables.APPLIED)]
+        return [event for event in events if (event.kind, event.outcome) == (own_tables.STEP, own_tables.APPLIED)]
 
 
 def freeze(sync: SyncProcess) -> None:

@@ -131,10 +131,12 @@ def _drill_holder(cluster: Cluster, size: Size, name: str, inject: Callable[[Syn
             wait_until_ended([holder])
             if not (holder.killed or holder.was_stopped):
                 raise DrillError(f"The frozen process continued ({holder.process.exitcode}): {holder.error}")
-            yield _check_syncs(name, observer, others, started_s)
+            yield _check_syncs(name, observer, others, started_s, None if holder.killed else holder)
 
 
-def _check_syncs(name: str, observer: KeyspaceObserver, syncs: list[SyncProcess], started_s: float) -> Row:
+def _check_syncs(
+    name: str, observer: KeyspaceObserver, syncs: list[SyncProcess], started_s: float, frozen: SyncProcess | None = None
+) -> Row:
     """Raise DrillError unless all succeeded, exactly one of them worked, and no step was applied twice."""
     failed = [one.error for one in syncs if one.process.exitcode != 0]
     if failed:
@@ -143,7 +145,7 @@ def _check_syncs(name: str, observer: KeyspaceObserver, syncs: list[SyncProcess]
     if len(worked) != 1:
         raise DrillError(f"{len(worked)} of {len(syncs)} found something to do, not one")
     observer.require_complete()
-    repeated = [step for step, times in observer.count_steps().items() if times > 1]
+    repeated = observer.list_repeated_steps(frozen)
     if repeated:
         raise DrillError(f"These steps were applied twice: {', '.join(repeated)}")
     return {

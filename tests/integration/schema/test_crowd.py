@@ -7,10 +7,13 @@ import signal
 import uuid
 from dataclasses import replace
 from typing import TYPE_CHECKING
+from unittest.mock import Mock
 
 import pytest
 
 from benchmarks import concurrent_syncs
+from store_manager.schema import locks, own_tables, runner
+from store_manager.schema.errors import LockLost
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 
@@ -51,7 +54,7 @@ def test_of_several_processes_one_works_and_when_it_is_frozen_another_one_goes_o
     assert [one.process.exitcode for one in others] == [0, 0]
     assert [one.worked for one in others].count(True) == 1
     observer.require_complete()
-    assert set(observer.count_steps().values()) == {1}
+    assert observer.list_repeated_steps(frozen=holder) == []
 
 
 def test_an_interrupted_sync_gives_the_lock_back_and_the_next_one_goes_on(
@@ -65,7 +68,29 @@ def test_an_interrupted_sync_gives_the_lock_back_and_the_next_one_goes_on(
             concurrent_syncs.wait_until_ended([one])
         assert one.process.exitcode == status
         assert "Traceback" not in one.error
-        done = sum(observer.count_steps().values())
+        done = observer.count_steps()
     again = sync(observer.database, own, options=SyncOptions(wait_s=0))
-    assert 0 < len(again.steps) < sum(observer.count_steps().values())
+    assert 0 < len(again.steps) < observer.count_steps()
     observer.require_complete()
+
+
+def test_a_step_that_is_sent_after_another_sync_has_done_all_the_work_does_no_harm(
+    own, observer, tmp_path, monkeypatch
+):
+    send = runner.send
+
+    def send_late(*arguments):
+        if observer.count_steps() == 2:
+            locks.release(observer.database, own_tables.find_lock(observer.database))
+            with concurrent_syncs.start_syncs(own, 1, tmp_path) as others:
+                concurrent_syncs.wait_until_ended(others)
+        send(*arguments)
+
+    monkeypatch.setattr(locks, "RENEWALS", 0.001)  # as if its thread were frozen too
+    monkeypatch.setattr(runner, "send", send_late)
+    with pytest.raises(LockLost):
+        sync(observer.database, own)
+    assert len(observer.list_repeated_steps()) == 1
+    assert observer.list_repeated_steps(frozen=concurrent_syncs.SyncProcess(0, Mock(pid=os.getpid()), tmp_path)) == []
+    observer.require_complete()
+    assert not sync(observer.database, own).steps
