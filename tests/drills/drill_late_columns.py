@@ -17,6 +17,7 @@ from store_manager.schema import late_columns
 from store_manager.schema.errors import ServersMustStop
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
+from store_manager.schema.tables import declared_tables
 from tests.support import java_options, late_column_load
 from tests.support.nodes import talk_to
 from tests.support.places import Place, lab_cluster, settings_for
@@ -24,8 +25,6 @@ from tests.support.places import Place, lab_cluster, settings_for
 NETWORK = "127.0.77"
 MAX_COLUMNS = 20
 LATE = [f"weight_{number}" for number in range(MAX_COLUMNS)]
-AT_PLACE_32 = [f"unit_{99 - number}" for number in range(MAX_COLUMNS)]
-"""Each sorts right after `unit`, the 31st column of `products`."""
 
 pytestmark = pytest.mark.timeout(1800)
 
@@ -50,6 +49,12 @@ class Shop:
             if count >= 3 and self.find_unknown_columns() & set(names):
                 return
         pytest.fail("No read met a replica that lacked the new column")
+
+    def name_columns_at_place_32(self):
+        """Return names of which each sorts right after the 31st column of `products`."""
+        [table] = declared_tables((Product,))
+        [before] = [name for name in table.shape if late_columns.find_place(name, table.shape) == 31]
+        return [f"{before}_{99 - number}" for number in range(MAX_COLUMNS)]
 
     def load(self):
         return late_column_load.running(self.cluster, self.settings.cassandra_keyspace)
@@ -89,7 +94,7 @@ def test_a_sync_does_no_harm_to_nodes_without_the_fix(monkeypatch):
             with pytest.raises(ServersMustStop):
                 shop.add("brand", *LATE[:3])
             assert shop.read_columns() == before
-            shop.add_until_a_read_is_aborted(AT_PLACE_32)
+            shop.add_until_a_read_is_aborted(shop.name_columns_at_place_32())
         shop.add(*LATE[:3], servers_stopped=True)
         with shop.load():
             pass
