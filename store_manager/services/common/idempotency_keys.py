@@ -79,10 +79,17 @@ class IdempotencyKey:
         `by` is the name of the first caller if the row has it, for digests that were stored without an owner.
         """
         body_digest, _, owner = (digest or "").partition(":")
-        if self.owner and (owner or _hash_name(by)) not in ("", self.owner):
-            raise KeyReused("Another caller has used this idempotency key; use a UUID, or a prefix of your own.")
+        self._require_owner(owner or _hash_name(by))
         if digest is None or body_digest != self.body_digest:
             raise KeyReused("This idempotency key was used for another request; use a new key.")
+
+    def require_same_caller(self, by: str | None) -> None:
+        """Raise `KeyReused` unless this caller may repeat what `by` did. For rows that store no digest."""
+        self._require_owner(_hash_name(by))
+
+    def _require_owner(self, owner: str) -> None:
+        if self.owner and owner not in ("", self.owner):
+            raise KeyReused("Another caller has used this idempotency key; use a UUID, or a prefix of your own.")
 
     def require_lease_over(self, started_at: datetime) -> None:
         """Raise `KeyInUse` while the first call, started at this time (naive UTC), may still be running."""

@@ -166,6 +166,8 @@ def write_off(user_id: UUID, amount: Decimal, note: str | None = None, key: Idem
         return CardOperation(kind=WRITE_OFF, amount=ZERO, held=amount, note=note)
 
     done = card_bookings.apply_and_book(known, name, build).operation
+    if key:
+        key.require_same_caller(done.made_by)
     if (done.owed, done.note) != (amount, note):
         raise KeyReused("This idempotency key was used for another write-off; use a new key.")
     return gift_cards.get(known.card_id)

@@ -31,6 +31,7 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
     if card.account_of:
         raise GiftCardNotFound("This card is a customer's account. Write its debt off instead.")
     if key and (first := card_rows.find_operation(card_id, operation)):
+        key.require_same_caller(first.made_by)
         if first.note != note:
             raise KeyReused("This idempotency key was used for another void; use a new key.")
         key.mark_replayed()

@@ -53,6 +53,24 @@ def test_the_hand_over_of_a_whole_order_is_replayed_only_for_its_caller(tills):
     assert [response.status_code for response in responses] == [200, 422, 200]
 
 
+@pytest.mark.parametrize("kind", ["void", "write-off"])
+def test_money_that_is_given_up_is_replayed_only_for_its_caller(tills, kind):
+    if kind == "void":
+        card = tills[0].post("/gift-cards").json
+        sale = {"gift_cards": [{"code": card["code"], "amount": "9.00"}], "payments": [{"method": "CARD"}]}
+        tills[0].post("/sales", json=sale)
+        path, body = f"/gift-cards/{card['card_id']}/voids", {}
+    else:
+        user_id = str(shops.new_user().user_id)
+        tills[0].put(f"/users/{user_id}/account", json={"limit": "1000.00"})
+        sale = new_request("order")["json"] | {"user_id": user_id, "payments": [{"method": "STORE_ACCOUNT"}]}
+        tills[0].post("/sales", json=sale)
+        path, body = f"/users/{user_id}/account/write-offs", {"amount": "0.01"}
+    first, other, again = (till.post(path, json=body, headers={"Idempotency-Key": "1001"}) for till in tills)
+    assert (other.status_code, other.json.get("code")) == (422, "IDEMPOTENCY_KEY_REUSED")
+    assert (again.json, again.headers[REPLAYED]) == (first.json, "true")
+
+
 def test_a_colleague_can_send_a_waiting_sale_again_under_its_uuid(tills):
     request = new_request("order", str(uuid4()))
     assert len({till.post(**request).json["order_id"] for till in tills}) == 1
