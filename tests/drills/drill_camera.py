@@ -37,6 +37,7 @@ def test_the_camera_sells_and_the_display_opens_without_the_server(site, tmp_pat
         page.click("Shift")
         page.click("Equipment")
         page.click("Open the display")
+        page.click("Sale")  # in another view, the display does not show the last sale
         driver.switch_to.window(page.wait(lambda: driver.window_handles[1:], "the display")[0])
         page.see(tea["name"], "Total $4.35", "Change $0.65")
         site.line.mend()

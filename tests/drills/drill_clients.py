@@ -48,8 +48,8 @@ def test_a_generated_python_client_sells(run, store, tmp_path):
     run(sys.executable, "-m", "venv", "tools")
     run("tools/bin/pip", "install", "--no-deps", "--no-compile", "-r", "requirements.txt")
     run("tools/bin/openapi-spec-validator", "openapi.json")
-    pictures = dict.fromkeys(("image/jpeg", "image/svg+xml"), "application/octet-stream")  # as api.md advises
-    (tmp_path / "config.json").write_text(json.dumps({"post_hooks": [], "content_type_overrides": pictures}))
+    files = dict.fromkeys(("image/jpeg", "image/svg+xml", "application/xml"), "application/octet-stream")  # see api.md
+    (tmp_path / "config.json").write_text(json.dumps({"post_hooks": [], "content_type_overrides": files}))
     options = ("--config=config.json", "--meta=none", "--output-path=store_client", "--fail-on-warning")
     run("tools/bin/openapi-python-client", "generate", "--path=openapi.json", *options)
     assert json.loads(run("tools/bin/python", "sell.py", *store)) == EXPECTED

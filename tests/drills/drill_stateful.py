@@ -125,7 +125,7 @@ def test_a_dishonest_clerk_can_give_nothing_away_in_many_shops(database, setting
         (approvals, "require_unchanged", None, "than a manager approved"),
         (transfers, "require_operation", None, "goods were called back without a manager"),
         (purchase_orders, "require_operation", None, "other units came than a manager ordered"),
-        (steps, "require_outstanding", None, "than a manager ordered|lost or made in a transfer"),
+        (steps, "require_at_most", None, "than a manager ordered|lost or made in a transfer"),
     ],
     ids=[
         "unpaid load",
