@@ -105,7 +105,7 @@ class Shop:
 
 def place_in_dying_servers(shop: Shop, let_die: Callable[[Iterator[Callable[[], object]]], int]) -> None:
     """Let servers die while they place an order: it is placed or it is not, and who asks again is told which."""
-    placings = [shop.placing() for _ in range(40)]
+    placings = [shop.placing() for _ in range(100)]
     killed = let_die(iter(placings))
     ends = shop.recover()
     assert ends["REJECTED"] >= 4, ends  # from the order's writing on: two reservations, its listings, its confirmation

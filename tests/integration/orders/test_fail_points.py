@@ -77,7 +77,8 @@ def test_paying_an_order(shop: Shop) -> None:
 
 
 def test_cancelling_an_order(shop: Shop) -> None:
-    shop.kill_at_each_statement(partial(lifecycle.cancel, shop.place()) for _ in range(20))
+    # It takes about 20 statements, and more when the dying servers contend for a stock.
+    shop.kill_at_each_statement(partial(lifecycle.cancel, shop.place()) for _ in range(100))
     ends = shop.recover()
     assert ends["CANCELLED"] >= 4  # from the decision on: two releases, and the note that they were made
     assert set(ends) == {"CONFIRMED", "CANCELLED"}
