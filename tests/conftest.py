@@ -21,7 +21,7 @@ from xdist.scheduler import LoadScopeScheduling
 from store_manager.dao import listings
 from tests.support import containers, java_options, keyspaces
 from tests.support.folders import SHARE_NODES
-from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
+from tests.support.places import SHARED_NODE_HEAP_MB, Place, lab_cluster, settings_for, store_keyspace
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -129,7 +129,8 @@ def cassandra(request: pytest.FixtureRequest, worker: int) -> Iterator[Place]:
         with containers.start_container() as (host, port):
             yield Place((host,), port, temporary=True)
     elif chosen == "embedded":
-        with lab_cluster(f"test-{worker}", 1, NETWORK.format(worker % 10), java_options.DISPOSABLE) as cluster:
+        network = NETWORK.format(worker % 10)
+        with lab_cluster(f"test-{worker}", 1, network, java_options.DISPOSABLE, SHARED_NODE_HEAP_MB) as cluster:
             yield Place(tuple(cluster.addresses), temporary=True)
     else:
         host, _, port_text = chosen.partition(":")

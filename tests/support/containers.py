@@ -13,6 +13,7 @@ from testcontainers.core.config import testcontainers_config as config
 
 from store_manager.lab.nodes import FEWER_OVERHEAD_SAMPLES
 from tests.support import java_options
+from tests.support.places import SHARED_NODE_HEAP_MB
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -73,7 +74,7 @@ def start_container(**variables: str) -> Iterator[tuple[str, int]]:
     container = CassandraContainer(CASSANDRA_IMAGE)
     # Published on the loopback address only: nobody else on the network may reach a database without a password.
     container.ports = {f"{container.CQL_PORT}/tcp": (LOOPBACK,)}  # type: ignore[dict-item]  # docker takes it so
-    container.with_env("CASSANDRA_DC", DATA_CENTER).with_env("MAX_HEAP_SIZE", "512M")
+    container.with_env("CASSANDRA_DC", DATA_CENTER).with_env("MAX_HEAP_SIZE", f"{SHARED_NODE_HEAP_MB}M")
     container.with_env("JVM_EXTRA_OPTS", " ".join(OPTIONS)).with_envs(**variables)
     with container:
         port = container.get_docker_client().port(container.get_container_id(), container.CQL_PORT)

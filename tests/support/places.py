@@ -12,7 +12,7 @@ import pytest
 
 from store_manager.database.connections import Database, connect
 from store_manager.lab import lifecycle
-from store_manager.lab.clusters import Cluster
+from store_manager.lab.clusters import DEFAULT_HEAP_MB, Cluster
 from store_manager.models import MODELS
 from store_manager.schema import syncs
 from store_manager.services.common import upgrades
@@ -27,6 +27,8 @@ if TYPE_CHECKING:
     from store_manager.schema.steps import Step
 
 LAB = Path(__file__).parents[2] / ".lab"
+SHARED_NODE_HEAP_MB = 1024
+"""The node of a worker keeps the keyspaces of all its test files. Each takes about 20 MB of heap, even when empty."""
 
 
 @dataclass(frozen=True)
@@ -39,12 +41,14 @@ class Place:
 
 
 @contextmanager
-def lab_cluster(name: str, nodes: int, network: str, options: tuple[str, ...] = ()) -> Iterator[Cluster]:
+def lab_cluster(
+    name: str, nodes: int, network: str, options: tuple[str, ...] = (), heap_mb: int = DEFAULT_HEAP_MB
+) -> Iterator[Cluster]:
     """A cluster of processes that has no past, and of which nothing is left afterwards.
 
     The Java `options` are for its first start only.
     """
-    cluster = Cluster(LAB, nodes, name=name, network=network, owned=True)
+    cluster = Cluster(LAB, nodes, name=name, network=network, heap_mb=heap_mb, owned=True)
     cluster.destroy()
     with java_options.given(*options):
         cluster.up()
