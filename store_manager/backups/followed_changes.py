@@ -15,6 +15,7 @@ from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK
 from store_manager.models.orders import PENDING
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.batches import records
+from store_manager.services.common import parallel
 from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
@@ -78,8 +79,8 @@ class FollowedChanges:
                     others = {*change_log.scopes_of(one["kind"], one.get("made_by")), str(one["key"])} - scopes
                     self._want(others, one["key"], one["position"])
                 yield partition, rows
-        for key, first in self._starts.items():
-            yield key[:3], self._read_new(key, first)
+        for key, rows in parallel.read_each(lambda key: self._read_new(key, self._starts[key]), self._starts):
+            yield key[:3], rows
 
     def _read_new(self, key: tuple[Any, ...], start: str | None) -> list[RowCopy]:
         return [row for row in self._copier.read(key, start=start) if row.written_us >= self._base.complete_until_us]

@@ -27,6 +27,7 @@ from store_manager.models.journal import SHARDS as JOURNAL_SHARDS
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import FLAGGED, STATUSES_LISTED_APART, Order, OrderRow
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
+from store_manager.services.common import parallel
 from store_manager.services.documents.intents import INVOICING, REVALUING
 from store_manager.services.events import feed, watermark
 from store_manager.services.indexes import periods
@@ -98,8 +99,8 @@ class IncrementCopy(StoreCopy):
     # What may have changed
 
     def _read_intents(self, *scopes: str) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
-        for key in product(scopes, self._days, range(intents.INTENTS.shards)):
-            yield key, list(self._tables["order_intents"].read(key, start=self._start))
+        keys = product(scopes, self._days, range(intents.INTENTS.shards))
+        return parallel.read_each(lambda key: list(self._tables["order_intents"].read(key, start=self._start)), keys)
 
     def _list_intents(self, *scopes: str) -> Iterator[dict[str, Any]]:
         return (row.values for _, rows in self._read_intents(*scopes) for row in rows)
@@ -176,8 +177,10 @@ class IncrementCopy(StoreCopy):
             scopes = {"orders": ORDER_SCOPES, "consignments": (CONSIGNING,), "invoice_pins": (INVOICING,)}.get(
                 table, ()
             )
-            for key in self._keys[table] | {(one,) for one in self._list_subjects(*scopes)}:
-                self._on_progress(table, done := done + len(self._copy_again(table, *key)))
+            keys = self._keys[table] | {(one,) for one in self._list_subjects(*scopes)}
+            for key, rows in parallel.read_each(self._tables[table].find, keys):
+                self._add(table, key, rows, replaces=True)
+                self._on_progress(table, done := done + len(rows))
             return
         for key, rows in self._read_added(table):
             self._writer.add(table, key, rows)
@@ -189,7 +192,9 @@ class IncrementCopy(StoreCopy):
             "order_intents": lambda: self._read_intents(*{*watermark.SCOPES, *announced}),
             "changes": self._changes.read,
             "journal": self._read_journal,
-            "stock_ledger": lambda: (((key,), self._read_drained(key)) for key in list(self._stocks)),
+            "stock_ledger": lambda: parallel.read_each(
+                lambda key: self._read_drained(*key), [(one,) for one in self._stocks]
+            ),
             "invoices": self._read_invoices,
         }
         return readers[table]()

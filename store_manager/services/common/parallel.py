@@ -5,13 +5,15 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import copy_context
-from functools import cache
+from functools import cache, partial
+from itertools import islice
 from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
 T = TypeVar("T")
+ResultT = TypeVar("ResultT")
 
 THREADS = 256
 """Enough for 64 `HTTP_THREADS`: each request runs at most four parts beside the one in its own thread."""
@@ -41,6 +43,13 @@ def run_each(function: Callable[[T], object], items: Sequence[T], *, at_once: in
             function(item)
 
     run(*[work] * max(1, min(at_once, len(items))), pool=pool)
+
+
+def read_each(read: Callable[[T], ResultT], items: Iterable[T], at_once: int = 8) -> Iterator[tuple[T, ResultT]]:
+    """Yield each item with its result, in order. Only `at_once` results are read together and held in memory."""
+    waiting = iter(items)
+    while some := list(islice(waiting, at_once)):
+        yield from zip(some, run(*(partial(read, item) for item in some)), strict=True)
 
 
 def run_in_background(function: Callable[[], Any]) -> None:

@@ -74,3 +74,16 @@ def test_nobody_waits_for_what_runs_in_the_background() -> None:
     assert not is_done.is_set()
     is_awaited.set()
     assert is_done.wait(10)
+
+
+def test_many_items_are_read_a_few_together_and_none_far_ahead() -> None:
+    meeting, asked = threading.Barrier(3, timeout=10), []
+
+    def double(number: int) -> int:
+        asked.append(number)
+        meeting.wait()
+        return 2 * number
+
+    results = parallel.read_each(double, range(6), at_once=3)
+    assert (next(results), sorted(asked)) == ((0, 0), [0, 1, 2])
+    assert list(results) == [(1, 2), (2, 4), (3, 6), (4, 8), (5, 10)]
