@@ -26,7 +26,7 @@ class GoodsRule(StrEnum):
     """A rule that the goods of every history have to keep."""
 
     LEDGER = "the movements of a stock add up to its units and its value, and neither is ever negative"
-    AVERAGE = "units leave a stock at its average cost"
+    AVERAGE = "units leave a stock at its average cost, or go back to their supplier at their order's cost"
     IMPORTED = "an acknowledged line of an import is one product, with its stock"
     SOLD = "a sale takes its units once at its till's location, and a rejected sale puts back what it took"
     TAKEN_BACK = "a return brings its share of the sale's value to the location of its till"
@@ -68,7 +68,7 @@ class Lot:
 
 
 class Move(NamedTuple):
-    """A movement that changed the units on hand or their value."""
+    """A movement that changed the units on hand or their value. Its lot is without a correction of the value."""
 
     product_id: str
     location: str
@@ -106,7 +106,7 @@ def list_moves(goods: Goods) -> defaultdict[str | None, list[Move]]:
     moves = defaultdict[str | None, list[Move]](list)
     for stock in goods.stocks:
         for row in sorted(stock["movements"], key=itemgetter("version")):
-            if (lot := _lot(row, "delta", "value_delta")) != Lot():
+            if (lot := _lot(row, "delta", "value_delta") - _correction(row)) != Lot():
                 move = Move(stock["product_id"], stock["location"], row["reason"], lot, row["note"])
                 moves[row["order_id"] or row["consignment_id"]].append(move)
     return moves
@@ -122,6 +122,10 @@ def _cents(amount: str | None, times: int = 1) -> int:
 
 def _lot(row: Json, units: str = "quantity", value: str = "value") -> Lot:
     return Lot(row[units], _cents(row[value]))
+
+
+def _correction(row: Json) -> Lot:
+    return Lot(0, _cents(row["correction_value"]))
 
 
 def _sum(lots: Iterable[Lot]) -> Lot:
@@ -142,9 +146,15 @@ def _check_ledger(stock: Json, goods: Goods) -> Iterator[Found]:
     rows = sorted(stock["movements"], key=itemgetter("version"))
     for row in rows:
         lot = _lot(row, "delta", "value_delta")
-        goes_to_supplier = "purchase_order_id" in goods.documents.get(row["consignment_id"], {})  # at its order's cost
-        if lot.units < 0 and not goes_to_supplier:
-            yield from _compare(GoodsRule.AVERAGE, f"{subject}, version {row['version']}", -lot, held.part(-lot.units))
+        own = lot - _correction(row)
+        expected = (lot if lot.units >= 0 else -held.part(-lot.units)), Lot()
+        if lot.units < 0 and "purchase_order_id" in goods.documents.get(row["consignment_id"], {}):
+            # The supplier's credit leaves the stock, unless no unit stays or the stock is worth less.
+            left = held + own
+            expected = (own, Lot()) if left.units and left.cents >= 0 else (expected[0], expected[0] - own)
+        yield from _compare(
+            GoodsRule.AVERAGE, f"{subject}, version {row['version']}", (lot, _correction(row)), expected
+        )
         held += lot
         if held.units < 0 or held.cents < 0 or (held.cents and not held.units):
             yield GoodsRule.LEDGER, subject, f"has {held} at version {row['version']}"
@@ -311,7 +321,7 @@ def _check_chain(history: History, moves: dict[str | None, list[Move]]) -> Itera
         line = lines[product["sku"].lower()]
         expected[product["product_id"]] = _first_count(line["initial_quantity"], line["cost"])
     for stock in goods.stocks:
-        found[stock["product_id"]] += _lot(stock)
+        found[stock["product_id"]] += _lot(stock) - _sum(map(_correction, stock["movements"]))
         if first_count := goods.first_counts.get(stock["product_id"]):
             expected[stock["product_id"]] += _first_count(*first_count)
     for document in goods.documents.values():

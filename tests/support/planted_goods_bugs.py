@@ -48,6 +48,10 @@ def act_by_script(checkout, new_client):
     client.refund(order_id, checkout.product_id, main_till)
     with stocks_seem_sufficient():
         checkout.sell(client, main_till, 2, CASH, more=(stockroom.scarce_id, SCARCE_UNITS))
+    stockroom.dispatch(client, OperationKind.PURCHASE, order | {"items": items(1, unit_cost="900")})
+    make_step("arrivals", items=items(1))
+    checkout.sell(client, main_till, 1, CASH, more=(stockroom.scarce_id, 1))
+    make_step("returns", items=items(1))  # for more than the whole scarce stock is now worth
     stockroom.import_products(client, Random(1))
     checkout.sell(client, main_till, 1, CASH, more=stockroom.imported.pop())
 

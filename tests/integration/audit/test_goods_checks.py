@@ -33,6 +33,10 @@ def movement(found, reason):
     return next(row for stock in found.stocks for row in stock["movements"] if row["reason"] == reason)
 
 
+def corrected_movement(found):
+    return next(row for stock in found.stocks for row in stock["movements"] if row["correction_value"])
+
+
 def transfer(found):
     return next(one for one in found.documents.values() if "transfer_id" in one)
 
@@ -49,6 +53,8 @@ FAULTS = [
     (lambda found: add_a_cent(found.stocks[0], "value"), GoodsRule.LEDGER),
     (lambda found: found.stocks[0].update(reserved=1), GoodsRule.LEDGER),
     (lambda found: add_a_cent(movement(found, "FULFILLED"), "value_delta"), GoodsRule.AVERAGE),
+    (lambda found: add_a_cent(corrected_movement(found), "value_delta"), GoodsRule.AVERAGE),
+    (lambda found: movement(found, "FULFILLED").update(correction_value="0.01"), GoodsRule.AVERAGE),
     (lambda found: found.imported.pop(), GoodsRule.IMPORTED),
     (lambda found: found.imported.append(found.imported[0]), GoodsRule.IMPORTED),
     (lambda found: found.stocks.pop(), GoodsRule.IMPORTED),
