@@ -158,8 +158,7 @@ def write_off(user_id: UUID, amount: Decimal, note: str | None = None, key: Idem
     """
     locations.require_allowed(MAIN)
     known, name = _get_for_amount(user_id), f"write-off {key.resource_id if key else uuid4()}"
-    if key and card_rows.find_operation(known.card_id, name):
-        key.mark_replayed()
+    first = card_rows.find_operation(known.card_id, name) if key else None
 
     def build(account: GiftCard) -> CardOperation:
         _require_owed(account, amount)
@@ -170,6 +169,8 @@ def write_off(user_id: UUID, amount: Decimal, note: str | None = None, key: Idem
         key.require_same_caller(done.made_by)
     if (done.owed, done.note) != (amount, note):
         raise KeyReused("This idempotency key was used for another write-off; use a new key.")
+    if key and first:
+        key.mark_replayed()
     return gift_cards.get(known.card_id)
 
 

@@ -68,6 +68,7 @@ def test_money_that_is_given_up_is_replayed_only_for_its_caller(tills, kind):
         path, body = f"/users/{user_id}/account/write-offs", {"amount": "0.01"}
     first, other, again = (till.post(path, json=body, headers={"Idempotency-Key": "1001"}) for till in tills)
     assert (other.status_code, other.json.get("code")) == (422, "IDEMPOTENCY_KEY_REUSED")
+    assert REPLAYED not in other.headers
     assert (again.json, again.headers[REPLAYED]) == (first.json, "true")
 
 
