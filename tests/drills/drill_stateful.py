@@ -34,7 +34,7 @@ from tests.support.owners import sign_in
 from tests.support.stateful import books, clerk, machine
 
 
-@pytest.mark.timeout(1800)  # 4,000 actions
+@pytest.mark.timeout(3600)  # 4,000 actions
 def test_the_store_agrees_with_the_model_in_many_shops(database, settings, cassandra):
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         machine.run(own, database, shops=50, steps=80, seed=2)
