@@ -110,6 +110,9 @@ def _convert_schema(schema: Json) -> Json:
             converted[{"x-nullable": "nullable", "x-example": "example"}.get(word, word)] = value
     if converted.get("nullable") and "enum" in converted:  # `nullable` alone does not widen an `enum`
         converted["enum"] = [*converted["enum"], None]
+    if converted.get("nullable") and "allOf" in converted:  # nor a reference
+        null = {"type": converted.pop("type"), "nullable": converted.pop("nullable"), "enum": [None]}
+        converted["anyOf"] = [*converted.pop("allOf"), null]
     return converted
 
 

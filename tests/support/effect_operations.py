@@ -23,7 +23,7 @@ JSON_TYPES = {"string": str, "integer": int, "number": int | float, "boolean": b
 
 def find_model(schema):
     """Return the named schema to which this one refers, or None."""
-    reference = schema.get("allOf", [schema])[0].get("$ref")
+    reference = schema.get("allOf", schema.get("anyOf", [schema]))[0].get("$ref")
     return reference and DOCUMENT["components"]["schemas"][reference.rpartition("/")[2]]
 
 
@@ -52,7 +52,7 @@ OPERATIONS = dict(list_operations())
 def list_undocumented(value, schema, path="response"):
     """Yield where a value has a null, a type or a gap that a client generated from the schema does not expect."""
     if value is None:
-        if not schema.get("nullable"):
+        if not any(one.get("nullable") for one in schema.get("anyOf", [schema])):
             yield f"{path} is null"
         return
     schema = find_model(schema) or schema

@@ -31,6 +31,14 @@ def test_null_is_allowed_where_a_response_has_it(document):
     assert (outcome["nullable"], outcome["enum"][-1]) == (True, None)
 
 
+@pytest.mark.parametrize(("name", "field"), [("Order", "points_rule"), ("DeviceLink", "first_page")])
+def test_an_object_that_may_be_null_allows_null_beside_its_reference(document, name, field):
+    as_json_schema = to_json_schema(document)
+    schema = as_json_schema["components"]["schemas"][name]["properties"][field]
+    validator = Draft4Validator(as_json_schema)
+    assert [not any(validator.descend(value, schema)) for value in (None, {})] == [True, False]
+
+
 def test_only_operations_that_need_a_key_ask_for_one(document):
     assert [document["paths"][path]["get"]["security"] for path in ("/livez", "/orders")] == [[], [{"accessKey": []}]]
 
@@ -49,11 +57,16 @@ def test_whatever_may_be_null_has_a_type(document):
     assert [path for path, schema in find_schemas(document) if schema.get("nullable") and "type" not in schema] == []
 
 
-def test_every_example_fits_its_schema(document):
-    as_json_schema = deepcopy(document)
-    for _, schema in find_schemas(as_json_schema):
+def to_json_schema(document):
+    converted = deepcopy(document)
+    for _, schema in find_schemas(converted):
         if schema.get("nullable"):
             schema["type"] = [schema.get("type"), "null"]
+    return converted
+
+
+def test_every_example_fits_its_schema(document):
+    as_json_schema = to_json_schema(document)
     validator = Draft4Validator(as_json_schema, format_checker=FormatChecker(["date", "uuid", "email"]))
     examples = [(path, schema) for path, schema in find_schemas(as_json_schema) if "example" in schema]
     misfits = [
