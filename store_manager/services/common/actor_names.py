@@ -34,6 +34,12 @@ def names_in(text: str) -> list[str]:
     return [name for name in parts.groups() if name] if parts else [text]
 
 
+def caller_in(text: str) -> str:
+    """Return who has sent the request of a signature."""
+    parts = _TWO_NAMES.fullmatch(text)
+    return parts["sent_by"] or parts["name"] if parts else text
+
+
 def has_mark(name: str) -> bool:
     """Tell whether a name could pass for the signature of two people."""
     return _MARK.search(name) is not None

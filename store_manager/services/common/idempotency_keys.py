@@ -18,7 +18,7 @@ from uuid import UUID, uuid5
 
 from store_manager import clocks
 from store_manager.errors import KeyInUse, KeyReused, KeySpent
-from store_manager.services.common import texts
+from store_manager.services.common import actor_names, texts
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -79,13 +79,13 @@ class IdempotencyKey:
         `by` is the name of the first caller if the row has it, for digests that were stored without an owner.
         """
         body_digest, _, owner = (digest or "").partition(":")
-        self._require_owner(owner or _hash_name(by))
+        self._require_owner(owner or _hash_caller(by))
         if digest is None or body_digest != self.body_digest:
             raise KeyReused("This idempotency key was used for another request; use a new key.")
 
     def require_same_caller(self, by: str | None) -> None:
         """Raise `KeyReused` unless this caller may repeat what `by` did. For rows that store no digest."""
-        self._require_owner(_hash_name(by))
+        self._require_owner(_hash_caller(by))
 
     def _require_owner(self, owner: str) -> None:
         if self.owner and owner not in ("", self.owner):
@@ -108,6 +108,10 @@ def owner_of(key: str, caller_name: str | None) -> str:
     waiting sales after a colleague has signed in.
     """
     return "" if _UNIQUE.search(key) else _hash_name(caller_name)
+
+
+def _hash_caller(signature: str | None) -> str:
+    return _hash_name(signature and actor_names.caller_in(signature))
 
 
 def _hash_name(name: str | None) -> str:

@@ -31,9 +31,7 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
     if card.account_of:
         raise GiftCardNotFound("This card is a customer's account. Write its debt off instead.")
     if key and (first := card_rows.find_operation(card_id, operation)):
-        key.require_same_caller(first.made_by)
-        if first.note != note:
-            raise KeyReused("This idempotency key was used for another void; use a new key.")
+        _require_same_void(first, key, note)
         key.mark_replayed()
     elif card.owed <= 0:
         raise InsufficientBalance("There is nothing to void.", balance=str(card.balance))
@@ -47,7 +45,9 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
         gift_cards.require_as_approved(card_id)
         return CardOperation(kind=VOID, amount=-present.balance, note=note)
 
-    card_bookings.apply_and_book(card, operation, build)
+    done = card_bookings.apply_and_book(card, operation, build).operation
+    if key:  # another request may have used the key since it was looked for
+        _require_same_void(done, key, note)
     return gift_cards.get(card_id)
 
 
@@ -64,6 +64,12 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> GiftC
     if not any(one.kind == VOID for one in ends):
         raise InsufficientBalance("The card holds no unpaid money of this sale.", balance=str(card.balance))
     return gift_cards.get(card_id)
+
+
+def _require_same_void(first: CardOperation, key: IdempotencyKey, note: str | None) -> None:
+    key.require_same_caller(first.made_by)
+    if first.note != note:
+        raise KeyReused("This idempotency key was used for another void; use a new key.")
 
 
 def _list_held_loads(card: GiftCard) -> list[CardOperation]:

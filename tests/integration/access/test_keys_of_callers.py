@@ -1,5 +1,6 @@
 """One caller's idempotency key is never a replay for another, and stored keys survive an upgrade."""
 
+from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
 
 import pytest
@@ -8,6 +9,7 @@ from store_manager.app import create_app
 from store_manager.errors import FieldError
 from store_manager.http import requests
 from store_manager.http.operations import REPLAYED
+from store_manager.services.money import card_bookings
 from tests.support import shops
 from tests.support.owners import sign_in
 
@@ -70,6 +72,22 @@ def test_money_that_is_given_up_is_replayed_only_for_its_caller(tills, kind):
     assert (other.status_code, other.json.get("code")) == (422, "IDEMPOTENCY_KEY_REUSED")
     assert REPLAYED not in other.headers
     assert (again.json, again.headers[REPLAYED]) == (first.json, "true")
+
+
+def test_of_two_voids_with_one_key_at_once_the_later_is_refused(tills, monkeypatch):
+    card = tills[0].post("/gift-cards").json
+    sale = {"gift_cards": [{"code": card["code"], "amount": "9.00"}], "payments": [{"method": "CARD"}]}
+    tills[0].post("/sales", json=sale)
+    void = {"path": f"/gift-cards/{card['card_id']}/voids", "json": {}, "headers": {"Idempotency-Key": "1001"}}
+
+    def let_a_colleague_come_first(*arguments):
+        monkeypatch.undo()
+        with ThreadPoolExecutor() as pool:
+            assert pool.submit(tills[1].post, **void).result().json["balance"] == "0.00"
+        return card_bookings.apply_and_book(*arguments)
+
+    monkeypatch.setattr(card_bookings, "apply_and_book", let_a_colleague_come_first)
+    assert tills[0].post(**void).json.get("code") == "IDEMPOTENCY_KEY_REUSED"
 
 
 def test_a_colleague_can_send_a_waiting_sale_again_under_its_uuid(tills):

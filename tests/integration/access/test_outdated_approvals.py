@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from store_manager.app import create_app
+from tests.support import shops
 from tests.support.staff import PIN, Team
 
 
@@ -13,7 +14,7 @@ class Till:
 
     def __init__(self, team):
         self.clerk, self.manager_id = team.till_of(team.add("Ada")), team.add("Max", "manager")
-        self.product_id = team.product(999)
+        self.owner, self.product_id = team.owner, team.product(999)
 
     def items(self, quantity, **more):
         return {"items": [{"product_id": self.product_id, "quantity": quantity}], **more}
@@ -64,6 +65,23 @@ def test_an_approved_payout_does_not_cover_what_was_loaded_since(till):
     assert pay_all().json.get("code") == "APPROVAL_INVALID"
     assert pay_part().json["amount"] == "2.00"
     assert approve({"method": "CASH"})().json["amount"] == "8.00"
+
+
+def test_an_approved_void_belongs_to_the_key_of_the_clerk(till):
+    card = till.clerk.post("/gift-cards").json
+    load = {"gift_cards": [{"code": card["code"], "amount": "5.00"}], "payments": [{"method": "CARD"}]}
+    till.clerk.post("/sales", json=load)
+    void = till.approve("POST", f"/gift-cards/{card['card_id']}/voids", {}, **{"Idempotency-Key": "1001"})
+    assert [void().json.get("balance") for _ in range(2)] == ["0.00", "0.00"]
+
+
+def test_an_approved_write_off_belongs_to_the_key_of_the_clerk(till):
+    user_id = str(shops.new_user().user_id)
+    till.owner.put(f"/users/{user_id}/account", json={"limit": "1000.00"})
+    till.owner.post("/sales", json=till.items(1, user_id=user_id, payments=[{"method": "STORE_ACCOUNT"}]))
+    path = f"/users/{user_id}/account/write-offs"
+    write_off = till.approve("POST", path, {"amount": "1.00"}, **{"Idempotency-Key": "1001"})
+    assert [write_off().json.get("limit") for _ in range(2)] == ["999.00", "999.00"]
 
 
 @pytest.mark.parametrize(("action", "body", "left"), [("voids", {}, "0.00"), ("code", None, "310.00")])
