@@ -45,8 +45,11 @@ Whoever has this sheet can read the backups. Without it, nobody can.
 4. Answer its questions:
 {answers}
 5. Scan the second QR code with a tablet, and choose a new PIN.
-6. Enrol each other tablet again. Open the till on every tablet.
-7. In the back office, open "After a restore", and apply the records.
+6. In "Staff and devices", give new PINs, and enrol the other tablets again.
+7. Open the till on every tablet.
+8. Enter the deliveries since the backup again.
+9. In the back office, open "After a restore", and apply the records.
+10. Put your own lines, such as SMTP_HOST, back into .env, and restart.
 """
 
 
