@@ -19,6 +19,7 @@ from uuid import UUID
 from store_manager.audit.claims import PRODUCTS, USERS
 from store_manager.backups.consignments import CopiedConsignments
 from store_manager.backups.errors import BackupFailed
+from store_manager.backups.undos import Undos
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
 from store_manager.models.order_money import Entry
@@ -77,6 +78,7 @@ class StoreCopy:
         self._stale_orders: set[UUID] = set()
         self._stale_cards: set[UUID] = set()
         self._consignments = CopiedConsignments(self._is_recent)
+        self._undos = Undos(tables.get("order_intents"))
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
             "shifts": self._note_shift,
@@ -193,8 +195,9 @@ class StoreCopy:
             self._stale_cards = self._find_short_cards()
             for stock_id in self._find_short_stocks():
                 self._copy_stock(stock_id)
-            for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
-                self._copy_stock(stock_id)
+            for source in (self._consignments, self._undos):
+                for stock_id in source.find_stale_stocks(lambda key: self._stocks[key].version):
+                    self._copy_stock(stock_id)
             if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):
                 return
         raise BackupFailed("The copy did not catch up with the store. Run `store-manager audit`, then try again")

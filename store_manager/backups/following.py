@@ -7,13 +7,11 @@ rows replaces its earlier copy. The rows of the other tables are only added.
 from __future__ import annotations
 
 from collections import defaultdict
-from datetime import timedelta
 from functools import partial
 from itertools import chain, product
 from typing import TYPE_CHECKING, Any
 
-from store_manager import clocks
-from store_manager.backups import followed_changes, tables
+from store_manager.backups import followed_changes, recent_intents, tables
 from store_manager.backups.copying import CopiedStock, StoreCopy
 from store_manager.dao import consignments, intents, journal, listings, orders, shifts
 from store_manager.dao.copies import TableCopier
@@ -75,8 +73,7 @@ class IncrementCopy(StoreCopy):
         )
         writer.manifest.kept_tables = sorted(FOLLOWED | tables.SUMS)
         self._base, self._start = base, listings.time_of(base.complete_until)
-        first, last = base.complete_until.date(), (clocks.now() + timedelta(hours=1)).date()
-        self._days = [first + timedelta(days=number) for number in range((last - first).days + 1)]
+        self._days = recent_intents.list_days_since(base.complete_until)
         self._first_shifts = dict(base.open_shifts)
         self._keys: defaultdict[str, set[tuple[Any, ...]]] = defaultdict(set)
         self._late_bookings: set[str] = set()
@@ -99,8 +96,7 @@ class IncrementCopy(StoreCopy):
     # What may have changed
 
     def _read_intents(self, *scopes: str) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
-        keys = product(scopes, self._days, range(intents.INTENTS.shards))
-        return parallel.read_each(lambda key: list(self._tables["order_intents"].read(key, start=self._start)), keys)
+        return recent_intents.read(self._tables["order_intents"], scopes, self._base.complete_until)
 
     def _list_intents(self, *scopes: str) -> Iterator[dict[str, Any]]:
         return (row.values for _, rows in self._read_intents(*scopes) for row in rows)

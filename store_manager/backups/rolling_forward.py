@@ -39,13 +39,7 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
     recent = sorted(filter(None, map(orders.find, order_ids)), key=attrgetter("head.created_at"))
     decided = [order for order in recent if order.head.status != PENDING]
-    by_stock = defaultdict(list)
-    for order in decided:
-        for product_id in order.stock_demand:
-            by_stock[StockPlace(product_id, order.location)].append(order)
-    for place, of_stock in by_stock.items():
-        stock_replay.follow_orders(place, of_stock)
-    for order in decided:
+    for order in _follow_in_stocks(decided):
         _follow_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
     books = [one for order in decided for one in effects.books_of(order)]
@@ -55,6 +49,25 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     for order in recent:
         if not order.head.settled:
             finishing.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
+
+
+def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
+    """Take the units of these orders, and return the orders with the values that have left the stocks.
+
+    A stock may lack a delivery that changed its cost. The order then gets the stock's value, so that the books agree.
+    """
+    by_stock, taken = defaultdict(list), defaultdict(list)
+    for order in oldest_first:
+        for product_id in order.stock_demand:
+            by_stock[StockPlace(product_id, order.location)].append(order)
+    for place, of_stock in by_stock.items():
+        for move, left in stock_replay.follow_orders(place, of_stock).values:
+            taken[move.order.head.order_id].append((move, left))
+    valued = [stock_replay.with_values(order, taken[order.head.order_id]) for order in oldest_first]
+    for stored, order in zip(oldest_first, valued, strict=True):
+        if order.head.stock_values != stored.head.stock_values:
+            orders.replace_stock_values(stored, order.head.stock_values)  # nobody else writes during a restore
+    return valued
 
 
 def _follow_returns_and_cards(order: Order) -> None:

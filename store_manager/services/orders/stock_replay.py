@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING
 from uuid import uuid5
 
 from store_manager.dao import stocks
-from store_manager.models.orders import PENDING, REJECTED, SALE_STATUSES
+from store_manager.models.orders import FULFILMENT, PENDING, REJECTED, SALE_STATUSES
 from store_manager.models.stocks import HELD
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from decimal import Decimal
     from uuid import UUID
 
@@ -53,6 +54,14 @@ def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing
             # A sale that took its units at once does it in two writes here, with the same movements.
             _follow_reservation(order, product_id, None, followed, finds_missing=finds_missing)
     return followed
+
+
+def with_values(order: Order, taken: Iterable[tuple[effects.Move, dict[UUID, Decimal]]]) -> Order:
+    """Return the order with the values that its moves took from the restored stocks, whose cost may be another."""
+    values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
+    for move, left in taken:
+        values.setdefault(move.handover.version if move.handover else FULFILMENT, {}).update(left)
+    return order.replace(stock_values=values)
 
 
 def _follow_reservation(

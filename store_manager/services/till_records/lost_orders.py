@@ -16,7 +16,7 @@ from store_manager.dao import conditional, orders, products, users
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import Conflict, Contended
 from store_manager.models.gift_cards import GIFT_CARD, CardOperation
-from store_manager.models.orders import FLAGGED, FULFILMENT, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
+from store_manager.models.orders import FLAGGED, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
 from store_manager.models.stocks import StockPlace
 from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
 from store_manager.services.indexes import change_log, order_listings, sales_sums
@@ -29,7 +29,6 @@ from store_manager.services.till_records import lost_cards, lost_postings
 
 if TYPE_CHECKING:
     from datetime import datetime
-    from decimal import Decimal
 
     from store_manager.services.till_records.records import Record
 
@@ -134,18 +133,16 @@ def _write(original: Order, restored_at: datetime) -> Order:
 
 def _move_units(order: Order, restored_at: datetime) -> set[str]:
     """Let the stocks follow the order. Units that they lack are booked as found, as for an offline sale."""
-    values: dict[int, dict[UUID, Decimal]] = {}
-    remarks = set()
+    taken, remarks = [], set()
     for product_id in order.stock_demand:
         followed = stock_replay.follow_orders(StockPlace(product_id, order.location), [order], finds_missing=True)
-        for move, left in followed.values:
-            version = move.handover.version if move.handover else FULFILMENT
-            values.setdefault(version, dict(order.head.stock_values.get(version, {}))).update(left)
+        taken += followed.values
         if followed.has_found:
             remarks.add(STOCK_FOUND)
-    if values:
-        orders.mark_settled(order, values)
-        order = order.replace(stock_values=dict(order.head.stock_values) | values)
+    if taken:
+        valued = stock_replay.with_values(order, taken)
+        orders.mark_settled(order, valued.head.stock_values)
+        order = valued
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:
             move.apply()

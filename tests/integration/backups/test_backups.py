@@ -24,9 +24,10 @@ from store_manager.backups.generations import Retention
 from store_manager.backups.targets import Target
 from store_manager.dao import copies, metadata, orders
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
+from store_manager.models.order_values import value_goods
 from store_manager.models.parties import Party
 from store_manager.services.access import devices, keys, staff
-from store_manager.services.batches import column_choices
+from store_manager.services.batches import column_choices, runs
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.customers import users
@@ -141,6 +142,37 @@ def sales_between_all_tables(shop):
     yield RESTORED
     assert shop.state() == (12, 0, 8 * UNIT, 8)
     assert orders.find(too_late) is None
+
+
+@story
+def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
+    goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
+    yield "orders"
+    balances.adjust(goods, {"delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")})
+    sold = sales.sell(Basket([Item(goods, 3)], "CAD"), [CASH], shop.till).head.order_id
+    handovers.return_items(sold, [ReturnedItem(goods, 1)], till=shop.till)
+    paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
+    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    handovers.hand_over(paid, [Item(goods, 2)])
+    with crashes.crash_in(orders, "mark_settled"):
+        handovers.hand_over(paid, [Item(goods, 1)])
+    yield RESTORED
+    assert held(goods) == (5, "5.00")
+    assert [value_goods(orders.find(one))[goods].value for one in (sold, paid)] == [2, 3]
+
+
+@story
+def a_delivery_of_which_goods_were_sold_is_undone_after_its_stock_was_read(shop):
+    goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
+    line = {"product_id": goods, "delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")}
+    batch_id = runs.run("adjustments", [line]).head.batch_id
+    sold = sales.sell(Basket([Item(goods, 2)], "CAD"), [CASH], shop.till).head.order_id
+    yield "orders"
+    runs.undo(batch_id)
+    yield RESTORED
+    assert (held(goods), value_goods(orders.find(sold))[goods].value) == ((8, "8.00"), 2)
+    runs.undo(batch_id)  # the batch was read before its undo
+    assert held(goods) == (8, "8.00")
 
 
 @story
