@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.dao.copies import TableCopier
+    from store_manager.models.stocks import StockId
 
 
 class Undos:
@@ -29,7 +30,7 @@ class Undos:
     def __init__(self, intent_copier: TableCopier | None) -> None:
         self._copier, self._since = intent_copier, clocks.now() - clocks.USUAL_SKEW
         self._order_ids: set[UUID] = set()
-        self._stock_ids: set[UUID] = set()
+        self._stock_ids: set[StockId] = set()
 
     def find_stale_stocks(self, copied_version: Callable[[UUID], int]) -> list[UUID]:
         """Return the stocks whose copy lacks such an undo. Call it after the orders were read."""
@@ -40,7 +41,7 @@ class Undos:
             self._stock_ids |= {stock_id_of(one, order.location) for one in order.stock_demand}
         return [one for one in self._stock_ids if self._has_undo_after(one, copied_version(one))]
 
-    def _has_undo_after(self, stock_id: UUID, version: int) -> bool:
+    def _has_undo_after(self, stock_id: StockId, version: int) -> bool:
         newest_first = balances.read_back(stocks.find(stock_id), since=self._since)
         later = takewhile(lambda one: one.sequence > version, newest_first)
         return any(Flow.COST_OF_SALES in one.flows for one in later)
