@@ -195,9 +195,11 @@ class StoreCopy:
             self._stale_cards = self._find_short_cards()
             for stock_id in self._find_short_stocks():
                 self._copy_stock(stock_id)
-            for source in (self._consignments, self._undos):
-                for stock_id in source.find_stale_stocks(lambda key: self._stocks[key].version):
-                    self._copy_stock(stock_id)
+            for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
+                self._copy_stock(stock_id)
+            for stock_id, corrected in self._undos.find_stale(lambda key: self._stocks[key].version).items():
+                self._copy_stock(stock_id)
+                self._stale_orders |= corrected
             if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):
                 return
         raise BackupFailed("The copy did not catch up with the store. Run `store-manager audit`, then try again")

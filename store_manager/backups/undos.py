@@ -5,6 +5,7 @@ An undo writes its movement, then an intent for each order, then the order. So t
 
 from __future__ import annotations
 
+from collections import defaultdict
 from itertools import takewhile
 from typing import TYPE_CHECKING
 
@@ -30,16 +31,19 @@ class Undos:
     def __init__(self, intent_copier: TableCopier | None) -> None:
         self._copier, self._since = intent_copier, clocks.now() - clocks.USUAL_SKEW
         self._order_ids: set[UUID] = set()
-        self._stock_ids: set[StockId] = set()
+        self._orders_of_stock: defaultdict[StockId, set[UUID]] = defaultdict(set)
 
-    def find_stale_stocks(self, copied_version: Callable[[UUID], int]) -> list[UUID]:
-        """Return the stocks whose copy lacks such an undo. Call it after the orders were read."""
+    def find_stale(self, copied_version: Callable[[UUID], int]) -> dict[StockId, set[UUID]]:
+        """Return the stocks whose copy lacks an undo, each with its corrected orders. Call it after reading orders."""
         found = recent_intents.read(self._copier, [REVALUING], self._since) if self._copier else ()
         corrected = {row.values["key"] for _, rows in found for row in rows} - self._order_ids
         self._order_ids |= corrected
         for order in orders.find_many(corrected).values():
-            self._stock_ids |= {stock_id_of(one, order.location) for one in order.stock_demand}
-        return [one for one in self._stock_ids if self._has_undo_after(one, copied_version(one))]
+            for product_id in order.stock_demand:
+                self._orders_of_stock[stock_id_of(product_id, order.location)].add(order.head.order_id)
+        return {
+            key: ids for key, ids in self._orders_of_stock.items() if self._has_undo_after(key, copied_version(key))
+        }
 
     def _has_undo_after(self, stock_id: StockId, version: int) -> bool:
         newest_first = balances.read_back(stocks.find(stock_id), since=self._since)

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
-    from store_manager.models.stocks import StockPlace
+    from store_manager.models.stocks import StockOperation, StockPlace
 
 MAX_CLOCK_SKEW = timedelta(hours=1)
 
@@ -49,7 +49,7 @@ def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing
             if key not in unmade:
                 sold_units.put_back(order, [product_id])
         elif key in found and found[key].operation_state == HELD:
-            _follow_reservation(order, product_id, found[key].held, followed, finds_missing=finds_missing)
+            _follow_reservation(order, product_id, found[key], followed, finds_missing=finds_missing)
         elif key in unmade and order.head.status in SALE_STATUSES:
             # A sale that took its units at once does it in two writes here, with the same movements.
             _follow_reservation(order, product_id, None, followed, finds_missing=finds_missing)
@@ -65,9 +65,10 @@ def with_values(order: Order, taken: Iterable[tuple[effects.Move, dict[UUID, Dec
 
 
 def _follow_reservation(
-    order: Order, product_id: UUID, held: int | None, followed: Followed, *, finds_missing: bool
+    order: Order, product_id: UUID, stored: StockOperation | None, followed: Followed, *, finds_missing: bool
 ) -> None:
     """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
+    held, seen = (stored.held, stored.order_version or 0) if stored else (None, 0)
     for move in (one.only({product_id}) for one in effects.moves_of(order)):
         units = move.units.get(product_id)
         if units is None or move.action is Action.RETURN:
@@ -78,7 +79,9 @@ def _follow_reservation(
         elif not is_placing or held != units:
             if finds_missing and is_placing and not order.handovers:
                 followed.has_found |= _find_missing(order, product_id, units - (held or 0))
-            if left := replace(move, is_known=False).apply():
+            left = replace(move, is_known=False).apply()
+            # A hand-over that the stock has seen returns the value of the last one. The order has its own.
+            if left and not (move.handover and move.handover.version <= seen):
                 followed.values.append((move, left))
 
 

@@ -176,6 +176,35 @@ def a_delivery_of_which_goods_were_sold_is_undone_after_its_stock_was_read(shop)
 
 
 @story
+def the_stock_has_some_hand_overs_of_an_order(shop):
+    goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
+    paid = placing.place(None, [Item(goods, 10)], "CAD").head.order_id
+    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    for units in (1, 5):
+        handovers.hand_over(paid, [Item(goods, units)])
+    yield "orders"
+    handovers.hand_over(paid, [Item(goods, 2)])
+    yield RESTORED
+    values = orders.find(paid).head.stock_values
+    assert [values[version][goods] for version in sorted(values)] == [1, 5, 2]
+
+
+@story
+def a_delivery_is_undone_after_its_sales_were_read(shop):
+    goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
+    line = {"product_id": goods, "delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")}
+    batch_id = runs.run("adjustments", [line]).head.batch_id
+    paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
+    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    handovers.hand_over(paid, [Item(goods, 2)])
+    yield AFTER_ORDERS
+    runs.undo(batch_id)
+    yield RESTORED
+    assert held(goods) == (8, "8.00")
+    assert [one[goods] for one in orders.find(paid).head.stock_values.values()] == [2]
+
+
+@story
 def invoices_are_issued_between_the_reads(shop):
     def issue(order_id):
         return invoices.issue(order_id, UTC, buyer=Party(**BUYER))[0]
