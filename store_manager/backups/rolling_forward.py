@@ -63,11 +63,7 @@ def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
     for place, of_stock in by_stock.items():
         for move, left in stock_replay.follow_orders(place, of_stock).values:
             taken[move.order.head.order_id].append((move, left))
-    valued = [stock_replay.with_values(order, taken[order.head.order_id]) for order in oldest_first]
-    for stored, order in zip(oldest_first, valued, strict=True):
-        if order.head.stock_values != stored.head.stock_values:
-            orders.replace_stock_values(stored, order.head.stock_values)  # nobody else writes during a restore
-    return valued
+    return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
 
 
 def _follow_returns_and_cards(order: Order) -> None:

@@ -7,7 +7,8 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 from uuid import uuid5
 
-from store_manager.dao import stocks
+from store_manager.dao import conditional, orders, stocks
+from store_manager.errors import Contended
 from store_manager.models.orders import FULFILMENT, PENDING, REJECTED, SALE_STATUSES
 from store_manager.models.stocks import HELD
 from store_manager.services.orders import effects, sold_units
@@ -15,7 +16,6 @@ from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
     from decimal import Decimal
     from uuid import UUID
 
@@ -56,12 +56,19 @@ def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing
     return followed
 
 
-def with_values(order: Order, taken: Iterable[tuple[effects.Move, dict[UUID, Decimal]]]) -> Order:
-    """Return the order with the values that its moves took from the restored stocks, whose cost may be another."""
-    values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
-    for move, left in taken:
-        values.setdefault(move.handover.version if move.handover else FULFILMENT, {}).update(left)
-    return order.replace(stock_values=values)
+def store_values(order: Order, taken: list[tuple[effects.Move, dict[UUID, Decimal]]]) -> Order:
+    """Give an order the values that its moves took from the restored stocks, whose cost may be another. Return it.
+
+    Its other values stay, also if an undo corrects them at the same time.
+    """
+    for _ in conditional.attempts():
+        values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
+        for move, left in taken:
+            values.setdefault(move.handover.version if move.handover else FULFILMENT, {}).update(left)
+        if values == order.head.stock_values or orders.replace_stock_values(order, values):
+            return order.replace(stock_values=values)
+        order = orders.find(order.head.order_id, serial=True) or order
+    raise Contended(f"Other requests kept changing order {order.number}.")
 
 
 def _follow_reservation(

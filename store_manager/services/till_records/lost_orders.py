@@ -139,10 +139,7 @@ def _move_units(order: Order, restored_at: datetime) -> set[str]:
         taken += followed.values
         if followed.has_found:
             remarks.add(STOCK_FOUND)
-    if taken:
-        valued = stock_replay.with_values(order, taken)
-        orders.mark_settled(order, valued.head.stock_values)
-        order = valued
+    order = stock_replay.store_values(order, taken)
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:
             move.apply()

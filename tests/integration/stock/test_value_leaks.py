@@ -14,6 +14,7 @@ from store_manager.dao import orders
 from store_manager.errors import OutcomeUnknown
 from store_manager.services.common import upgrades
 from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.orders import effects, stock_replay
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import balances, flows
 from tests.support import shops
@@ -305,3 +306,13 @@ def test_what_is_left_of_a_retired_or_untracked_product_has_one_value_and_can_be
     api.adjust(item, -2, reason="DAMAGED")
     api.count(item, 0)
     assert (api.report("inventory", item, "value"), api.report("write-offs", item, "value")) == ([], [("24.00",)])
+
+
+def test_a_restored_sale_keeps_the_cost_that_an_undo_corrects_at_the_same_time(api):
+    corrected, restored = api.stocked(), api.stocked()
+    batch = api.deliver_in_batch(corrected, 400)
+    read_before_undo = orders.find(UUID(api.sell(one(corrected), one(restored))["order_id"]))
+    assert api.undo(batch) == []
+    taken = {UUID(restored["product_id"]): Decimal(3)}
+    stock_replay.store_values(read_before_undo, [(list(effects.moves_of(read_before_undo))[-1], taken)])
+    assert [api.margin(item)[0] for item in (corrected, restored)] == ["4.00", "3.00"]
