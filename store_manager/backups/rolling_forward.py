@@ -61,8 +61,8 @@ def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
         for product_id in order.stock_demand:
             by_stock[StockPlace(product_id, order.location)].append(order)
     for place, of_stock in by_stock.items():
-        for move, left in stock_replay.follow_orders(place, of_stock).values:
-            taken[move.order.head.order_id].append((move, left))
+        for one in stock_replay.follow_orders(place, of_stock).values:
+            taken[one.order_id].append(one)
     return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
-from typing import TYPE_CHECKING
+from itertools import islice, takewhile
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import conditional, orders, stocks
@@ -12,10 +13,13 @@ from store_manager.errors import Contended
 from store_manager.models.orders import FULFILMENT, PENDING, REJECTED, SALE_STATUSES
 from store_manager.models.stocks import HELD
 from store_manager.services.orders import effects, sold_units
-from store_manager.services.stock import balances, reservations
+from store_manager.services.stock import balances, reservations, undoing
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.replays import SELLING
 from store_manager.services.stock.rules import Action, Operation
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
@@ -25,11 +29,20 @@ if TYPE_CHECKING:
 MAX_CLOCK_SKEW = timedelta(hours=1)
 
 
+class Taken(NamedTuple):
+    """The value that an order has taken from a stock. `version` is its key in the order's `stock_values`."""
+
+    order_id: UUID
+    version: int
+    product_id: UUID
+    value: Decimal
+
+
 @dataclass
 class Followed:
-    """The moves that took a known value from the stock, and whether missing units were booked as found."""
+    """The known values that have left the stock, and whether missing units were booked as found."""
 
-    values: list[tuple[effects.Move, dict[UUID, Decimal]]] = field(default_factory=list)
+    values: list[Taken] = field(default_factory=list)
     has_found: bool = False
 
 
@@ -56,15 +69,27 @@ def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing
     return followed
 
 
-def store_values(order: Order, taken: list[tuple[effects.Move, dict[UUID, Decimal]]]) -> Order:
+def find_taken(place: StockPlace, order: Order, since: datetime) -> list[Taken]:
+    """Read from the movements what an order has taken since a time, and since the last undo that corrected orders."""
+    order_id = order.head.order_id
+    movements = balances.read_back(balances.find(*place, serial=True), since=since)
+    recent = takewhile(lambda one: one.created_at > since and Flow.COST_OF_SALES not in one.flows, movements)
+    return [
+        Taken(order_id, undoing.version_of(order, one), place.product_id, one.moved_value)
+        for one in islice(recent, reservations.MAX_MOVEMENTS_SINCE_SALE)
+        if one.order_id == order_id and one.reason in SELLING and one.delta and one.moved_value is not None
+    ]
+
+
+def store_values(order: Order, taken: list[Taken]) -> Order:
     """Give an order the values that its moves took from the restored stocks, whose cost may be another. Return it.
 
     Its other values stay, also if an undo corrects them at the same time.
     """
     for _ in conditional.attempts():
         values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
-        for move, left in taken:
-            values.setdefault(move.handover.version if move.handover else FULFILMENT, {}).update(left)
+        for one in taken:
+            values.setdefault(one.version, {})[one.product_id] = one.value
         if values == order.head.stock_values or orders.replace_stock_values(order, values):
             return order.replace(stock_values=values)
         order = orders.find(order.head.order_id, serial=True) or order
@@ -89,7 +114,8 @@ def _follow_reservation(
             left = replace(move, is_known=False).apply()
             # A hand-over that the stock has seen returns the value of the last one. The order has its own.
             if left and not (move.handover and move.handover.version <= seen):
-                followed.values.append((move, left))
+                version = move.handover.version if move.handover else FULFILMENT
+                followed.values.append(Taken(order.head.order_id, version, product_id, left[product_id]))
 
 
 def _reserve(order: Order, units: dict[UUID, int], *, finds_missing: bool) -> bool:

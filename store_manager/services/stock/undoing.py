@@ -168,13 +168,18 @@ def _read_orders(sales: Sales) -> Iterator[Order]:
         yield from sum_rows.find_orders(some)
 
 
+def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
+    """Return the key in an order's `stock_values` for a movement that took its units."""
+    handed_over = (one.version for one in order.handovers if one.kind == HANDED_OVER)
+    versions = {uuid5(sale.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
+    return versions.get(sale.movement_id, FULFILMENT)
+
+
 def _corrected(order: Order, product_id: UUID, sales: Sales, replay: Replay) -> Order:
     """Return an order with the replayed values in the place of those that it has stored."""
     stored = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
-    handed_over = [one.version for one in order.handovers if one.kind == HANDED_OVER]
     for movement in sales[order.head.order_id]:
-        versions = {uuid5(movement.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
-        by_product = stored.get(versions.get(movement.movement_id, FULFILMENT), {})
+        by_product = stored.get(version_of(order, movement), {})
         value = replay.moved.get(movement.sequence)
         if by_product.pop(product_id, None) is not None and value is not None:
             by_product[product_id] = value

@@ -49,6 +49,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     """Write an order and apply its effects. Idempotent. Return the remarks. Raises `OrderChanged`, `Conflict`."""
     if lost.head.currency != currencies.current():
         raise Conflict(f"It is in {lost.head.currency}, but the prices of this store are in {currencies.current()}.")
+    is_repeat = is_present(lost)
     order = _write(lost, restored_at)
     head = order.head
     order_listings.INDEXED.add(order, others=change_log.additions_of_placing(order))
@@ -56,7 +57,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         left = [status for status in OPEN_STATUSES if status != head.status and status in head.reached]
         order_listings.remove_from_statuses(order, *left, *([FLAGGED] if order.terms.review else []))
     with lifecycle.changing(order, clocks.now()):  # gives the stocks events, also if an earlier call wrote the order
-        remarks = _move_units(order, restored_at)
+        remarks = _move_units(order, restored_at, is_repeat=is_repeat)
     remarks |= _move_cards(order)
     printed = {one.entry: one for one in record.postings}
     for booking in bookings.of_order(order):
@@ -131,11 +132,17 @@ def _write(original: Order, restored_at: datetime) -> Order:
     raise Contended(f"Other requests kept changing order {original.number}; apply the records again.")
 
 
-def _move_units(order: Order, restored_at: datetime) -> set[str]:
-    """Let the stocks follow the order. Units that they lack are booked as found, as for an offline sale."""
+def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[str]:
+    """Let the stocks follow the order. Units that they lack are booked as found, as for an offline sale.
+
+    An earlier call may have died after it took units. Only the movements then have their value.
+    """
     taken, remarks = [], set()
     for product_id in order.stock_demand:
-        followed = stock_replay.follow_orders(StockPlace(product_id, order.location), [order], finds_missing=True)
+        place = StockPlace(product_id, order.location)
+        if is_repeat:
+            taken += stock_replay.find_taken(place, order, restored_at)
+        followed = stock_replay.follow_orders(place, [order], finds_missing=True)
         taken += followed.values
         if followed.has_found:
             remarks.add(STOCK_FOUND)

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from decimal import Decimal
 from types import SimpleNamespace
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 from structlog.testing import capture_logs
@@ -17,6 +17,7 @@ from store_manager.models.orders import Order
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.common import identity, restores
 from store_manager.services.money import journal, shifts
+from store_manager.services.orders import stock_replay
 from store_manager.services.shop import locations, presets, shop
 from store_manager.services.till_records import lost_cards, seals, uploads
 from store_manager.services.till_records.records import Record
@@ -114,6 +115,18 @@ def use_account(till):
     return till.get(f"{path}/statement")
 
 
+def sell_after_a_delivery(till, product_id):
+    """Sell 2 units, and hand over 3 and 1 of an order of 5, at a cost that the backup lacks. One of them comes back."""
+    till.post(f"/stocks/{product_id}/adjustments", {"delta": 20, "reason": "RECEIVED", "unit_cost": "8.00"})
+    units = {count: [{"product_id": str(product_id), "quantity": count}] for count in (1, 2, 3, 5)}
+    sale, order = till.sell_units(items=units[2]), till.post("/orders", {"items": units[5]})
+    till.post(f"/orders/{order['order_id']}/payment", {"method": "CARD", "till": till.till})
+    for count in (3, 1):
+        till.post(f"/orders/{order['order_id']}/fulfilment", {"items": units[count]})
+    till.take_back(order, items=units[1])
+    return [UUID(one["order_id"]) for one in (sale, order)]
+
+
 def add_customers(till):
     """Add customers as the page of this release does. The first one earns points."""
     till.header = "customers"
@@ -176,6 +189,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         early.packs = [{"product_id": side.post("/products", pack)["product_id"], "quantity": 1}]
         side.sell_units()
         seen.erased, seen.store_ids = add_and_erase_customer(side), [remove_store_id(database, own)]
+        seen.delivered = shops.new_product(20, price=Decimal("10.00"), cost=Decimal("4.00")).product_id
         seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
         half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
         with pytest.MonkeyPatch.context() as patch:
@@ -190,6 +204,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         seen.codes = work_a_day(front, side, early)
         seen.points = use_points(side, seen.regular)
         seen.statement = use_account(side)
+        seen.sold_after_delivery = sell_after_a_delivery(side, seen.delivered)
         seen.customers, seen.new_points = add_customers(side)
         seen.before = front.books(), side.books(), [front.balance(code) for code in seen.codes]
         busy.sell_units(1, {"gift_card": seen.spent_twice})
@@ -218,12 +233,22 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         seen.meanwhile = busy.sell_units(1, {"gift_card": seen.spent_twice}), busy.sell_units()
         seen.too_early = front.post("/restore/applications", status=409)
         front.post("/restore/waivers", {"till": "idle"})
-        yield SimpleNamespace(**vars(seen), report=apply_with_crashes(front), **{till.till: till for till in tills})
+        seen.report = apply_with_crashes(front, seen.delivered)
+        yield SimpleNamespace(**vars(seen), **{till.till: till for till in tills})
 
 
-def apply_with_crashes(till):
-    """Let the first three calls of some steps fail just after their write."""
+def apply_with_crashes(till, product_id):
+    """Let the first three calls of some steps fail just after their write, and each that takes units of the product."""
+    follow_orders = stock_replay.follow_orders
+
+    def follow_and_die(place, *arguments, **options):
+        followed = follow_orders(place, *arguments, **options)
+        if place.product_id == product_id and followed.values:
+            raise DatabaseUnavailable("The process dies here.")
+        return followed
+
     with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(stock_replay, "follow_orders", follow_and_die)
         steps = (orders, "insert"), (orders, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
         for module, name in (*steps, (users, "insert"), (users, "change"), (shifts, "open_next"), (journal, "add")):
             patch.setattr(module, name, failing(getattr(module, name), [True, False, True]))
@@ -307,6 +332,12 @@ def test_an_erased_customer_does_not_return_and_no_upload_keeps_a_customers_deta
     restored_at = restores.find_time()
     rows = [one for one in till_records.walk(restored_at) if one.kind == "CUSTOMER"]
     assert [till_records.find(restored_at, one.position).sealed for one in rows] == ["", ""]
+
+
+def test_orders_have_the_value_that_an_interrupted_application_took_from_the_restored_stock(story):
+    stored = [orders.find(one).head.stock_values for one in story.sold_after_delivery]
+    assert [[one[version][story.delivered] for version in sorted(one)] for one in stored] == [[8], [12, 4]]
+    assert pick(story.side.get(f"/stocks/{story.delivered}"), "quantity value") == [15, "60.00"]
 
 
 def test_the_audit_is_clean(story):

@@ -12,9 +12,10 @@ from store_manager.audit.findings import GracePeriod
 from store_manager.audit.stocks import StockCheck
 from store_manager.dao import orders
 from store_manager.errors import OutcomeUnknown
+from store_manager.models.orders import FULFILMENT
 from store_manager.services.common import upgrades
 from store_manager.services.indexes.tallies import EPOCH
-from store_manager.services.orders import effects, stock_replay
+from store_manager.services.orders import stock_replay
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import balances, flows
 from tests.support import shops
@@ -313,6 +314,6 @@ def test_a_restored_sale_keeps_the_cost_that_an_undo_corrects_at_the_same_time(a
     batch = api.deliver_in_batch(corrected, 400)
     read_before_undo = orders.find(UUID(api.sell(one(corrected), one(restored))["order_id"]))
     assert api.undo(batch) == []
-    taken = {UUID(restored["product_id"]): Decimal(3)}
-    stock_replay.store_values(read_before_undo, [(list(effects.moves_of(read_before_undo))[-1], taken)])
+    taken = stock_replay.Taken(read_before_undo.head.order_id, FULFILMENT, UUID(restored["product_id"]), Decimal(3))
+    stock_replay.store_values(read_before_undo, [taken])
     assert [api.margin(item)[0] for item in (corrected, restored)] == ["4.00", "3.00"]
