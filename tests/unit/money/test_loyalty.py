@@ -14,7 +14,7 @@ from store_manager.models import Product, User
 from store_manager.models.handovers import RETURNED, Handover
 from store_manager.models.order_money import REFUND
 from store_manager.models.shop import LoyaltyRule
-from store_manager.services.money import bookings, loyalty, methods, points, pricing
+from store_manager.services.money import bookings, held_points, loyalty, methods, points, pricing
 from store_manager.services.orders import baskets, effects, payment_entries, refunds, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
@@ -33,6 +33,7 @@ class Customer:
         monkeypatch.setattr(shop, "current", lambda **_: self.settings)
         monkeypatch.setattr(conditional, "apply", lambda *_: True)
         monkeypatch.setattr(points, "read_value", lambda _: self.value)
+        monkeypatch.setattr(held_points, "read_held_value", lambda _: Decimal(0))
 
     def buy(self, lines, tenders):
         found = {UUID(int=n): Product(product_id=UUID(int=n), price=price, state="ACTIVE") for n, price, _ in lines}
