@@ -52,6 +52,7 @@ def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
     page.click("Add as a customer")
     page.click("Save")
     page.click("Reserve the goods")
+    page.see("Kept for pick-up")
     order = booked(site, tea)
     assert [one["order_id"] for one in site.get(f"/orders?search={name}")["orders"]] == [order["order_id"]]
 

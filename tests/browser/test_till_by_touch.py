@@ -346,6 +346,7 @@ def test_a_saved_amount_applies_to_one_line_unless_the_line_costs_less(page, sit
     page.click("Voucher")
     page.click("Pay")
     page.click("Card")
+    page.see(SOLD)
     order = booked(site, tea)
     assert {line["name"]: line["discount"] for line in order["lines"]} == {cup["name"]: "0.00", tea["name"]: "5.00"}
     assert (order["discounts"][0]["reason"], seller.shift()["discounts"]) == ("Voucher", "5.00")
