@@ -81,6 +81,8 @@ class RestoredTill(StoreModel):
     """The last receipt number in the backup."""
     reused_until = hidden(columns.BigInt())
     """The last number that new receipts took before the store knew of the lost ones."""
+    latest_sender = hidden(columns.UUID())
+    """The device or key that has uploaded the backup's last receipt, or a later one. Only it can finish the upload."""
     uploaded_at = shown(columns.DateTime(), "When it finished its upload, UTC; null until then")
     uploaded_by = staff_name(columns.Text(), "Who was signed in at the till")
     waived_at = shown(columns.DateTime(), "When an owner decided not to wait for it, UTC")

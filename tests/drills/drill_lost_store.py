@@ -302,7 +302,7 @@ def lose_and_restore(folder, storage, front, side, safari, *, starts_empty):  # 
         enter_code(front, code)
         front.click("Léa")
         front.fill("PIN of Léa", "1397\n")
-        front.see("Basket")
+        front.see("Online Léa")
         until(lambda: all(till["uploaded_at"] for till in owner.call("GET", "/restore/report")["tills"]), "uploads")
         front.see_no("1 sale waits")
         front.open("/office")

@@ -30,7 +30,6 @@ function makeTill() {
         throw new Error("cut");
       }
       state.uploads.push([texts.length, till]);
-      return { latest_of: texts.includes("record 0") ? ["front"] : [] };
     },
   };
   return {
@@ -82,21 +81,12 @@ test("a cut upload goes on, names the till last, and is repeated only for anothe
   await records.sync("front");
   const whole = [
     [100, undefined],
-    [50, undefined],
-    [0, "front"],
+    [50, "front"],
   ];
   assert.deepEqual(state.uploads, whole);
   Object.assign(state, { restoredAt: "second", now: 2 * KEPT_MS });
   await records.sync("front");
   assert.deepEqual(state.uploads, [...whole, ...whole]);
-});
-
-test("a browser without the till's latest records uploads its own, but does not report the till", async () => {
-  const { state, records } = makeTill();
-  await records.keep(["a sale of the first day"]);
-  state.restoredAt = "first";
-  await records.sync("front");
-  assert.deepEqual(state.uploads, [[1, undefined]]);
 });
 
 test("the record of a customer goes once the store or this device has erased them", async () => {
@@ -108,7 +98,7 @@ test("the record of a customer goes once the store or this device has erased the
   await records.sync("front");
   Object.assign(state, { erased: [], erasedHere: ["Bo"], restoredAt: "first" });
   await records.sync("front");
-  assert.deepEqual([[...disk.keys()], state.uploads], [["record of Cy"], [[1, undefined]]]);
+  assert.deepEqual([[...disk.keys()], state.uploads], [["record of Cy"], [[1, "front"]]]);
 });
 
 test("another store neither gets nor ages the records of the till's former store", async () => {

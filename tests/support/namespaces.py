@@ -60,7 +60,7 @@ class Machine:
         _ip(*inside, options=("-n", self._name))
         self._command = ["setpriv", "--pdeathsig", "KILL", "ip", "netns", "exec", self._name, PROGRAM]
         kept = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR") if name in os.environ}
-        self._options = {"cwd": folder, "env": kept, "text": True}
+        self._options = {"cwd": folder, "env": kept | {"PYTHONPATH": str(ROOT)}, "text": True}
 
     def type(self, *arguments):
         """Return what a command prints."""

@@ -101,11 +101,7 @@ UPLOADED = Representation(
     {
         "accepted": _count("The records of this store"),
         "unreadable": _count("The altered or foreign records"),
-        "latest_of": restx.List(
-            text("A till", "front"),
-            description="The tills of which these records have the last receipt in the backup, or a later one",
-            required=True,
-        ),
+        "is_complete": FlagField(description="Whether `till` has now finished its upload", required=True),
     },
 )
 UPLOAD = Input(
@@ -116,9 +112,7 @@ UPLOAD = Input(
             description="Texts from the `till_records` of responses",
             max_items=MAX_RECORDS,
         ),
-        "till": text(
-            "Reports this till as complete. Send it last, and only if `latest_of` has named it", "front", nullable=True
-        ),
+        "till": text("In the last request of a till, its code", "front", nullable=True),
     },
 )
 WAIVER = Input("TillWaiverNew", {"till": text("The till's code", "front", required=True)})
@@ -197,7 +191,10 @@ class Uploads(StoreResource):
         ),
     )
     def post(self, body: dict[str, Any]) -> Response:
-        """Upload records. Nothing is booked yet, and a record may be uploaded again."""
+        """Upload records. Nothing is booked yet, and a record may be uploaded again.
+
+        A till stays awaited unless the same device or key has sent its last receipt in the backup, or a later one.
+        """
         till = body.get("till")
         return answer(UPLOADED, uploads.upload(body.get("records") or (), till and _read_till(till)))
 

@@ -27,11 +27,11 @@ PARALLEL_WRITES = 8
 
 
 class Upload(NamedTuple):
-    """How many records of an upload the store has sealed, how many not, and the tills whose latest ones they are."""
+    """How many records of an upload the store has sealed, how many not, and whether its till is complete."""
 
     accepted: int
     unreadable: int
-    latest_of: list[str]
+    is_complete: bool
 
 
 def require_restored() -> datetime:
@@ -56,6 +56,9 @@ def await_tills() -> None:
 def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     """Keep these records until an owner applies them. With `till`, that till has no more. Idempotent.
 
+    That claim counts only from the caller who has sent the till's latest records. It is no error from another caller,
+    because a till of version 1.2.0 makes it from every browser.
+
     Raises `Conflict`, and `RequestInvalid` for a till that the shop does not have.
     """
     restored_at = require_restored()
@@ -70,12 +73,15 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
     if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers
         _reserve_numbers(restored_at, list(lost.values()))
-    tills = till_records.find_tills(restored_at)
-    known = tills.get(till or "")
-    if till and not (known and known.uploaded_at):
-        till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
+    tills, sender = till_records.find_tills(restored_at), (callers.caller() or callers.SERVICE).key_id
     latest_of = {row["till"] for row in rows if row.get("till") and _reaches_backups_end(row, tills.get(row["till"]))}
-    return Upload(len(opened) - len(unreadable), len(unreadable), sorted(latest_of))
+    for code in sorted(latest_of):
+        till_records.write_till(restored_at, code, latest_sender=sender)
+    known = tills.get(till or "") or RestoredTill()
+    is_complete = bool(known.uploaded_at or till in latest_of or known.latest_sender == sender)
+    if till and is_complete and not known.uploaded_at:
+        till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
+    return Upload(len(opened) - len(unreadable), len(unreadable), is_complete)
 
 
 def _reaches_backups_end(row: dict[str, Any], till: RestoredTill | None) -> bool:

@@ -15,6 +15,7 @@ from store_manager.dao import metadata, orders, till_records, users
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.orders import Order
 from store_manager.models.shop import LoyaltyRule
+from store_manager.services.access import callers
 from store_manager.services.common import identity, restores
 from store_manager.services.money import journal, shifts
 from store_manager.services.orders import stock_replay
@@ -170,6 +171,25 @@ def open_a_branch(app):
     return till
 
 
+def claim_from_two_browsers(app, till):
+    """Upload as version 1.2.0 does: the newest records first, and the till's code with the last ones, or with none.
+
+    Return for each claim whether it counted, and whether the till is still awaited.
+    """
+    safari, installed = (callers.Caller("Marie", "clerk", uuid4()) for _ in range(2))
+
+    def upload(browser, records, code=None):
+        callers.set_caller(browser)
+        is_complete = uploads.upload(records, code).is_complete
+        callers.set_caller(None)
+        (state,) = (one for one in TillClient(app).get("/restore/report")["tills"] if one["till"] == till.till)
+        return is_complete, state["is_awaited"]
+
+    early = upload(safari, [], till.till)
+    upload(installed, till.records[1:])
+    return early, upload(safari, [], till.till), upload(installed, till.records[:1], till.till)
+
+
 def quiet(*_):
     """Ignore the progress."""
 
@@ -236,6 +256,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         front.post("/users", {"name": "Cyril", "email": "Cy@example.ca"})
         sly.take_back(changed, 2)
         front.post("/restore/uploads", {"records": seen.late.records})
+        seen.claims = claim_from_two_browsers(app, side)
         seen.uploads = [till.upload() for till in (*tills, front)]
         seen.meanwhile = busy.sell_units(1, {"gift_card": seen.spent_twice}), busy.sell_units()
         seen.too_early = front.post("/restore/applications", status=409)
@@ -441,8 +462,12 @@ def test_the_report_shows_what_is_altered_missing_or_contradicted(story):
     assert pick(sly, "missing_receipts reused_receipts") == [[{"first": 3, "last": 3}], [{"first": 2, "last": 2}]]
     assert [pick(one, "kind amount") for one in with_outcome(story, "ORDER_CHANGED")] == [["REFUND", "-11.50"]]
     assert story.report["failed"] == 2
-    assert (sly["last_receipt"], story.uploads[3]["latest_of"]) == (4, ["sly"])
+    assert (sly["last_receipt"], story.uploads[3]["is_complete"]) == (4, True)
     assert story.report["backup_at"] < story.report["restored_at"]
+
+
+def test_only_the_browser_that_sent_a_tills_latest_records_reports_it_as_complete(story):
+    assert story.claims == ((False, True), (False, True), (True, False))
 
 
 def test_a_record_costs_a_sale_no_statement_and_has_no_code(story):

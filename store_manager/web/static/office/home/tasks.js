@@ -175,7 +175,8 @@ export function Flagged(props) {
 /** Who owes most. A shop without debts has no such card. @param {Scope} props */
 export function Debtors(props) {
   const accounts = texts("accounts");
-  const load = useFigures({ ...props, scope: undefined }, async () => {
+  // The report reads every card, so it is not repeated in each round.
+  const load = useFigures({ ...props, scope: undefined, round: 0 }, async () => {
     const debtors = (await readDebtors()).filter(({ debt }) => Number(debt) > 0);
     const tasks = debtors
       .sort((one, other) => Number(other.debt) - Number(one.debt))

@@ -2,19 +2,18 @@
 //
 // Invariant: a record is deleted only after the store has said that it was not restored, or has got the record.
 // Only the record of a customer who was erased is deleted at once.
-// Only a browser that has a till's latest records reports that till as complete: a tablet may have two browsers.
 // A record is old only if the clocks of the store and of this device agree on that, and the store trusts its own.
 
 /**
- * @typedef {{text: string, at: number, deviceAt?: number, storeId?: string, customerId?: string, uploadedFor?: string, latestOf?: string[]}} Kept
- *   `uploadedFor` is the time of a restore, and `latestOf` what the store said of that upload.
+ * @typedef {{text: string, at: number, deviceAt?: number, storeId?: string, customerId?: string, uploadedFor?: string}} Kept
+ *   `uploadedFor` is the time of a restore.
  * @typedef {object} Store
  * @property {string} [id]
  * @property {boolean} [doubtsClock] As of the last `findRestore`.
  * @property {() => Promise<string | null>} findRestore
  * @property {() => string[]} listErasedHere The customers who were erased on this device.
  * @property {(customerIds: string[]) => Promise<string[]>} findErased
- * @property {(records: string[], till?: string) => Promise<{latest_of?: string[]}>} upload
+ * @property {(records: string[], till?: string) => Promise<unknown>} upload
  */
 
 export const KEPT_MS = 3 * 24 * 3600 * 1000;
@@ -100,7 +99,7 @@ export class Records {
     const waiting = (await this.#listOwn())
       .filter(({ uploadedFor }) => uploadedFor !== restoredAt)
       .sort((one, other) => other.at - one.at);
-    while (waiting.length > 0) {
+    do {
       let characters = 0;
       const some = waiting.slice(0, MAX_RECORDS).filter(({ text }, index) => {
         characters += text.length;
@@ -108,13 +107,10 @@ export class Records {
       });
       waiting.splice(0, some.length);
       const texts = some.map(({ text }) => text);
-      const noted = { uploadedFor: restoredAt, latestOf: (await this.#store.upload(texts)).latest_of };
-      await Promise.all(texts.map((text) => this.#table.update(keyOf(text), (kept) => kept && { ...kept, ...noted })));
-    }
-    const uploaded = (await this.#listOwn()).filter(({ uploadedFor }) => uploadedFor === restoredAt);
-    // Version 1.2.0 does not know `latest_of`.
-    if (till && uploaded.some(({ latestOf }) => latestOf?.includes(till) ?? true)) {
-      await this.#store.upload([], till);
-    }
+      await this.#store.upload(texts, waiting.length === 0 ? till : undefined);
+      await Promise.all(
+        texts.map((text) => this.#table.update(keyOf(text), (kept) => kept && { ...kept, uploadedFor: restoredAt })),
+      );
+    } while (waiting.length > 0);
   }
 }
