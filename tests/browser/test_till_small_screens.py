@@ -165,6 +165,9 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     page.field(teas[0]["name"]).click()
     fits("return", "Enregistrer le retour")
 
+    page.open("/counter#/device", language="fr")
+    fits("device", "Fermer")
+
     page.open("/counter#/stock", language="fr")
     page.see("Bientôt épuisés")
     scan(page, teas[0]["barcode"])

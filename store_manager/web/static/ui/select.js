@@ -1,11 +1,15 @@
 import { h, useId } from "./preact.js";
 
 /**
- * A labelled select outside a form. `options` are values with their labels.
+ * A labelled select outside a form. `options` are values with their labels, and with their groups if they have any.
  * @param {{ label: string, value: string, options: string[][], onChange: (value: string) => void, disabled?: boolean }} props
  */
 export function Select({ label, value, options, onChange, disabled }) {
   const id = useId();
+  /** @param {string} [group] */
+  const optionsOf = (group) =>
+    options.filter((one) => one[2] === group).map(([one, text]) => h("option", { key: one, value: one }, text));
+  const groups = [...new Set(options.flatMap((one) => one.slice(2)))];
   return h(
     "div",
     { class: "field" },
@@ -18,7 +22,8 @@ export function Select({ label, value, options, onChange, disabled }) {
         disabled,
         onChange: (/** @type {Event} */ event) => onChange(/** @type {HTMLSelectElement} */ (event.target).value),
       },
-      options.map(([one, text]) => h("option", { key: one, value: one }, text)),
+      optionsOf(),
+      groups.map((group) => h("optgroup", { key: group, label: group }, optionsOf(group))),
     ),
   );
 }

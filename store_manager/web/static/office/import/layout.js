@@ -1,9 +1,9 @@
 // How a file is read: its kind, and the field of each column. People confirm or correct both here.
 
-import { Choice } from "../../shared/orders/period.js";
 import { Mistake } from "../../ui/errors.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useRef } from "../../ui/preact.js";
+import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { allowedKinds } from "./options.js";
@@ -93,7 +93,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
       "li",
       { key: column.letter, class: isOpen ? "undecided" : "" },
       kind
-        ? h(Choice, {
+        ? h(Select, {
             label: nameColumn(column),
             value,
             options: [...(isOpen ? [[UNDECIDED, t("choose_field")]] : []), ["", t("not_read")], ...options],

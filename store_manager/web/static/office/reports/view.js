@@ -1,6 +1,6 @@
 // The reports: the choice of a report and its period, and its whole table as CSV.
 
-import { Choice, DayField, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
+import { DayField, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { download } from "../../ui/api.js";
 import { fromShopClock, timezoneOf, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -8,6 +8,7 @@ import { isChain, locationName, MAIN, worksAt } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
+import { Select } from "../../ui/select.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
@@ -274,10 +275,10 @@ export function View({ parts: [name, till, shift], query: asked }) {
     h(
       "div",
       { class: "toolbar report-tools" },
-      h(Choice, {
+      h(Select, {
         label: t("report"),
         value: report.name,
-        options: groups.flat().map((one) => [one.name, t(`report_${one.name}`)]),
+        options: groups.flat().map((one) => [one.name, t(`report_${one.name}`), t(`group_${groupOf(one)}`)]),
         onChange: (one) => go("reports", one),
       }),
       !report.isChainWide && select,
@@ -292,14 +293,14 @@ export function View({ parts: [name, till, shift], query: asked }) {
         ),
       option &&
         values.length > 0 &&
-        h(Choice, {
+        h(Select, {
           label: t(`option_${option.name}`),
           value: chosen,
           options: values,
           onChange: (value) => setOptions({ ...options, [report.name]: value }),
         }),
       offersStock &&
-        h(Choice, {
+        h(Select, {
           label: t("content"),
           value: content,
           options: ["money", "stock"].map((one) => [one, t(`content_${one}`)]),

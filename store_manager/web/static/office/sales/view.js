@@ -1,7 +1,7 @@
 // The history of sales, and the offline sales that wait for a manager.
 
 import { OrderList } from "../../shared/orders/list.js";
-import { Choice, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
+import { daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
 import { OrderSearch } from "../../shared/orders/search.js";
 import { call, download } from "../../ui/api.js";
 import { SearchField } from "../../ui/form.js";
@@ -10,6 +10,7 @@ import { useDebounced, useLoad } from "../../ui/loading.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
+import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { useScope } from "../scope.js";
@@ -74,7 +75,7 @@ function History({ filters: { period, status, search }, onChange }) {
       h(SearchField, { label: texts("orders")("find"), value: search, onInput: (text) => onChange({ search: text }) }),
       !words && select,
       !words && h(PeriodFields, { period, onChange: (chosen) => onChange({ period: chosen }) }),
-      h(Choice, { label: t("status"), value: status, options: statuses, onChange: (one) => onChange({ status: one }) }),
+      h(Select, { label: t("status"), value: status, options: statuses, onChange: (one) => onChange({ status: one }) }),
     ),
     words
       ? h(OrderSearch, { key: words, text: words, status: query.status, linkTo, tools: save })

@@ -2,6 +2,7 @@
 
 import { today } from "../../ui/formats.js";
 import { h, useId } from "../../ui/preact.js";
+import { Select } from "../../ui/select.js";
 import { texts } from "../../ui/texts.js";
 
 /** @typedef {{ name: string, from: string, to: string }} Period `name` is that of a preset, or "other". */
@@ -52,23 +53,10 @@ export function DayField({ label, value, onChange }) {
   );
 }
 
-/** @param {{ label: string, value: string, options: string[][], onChange: (value: string) => void }} props */
-export function Choice({ label, value, options, onChange }) {
-  const id = useId();
-  const choose = (/** @type {Event} */ event) => onChange(/** @type {HTMLSelectElement} */ (event.target).value);
-  const choices = options.map(([one, text]) => h("option", { value: one }, text));
-  return h(
-    "div",
-    { class: "field" },
-    h("label", { for: id }, label),
-    h("select", { id, value, onChange: choose }, choices),
-  );
-}
-
 /** The fields of a period, for a `.toolbar`. @param {{ period: Period, onChange: (period: Period) => void }} props */
 export function PeriodFields({ period, onChange }) {
   return [
-    h(Choice, {
+    h(Select, {
       label: t("period"),
       value: period.name,
       options: [...Object.keys(presets()), "other"].map((name) => [name, t(`period_${name}`)]),

@@ -115,14 +115,14 @@ function ReadinessDialog({ till }) {
       h("ul", { class: "checks" }, rows),
       choices.length > 0 && h("div", { class: "buttons" }, choices),
       h(Notice, { kind: isReady ? "good" : "warn" }, h("strong", null, t(isReady ? "ready" : "not_ready"))),
+    ),
+    h(
+      "div",
+      { class: "buttons" },
       h(
-        "div",
-        { class: "buttons" },
-        h(
-          "button",
-          { type: "button", class: isReady ? "" : "quiet", onClick: onClose },
-          isReady ? t("start") : texts("ui")("close"),
-        ),
+        "button",
+        { type: "button", class: isReady ? "" : "quiet", onClick: onClose },
+        isReady ? t("start") : texts("ui")("close"),
       ),
     ),
   );

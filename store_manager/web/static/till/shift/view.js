@@ -1,7 +1,6 @@
 // The till's shift: the float, cash in and out, its receipts, and the closing.
 
 import { mayOpenWithoutSale, openWithoutSale, reportShutDrawer } from "../../shared/equipment/drawer.js";
-import { Choice } from "../../shared/orders/period.js";
 import { PaperChoice, printReceipt } from "../../shared/orders/printing.js";
 import { CashMovements, drawerFigures, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
@@ -10,6 +9,7 @@ import { loaded, useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href, pageUrl } from "../../ui/routes.js";
+import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { signedBy, tillLabel, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
@@ -43,7 +43,7 @@ export function ShiftView({ till, path: [number] }) {
     tills.length === 0 && h(Empty, { title: t("no_tills"), text: t("no_tills_text") }, toSettings),
     !number &&
       (tills.length > 1 || (tills.length === 1 && !code)) &&
-      h(Choice, { ...choice, onChange: (one) => till.chooseTill(one) }),
+      h(Select, { ...choice, onChange: (one) => till.chooseTill(one) }),
     code &&
       (number
         ? h(Report, { code, shift: Number(number) })
