@@ -40,7 +40,7 @@ def own_keyspace(database: Database, settings: Settings, *, kept: bool = False) 
         database.prepare()
     yield own
     if not kept:
-        database.raw.execute(f"DROP KEYSPACE {own.cassandra_keyspace}")
+        database.raw.execute(f"DROP KEYSPACE {own.cassandra_keyspace}", timeout=120)
 
 
 @contextmanager
