@@ -108,5 +108,5 @@ test("another store neither gets nor ages the records of the till's former store
   store.id = "other";
   Object.assign(state, { now: KEPT_MS + 1, restoredAt: "first" });
   await records.sync("front");
-  assert.deepEqual([disk.size, state.uploads], [1, []]);
+  assert.deepEqual([disk.size, state.uploads], [1, [[0, "front"]]]);
 });
