@@ -28,6 +28,9 @@ class PlainVisitor(Visitor):
         field.send_keys(Keys.CONTROL, "a")  # Firefox's driver does not release Control at Keys.NULL
         field.send_keys(keys)
 
+    def type(self, *keys):
+        super().type(*(one.replace("*", Keys.MULTIPLY) for one in keys))  # their drivers may send an 8 without Shift
+
     def leave(self):
         self.driver.execute_script("sessionStorage.clear(); localStorage.clear()")
         self.driver.delete_all_cookies()
@@ -45,9 +48,6 @@ class FirefoxVisitor(PlainVisitor):
         with self.driver.context(self.driver.CONTEXT_CHROME):
             script = "Services.prefs.setIntPref('layout.css.prefers-color-scheme.content-override', arguments[0])"
             self.driver.execute_script(script, 0 if dark else 1)
-
-    def type(self, *keys):
-        super().type(*(one.replace("*", Keys.MULTIPLY) for one in keys))  # its driver would send an 8 without Shift
 
 
 @contextmanager

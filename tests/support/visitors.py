@@ -13,12 +13,9 @@ from tests.support.browsers import find_barriers
 from tests.support.waiting import eventually
 
 PATIENCE_S = float(os.environ.get("PAGE_PATIENCE_S", "60"))
-REDRAWN = (
-    exceptions.StaleElementReferenceException,
-    exceptions.ElementClickInterceptedException,
-    exceptions.ElementNotInteractableException,
-    exceptions.NoSuchElementException,
-)
+OUT_OF_REACH = (exceptions.ElementClickInterceptedException, exceptions.ElementNotInteractableException)
+"""A bar that sticks to an edge covers the element, or WebKit's driver has not scrolled sideways to it."""
+REDRAWN = (*OUT_OF_REACH, exceptions.StaleElementReferenceException, exceptions.NoSuchElementException)
 
 # An exact name wins over one that only begins with the text.
 FIND = """
@@ -94,7 +91,7 @@ class Visitor:
             if found := self.find(PRESSABLE, name, row):
                 try:
                     found.click()
-                except exceptions.ElementClickInterceptedException:  # a bar that sticks to an edge may cover it
+                except OUT_OF_REACH:
                     self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
                     raise
             return found or (not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name))

@@ -11,6 +11,7 @@ import pytest
 from selenium import webdriver
 
 from tests.support.firefox import PlainVisitor
+from tests.support.visitors import FIND_ROW
 
 DRIVER, XVFB = shutil.which("WebKitWebDriver"), shutil.which("Xvfb")
 BROWSER = next(Path("/usr/lib").glob("*/webkit2gtk-*/MiniBrowser"), None)
@@ -32,6 +33,11 @@ class WebKitVisitor(PlainVisitor):
 
     def resize(self, width, height=844, *, dark=False):  # noqa: ARG002
         self.driver.set_window_size(width, height + TOOLBAR_PX)
+
+    def row(self, text):
+        """The driver's own text of an element lacks what is in a box that clips."""
+        row = self.wait(lambda: self.driver.execute_script(FIND_ROW, text), f"the row {text!r}")
+        return " ".join(row.get_property("innerText").split())
 
     def screenshot(self, name):
         """Save nothing: the driver may hang while it takes a picture."""
