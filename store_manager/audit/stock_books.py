@@ -34,12 +34,13 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.stock import balances, flows, late_costs
-from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.flows import Flow, LateCost
 from store_manager.services.stock.rules import Action
 from store_manager.services.stock.values import Lot
+from store_manager.services.stock.windows import reaches_its_sales
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
     from store_manager.audit.findings import GracePeriod
     from store_manager.dao.scans import ScanPage
@@ -137,7 +138,7 @@ class StockBooksCheck(Check[Product, UUID]):
             key = history.stock.place.product_id
             if key not in estimators or any(_judge_stock(history, estimators[key], self._first_reports)):
                 self._doubted.add(key)
-            if any(_find_remainders(history)):
+            if any(_find_remainders(history, [history])):
                 self._doubted.add(key)
             unarrived = _sum_unarrived(history, estimators[key], self._first_reports) if key in estimators else ZERO
             sold = sum(lot.value or ZERO for lot in _sum_sales([history]).values())
@@ -189,7 +190,7 @@ class StockBooksCheck(Check[Product, UUID]):
             for one in histories
             for problem in _judge_stock(one, Estimator(product), reports)
         ]
-        problems = [problem for one in histories for problem in _find_remainders(one)]
+        problems = [problem for one in histories for problem in _find_remainders(one, histories)]
         if unarrived := sum(_sum_unarrived(one, Estimator(product), reports) for one in histories):
             problems.append(f"Late costs have changed its transfers by {unarrived}, which no other stock shows")
         repair = partial(_follow, causes) if problems and (causes := _list_causes(histories)) else None
@@ -238,20 +239,30 @@ def _find_false_surplus(history: History) -> Iterator[str]:
             return
 
 
-def _find_remainders(history: History) -> Iterator[str]:
-    """Yield the revaluations without a named cause that no replay has taken back. Older servers left such ones."""
-    replayed = {cost[:2] for one in history.newest_first for cost in one.late_costs}
-    for one in history.newest_first:
-        parts = flows.split(one)
-        opening = None if one.late_costs else one.opening_value  # a replay has it in its flows
-        named = (opening or ZERO) + (one.flows.get(Flow.REVALUATIONS, Lot())[1] or ZERO)
-        if (
-            (left := (parts.get(Flow.REVALUATIONS, Lot()).value or ZERO) - named)
-            and not flows.may_revalue(one, parts)
-            and (one.sequence, Flow.REVALUATIONS) not in replayed
-            and not upgrades.TO_1_3.was_unfinished_at(one.created_at - clocks.USUAL_SKEW)
+def _find_remainders(history: History, product: Sequence[History]) -> Iterator[str]:
+    """Yield the revaluations without a named cause. What a replay has booked counts for the movement that it names."""
+    named = defaultdict[int, list[LateCost]](list)
+    for cost in (LateCost(*cost) for one in history.newest_first for cost in one.late_costs):
+        named[cost.version].append(cost)
+    elsewhere = [one.newest_first for one in product if one is not history]
+    units, lacks_value = 0, False
+    for one in reversed(history.newest_first):
+        own, for_others = flows.split(one), flows.sum_late_costs(one.late_costs)
+        parts = flows.add_parts(own, flows.negate(for_others), flows.sum_late_costs(named.get(one.sequence, ())))
+        left, moved = parts.pop(Flow.REVALUATIONS, Lot()).value, flows.total(parts)
+        if left and not (
+            one.reason == Action.REVALUE
+            or (lacks_value and moved.units > 0)  # the units on hand get their first value
+            or moved.value is None
+            or Flow.SUPPLIER_RETURNS in parts  # at their price, and not at the average
+            or {Flow.TURNED_UP, Flow.SURPLUSES} <= own.keys()  # a count found that units sold ahead were missing ones
+            or (one.reason == flows.ALREADY_SOLD and not reaches_its_sales(one, history.newest_first, elsewhere))
+            or upgrades.TO_1_3.was_unfinished_at(one.created_at - clocks.USUAL_SKEW)
         ):
             yield f"Version {one.sequence} at {history.stock.place.location} has revalued {left} without a cause"
+        units += moved.units
+        has_no_value = not one.leaves_known_value or (moved.units > 0 and not moved.value)
+        lacks_value = bool(units) and (has_no_value or (lacks_value and not left))
 
 
 def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) -> Decimal:

@@ -4,19 +4,25 @@ A story is a function of a `Shop` and of a flag that chooses the way. Each telli
 the same seed, so `Shop.trade` does the same in both. It needs the locations `north` and `south`.
 """
 
+import os
 from collections import Counter
 from datetime import timedelta
 from decimal import Decimal
 from functools import cached_property
 from random import Random
+from uuid import UUID
 
 from store_manager import clocks
+from store_manager.audit.findings import GracePeriod
+from store_manager.audit.stock_books import StockBooksCheck
 from tests.support import shops
 from tests.support.consignments import item, new_goods, purchase, transfer
 from tests.support.stockrooms import Stockroom
 
 LOCATIONS = ("main", "north", "south")
 CENT = Decimal("0.01")
+SEEDS = range(1, int(os.environ.get("STORY_SEEDS", "2")) + 1)
+"""Each story is told with all of them. `STORY_SEEDS=50` searches longer."""
 
 
 class Shop(Stockroom):
@@ -123,6 +129,7 @@ def compare(app, story, seed=0, periods=None):
     for flag in (False, True):
         shop = Shop(app, seed)
         story(shop, flag)
+        assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(shop.product_id)) == []
         after = sum_journal(shop, periods)
         told.append(shop.read_books(periods) | {name: after[name] - before[name] for name in {*before, *after}})
         before = after

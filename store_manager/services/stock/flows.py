@@ -142,16 +142,6 @@ def split(movement: Movement, transfer_ids: Container[UUID] = ()) -> Parts:
     return add_parts(parts, {Flow.REVALUATIONS: Lot(0, left)})
 
 
-def may_revalue(movement: Movement, parts: Parts) -> bool:
-    """Tell whether a movement with these parts names a cause for its revaluation."""
-    return (
-        movement.reason in ("REVALUED", ALREADY_SOLD)  # the second if its sales were too long ago
-        or (movement.reason == "COUNTED" and Flow.TURNED_UP in parts)  # units sold ahead had been missing ones
-        or Flow.SUPPLIER_RETURNS in parts  # at their price, and not at the average
-        or any(part.value is None for part in parts.values())
-    )
-
-
 def may_be_loss(movement: Movement) -> bool:
     """Tell whether a movement may add to the losses, or take some back. An undo without `flows` does not say."""
     if movement.flows:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
-from itertools import chain, islice, takewhile
+from itertools import chain, islice, takewhile, tee
 from typing import TYPE_CHECKING, TypeVar
 from uuid import uuid4
 
@@ -71,7 +71,9 @@ def _find_stocks(product_id: UUID) -> list[Stock]:
 
 def find_delivered(stock: Stock, delivery: StockMovement | LedgerMovement) -> Lot | None:
     """Return the units of an adjustment with their present value; None if they were taken back."""
-    window = windows.read(stock, balances.read_back(stock, since=None), clocks.now(), delivery.sequence, bool)
+    window = windows.read(
+        stock, balances.read_back(stock, since=None), clocks.now(), delivery.sequence, bool, lambda _: False
+    )
     standing = next(one.standing for one in window.movements if one.movement.sequence == delivery.sequence)
     return standing.get(flows.flow_of(delivery.reason, delivery.delta))
 
@@ -163,10 +165,19 @@ def replay_from(
     product_id, is_upgraded = stock.place.product_id, upgrades.TO_1_3.is_finished()
     others = [one for one in _find_stocks(product_id) if one.stock_id != stock.stock_id] if is_upgraded else []
     since, is_transfer = cause.created_at, cache(consignments.is_transfer)
+    read_so_far = {one.stock_id: tee(read_back(one))[0] for one in (stock, *others)}
+
+    def read_window(head: Stock, start: datetime, first: int | None) -> Window:
+        def is_in_reach(taken_off: StockMovement | LedgerMovement) -> bool:
+            copies = {key: tee(one)[1] for key, one in read_so_far.items()}
+            return windows.reaches_its_sales(taken_off, copies.pop(head.stock_id), copies.values())
+
+        return windows.read(head, tee(read_so_far[head.stock_id])[1], start, first, is_transfer, is_in_reach)
+
     while True:  # goods may have left in the time by which a window has grown
-        found = [windows.read(stock, read_back(stock), since, cause.sequence, is_transfer)]
+        found = [read_window(stock, since, cause.sequence)]
         margin = min(since, found[0].movements[0].movement.created_at) - clocks.USUAL_SKEW
-        found += [windows.read(one, read_back(one), margin, None, is_transfer) for one in others]
+        found += [read_window(one, margin, None) for one in others]
         since = min(one.movements[0].movement.created_at for one in found if one.movements)
         if since >= margin:
             break

@@ -182,13 +182,15 @@ class Replay:
         if units > 0:
             brought = self._find_brought(stock, one, flow, None if movement.value_delta is None else abs(own))
             return values.add(stock.value, stock.units, units, brought, None if brought is None else self.product)
-        if flow is Flow.SURPLUSES:
+        is_sold = movement.reason == flows.ALREADY_SOLD  # its sales are out of reach, and keep their cost
+        if flow is Flow.SURPLUSES and not is_sold:
             return values.take_back(stock.value, stock.units, -units, abs(own))
         is_kept = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers
         if flow in (Flow.PURCHASES, Flow.SUPPLIER_RETURNS) or is_kept:
             return values.take(stock.value, stock.units, -units, abs(own))._replace(moved=abs(own))
         valued = values.take(stock.value, stock.units, -units)
-        return valued._replace(moved=abs(own)) if flow is Flow.TRANSFERS and valued.moved is None else valued
+        keeps_own = is_sold or (flow is Flow.TRANSFERS and valued.moved is None)
+        return valued._replace(moved=abs(own)) if keeps_own else valued
 
     def _find_brought(self, stock: Lot, one: Booked, flow: Flow, own: Decimal | None) -> Decimal | None:
         """Return the value that units bring into a stock; None if they come at its average."""

@@ -8,8 +8,9 @@ import pytest
 from store_manager.app import create_app
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
+from tests.support.counters import pick
 from tests.support.locations import chain_of_shops
-from tests.support.stories import Shop, compare
+from tests.support.stories import SEEDS, Shop, compare
 from tests.support.times import at
 
 DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
@@ -51,7 +52,8 @@ def count_one_less(shop, before):
     count(shop, before - 1)
 
 
-@pytest.mark.parametrize(("fact", "seed"), [(sell_offline, 1), (count_one_less, 2)])
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("fact", [sell_offline, count_one_less])
 def test_a_late_fact_equals_the_same_fact_on_time(app, fact, seed):
     def story(shop, is_late):
         with on("12-30"):
@@ -112,6 +114,18 @@ def test_a_late_count_closes_its_year_and_can_be_corrected_there(app):
         shop.request("DELETE", f"/batches/{again['batch_id']}")
     assert roll_forward(shop, DECEMBER) == [0, -180, 420, -180]
     assert roll_forward(shop, JANUARY) == [420, 0, 420, 0]
+
+
+def test_a_corrected_cost_has_the_date_of_its_booking_for_the_stock_and_the_sales_alike(app):
+    with on("12-30"):
+        shop = Shop(app)
+        order = shop.buy(10, 400)
+        shop.sell(shop.units(1))
+    with on("01-02"):
+        order.post("costs", shop.cost(4))
+    url = f"/stocks/reports/roll-forward?product_id={shop.product_id}&dates=event&"
+    years = [pick(shop.get(url + one), "purchases cost_of_sales closing") for one in (DECEMBER, JANUARY)]
+    assert years == [("4000.00", "-400.00", "3600.00"), ("-3960.00", "396.00", "36.00")]
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_3")

@@ -9,7 +9,7 @@ from store_manager import clocks
 from tests.support import shops
 from tests.support.consignments import item, purchase
 from tests.support.locations import chain_of_shops
-from tests.support.stories import compare
+from tests.support.stories import SEEDS, compare
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -73,9 +73,8 @@ def pack(shop, is_packed):
     shop.trade(2)
 
 
-@pytest.mark.parametrize(
-    ("story", "seed"), [(arrival_that_never_came, 1), (wrong_cost, 2), (late_freight, 1), (count_too_high, 2)]
-)
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("story", [arrival_that_never_came, wrong_cost, late_freight, count_too_high])
 def test_other_trade_between_a_fact_and_its_correction_changes_nothing(app, story, seed):
     assert compare(app, story, seed) == {}
 

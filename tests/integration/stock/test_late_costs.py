@@ -15,6 +15,7 @@ from store_manager.services.common import upgrades
 from store_manager.services.recovery import recovery
 from store_manager.services.reports.roll_forward import FIGURES
 from store_manager.services.stock import balances, consignment_moves, late_costs, windows
+from store_manager.services.stock.replays import Window
 from tests.support.consignments import held, item, new_goods, purchase, transfer
 from tests.support.counters import pick
 from tests.support.locations import chain_of_shops
@@ -33,6 +34,10 @@ def _chain(database):  # noqa: ARG001
 @pytest.fixture
 def shop(app):
     return Shop(app)
+
+
+def sell_ahead(shop, quantity):
+    shop.sell(shop.units(quantity), sold_at=f"{clocks.now().isoformat(timespec='milliseconds')}Z")
 
 
 def audit(shop):
@@ -152,10 +157,73 @@ def test_a_delivery_without_an_order_gets_its_right_cost_and_an_empty_stock_reme
 
 
 def test_a_product_that_was_sold_before_its_first_delivery_gets_that_cost(shop):
-    shop.sell(shop.units(3), sold_at=f"{clocks.now().isoformat(timespec='milliseconds')}Z")
+    sell_ahead(shop, 3)
     order = shop.buy(10, 4)
     order.post("freight", freight=10)
     assert books(shop, order) == {"purchases": 50, "cost_of_sales": -15, "closing": 35}
+
+
+def test_two_deliveries_share_what_two_sales_took_ahead(shop):
+    shop.buy(1, 4)
+    shop.sell(shop.units(1))
+    sell_ahead(shop, 3)
+    sell_ahead(shop, 3)
+    with patch.object(late_costs, "follow"):  # one replay then meets both deliveries
+        shop.buy(2, 10)
+    order = shop.buy(8, 10)
+    assert books(shop, order) == {"purchases": 104, "cost_of_sales": -64, "closing": 40}
+
+
+def test_a_delivery_leaves_its_sales_alone_if_other_shops_have_moved_too_much_since(shop, monkeypatch):
+    monkeypatch.setattr(windows, "MAX_MOVEMENTS", 8)
+    shop.buy(1, 4)
+    shop.sell(shop.units(1))
+    sell_ahead(shop, 3)
+    for _ in range(8):
+        shop.count(0, "north")
+    order = shop.buy(10, 7)
+    assert books(shop, order) == {"purchases": 74, "cost_of_sales": -16, "revaluations": -9, "closing": 49}
+    order.post("freight", freight=10)
+    assert books(shop, order) == {"purchases": 84, "cost_of_sales": -16, "revaluations": -12, "closing": 56}
+
+
+def test_the_audit_finds_and_finishes_a_delivery_whose_cost_has_not_reached_its_sales(shop, travel):
+    travel.by(hours=1)
+    shop.buy(1, 4)
+    shop.sell(shop.units(1))
+    sell_ahead(shop, 3)
+    with patch.object(late_costs, "follow"):
+        order = shop.buy(10, 7)
+    [finding] = audit(shop)
+    assert finding.code is Code.VALUE_UNEXPLAINED
+    finding.repair()
+    assert books(shop, order) == {"purchases": 74, "cost_of_sales": -25, "closing": 49}
+
+
+def test_the_audit_finds_a_replay_that_calls_a_cost_a_revaluation(shop, travel, monkeypatch):
+    def list_wrongly(window, list_rightly=Window.list_late_costs):
+        found = list_rightly(window) if window.stock.version < 5 else []
+        return [one._replace(flow="revaluations") if one.flow == "damaged" else one for one in found]
+
+    travel.by(hours=1)
+    order = shop.buy(10, 4)
+    shop.adjust(shop.units(1), -3, reason="DAMAGED")
+    shop.adjust(shop.units(1), 1, unit_cost=9)
+    with monkeypatch.context() as planted:
+        planted.setattr(Window, "list_late_costs", list_wrongly)
+        order.post("freight", freight=20)
+    [finding] = audit(shop)
+    assert (finding.code, "revalued -6.00 without a cause" in finding.what) == (Code.VALUE_UNEXPLAINED, True)
+    finding.repair()
+    assert books(shop, order) == {"purchases": 69, "losses": -18, "closing": 51}
+
+
+def test_the_audit_accepts_a_first_value_that_an_undo_has_moved_to_the_next_delivery(shop, travel):
+    travel.by(hours=1)
+    shop.count(6)
+    mistake, order = shop.buy(4, 400), shop.buy(5, 4)
+    mistake.post("corrections", shop.units(4))
+    assert books(shop, order) == {"purchases": 20, "revaluations": 24, "closing": 44}
 
 
 @pytest.mark.parametrize(
@@ -246,7 +314,7 @@ def test_freight_is_booked_in_time_and_recovery_takes_it_to_the_sales_of_the_las
 def test_the_audit_does_not_ask_older_sales_for_a_cost_that_older_servers_never_gave_them(shop, travel):
     with unfinished_upgrade(upgrades.TO_1_3):
         shop.buy(1, 4)
-        shop.sell(shop.units(3), sold_at=f"{clocks.now().isoformat(timespec='milliseconds')}Z")
+        sell_ahead(shop, 3)
         shop.buy(2, 7)
         upgrades.finish()
         travel.by(hours=1)
