@@ -40,7 +40,10 @@ MARGIN = Representation(
         "purchases": MoneyField(
             description="With `by=supplier`: what arrived by purchase orders, with freight, less returns", **OPTIONAL
         ),
-        "assumed_revenue": amount("The part of `revenue` that follows the product's present category or supplier"),
+        "assumed_revenue": amount(
+            "The part of `revenue` that follows the product's present category or supplier. A sale has the supplier of "
+            "its product's latest arrival, unless that was over 400 days before `from`"
+        ),
     },
 )
 MARGINS = report_of("Margins", "margins", MARGIN, "Periods in their order, others with the highest margin first")

@@ -62,7 +62,7 @@ _SECTIONS = {
         "other_locations": "Paid or refunded here for orders of other locations, less the reverse",
     },
     "notes": {
-        "not_handed_over": "The part of `revenue` whose goods had not left by the end, and so have no cost yet",
+        "not_handed_over": "The revenue, also of earlier days, whose goods were paid but had not left by the end",
         "late_revenue": "The part of `revenue` that reached the store after the last day",
         "late_stock": "What the period's sales and counts that were booked after its last day add to the stock",
     },

@@ -23,7 +23,6 @@ from store_manager.models.locations import ALL
 from store_manager.money import ZERO
 from store_manager.services.common import long_reports
 from store_manager.services.consignments import finding
-from store_manager.services.indexes.tallies import EPOCH
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -78,14 +77,14 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
     return bought
 
 
-def list_deliveries(location: str) -> dict[UUID, list[tuple[datetime, UUID]]]:
-    """Return by product when it has arrived at a location (naive UTC) and from which supplier, oldest first."""
+def list_deliveries(location: str, since: datetime) -> dict[UUID, list[tuple[datetime, UUID]]]:
+    """Return by product its arrivals at a location from a time on (naive UTC) with their suppliers, oldest first."""
     found = defaultdict[UUID, list[tuple["datetime", UUID]]](list)
-    for order in finding.list_unended(PURCHASE_ORDER, location, EPOCH):
+    for order in finding.list_unended(PURCHASE_ORDER, location, since):
         long_reports.advance()
         for key in order.product_ids if location in (order.head.destination, ALL) else ():
             times = (order.steps[item.step - 1].row.made_at for item, _ in order.list_arrivals(key))
-            found[key] += ((at, order.head.supplier_id) for at in times)
+            found[key] += ((at, order.head.supplier_id) for at in times if at >= since)
     return {key: sorted(some) for key, some in found.items()}
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
+from contextlib import suppress
 from decimal import Decimal
 from itertools import islice
 from operator import attrgetter
@@ -39,6 +40,11 @@ MAX_DAYS = 400
 
 FIRST_PAGE = "start"
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}\.\d{3}Z(/[^/]+){3}")
+
+_OF_CARD_KEYS = ("opening", "void", "write_off", "payment", "correction")
+"""The kinds of documents that the key of a card's operation begins with. A payout's key is its id."""
+DOCUMENTS = ("day", "stock", "order", "closing", "payout", "balance", *_OF_CARD_KEYS)
+"""What a document's name can begin with. Each has a title in the texts."""
 
 CASH_ACCOUNT = f"payments:{methods.CASH}"
 _OF_CARDS = {method: kind.journal_account for method, kind in KINDS.items()}
@@ -187,8 +193,9 @@ def _name_day(day: date, booked_on: date) -> str:
 def _name(position: bookings.Position) -> str:
     if position.source == bookings.ORDER:
         return f"order/{number_of(UUID(position.source_id))}/{position.part}"
-    if position.source == bookings.CARD and " " in position.part:  # such as `opening 1`
-        return f"{position.part.split()[0]}/{number_of(uuid5(UUID(position.source_id), position.part))}"
-    if position.source == bookings.CARD:
+    if position.source == bookings.TILL:
+        return f"closing/{position.source_id}/{position.part}"
+    with suppress(ValueError):
         return f"payout/{number_of(UUID(position.part))}"
-    return f"closing/{position.source_id}/{position.part}"
+    kind = next((one for one in _OF_CARD_KEYS if position.part.startswith(f"{one} ")), "balance")
+    return f"{kind}/{number_of(uuid5(UUID(position.source_id), position.part))}"

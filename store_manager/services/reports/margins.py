@@ -30,6 +30,9 @@ GROUPS = ("product", "category", "supplier", *PERIODS)
 
 PRODUCTS_AT_ONCE = 100
 
+MAX_DELIVERY_AGE = 400 * DAY
+"""How long before a period a delivery still tells the supplier of its sales. It covers goods that come once a year."""
+
 
 @dataclass
 class Margin:
@@ -128,7 +131,8 @@ def _split_by_delivery(days: DayRange) -> tuple[Tally, Tally]:
     The period is cut at each day on which a product first came from another supplier than before.
     """
     changes = defaultdict["date", dict[str, UUID]](dict, {days.start: {}})
-    for product_id, deliveries in transit.list_deliveries(days.location).items():
+    since = max(days.bounds[0], tallies.EPOCH) - MAX_DELIVERY_AGE
+    for product_id, deliveries in transit.list_deliveries(days.location, since).items():
         for supplier_id, run in groupby(deliveries, key=itemgetter(1)):
             if (day := clocks.day_of(next(run)[0], days.timezone)) <= days.end:
                 changes[max(day, days.start)][product_id.hex] = supplier_id

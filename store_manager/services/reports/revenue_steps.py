@@ -6,17 +6,22 @@ when it was fully paid, and each refund apart.
 
 from __future__ import annotations
 
+from collections import Counter
+from itertools import chain, takewhile
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from store_manager.dao import chunks, orders, sales_sums
+from store_manager import clocks
+from store_manager.dao import chunks, listings, orders, sales_sums
 from store_manager.models.handovers import NOTHING, RETURNED, sum_by_line
 from store_manager.models.journal import Figure
 from store_manager.models.locations import ALL
-from store_manager.models.orders import FINAL_STATUSES, SALE_STATUSES
+from store_manager.models.orders import FINAL_STATUSES, PAID, SALE_STATUSES
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import long_reports
+from store_manager.services.common import long_reports, pages
 from store_manager.services.money import bookings, journal
+from store_manager.services.reports import stock_scans
+from store_manager.services.reports.stock_scans import Scope
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -25,6 +30,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.journal import Figures
     from store_manager.models.orders import Order
+    from store_manager.models.stocks import Stock
     from store_manager.services.reports.sales import DayRange
 
 STEPS = (
@@ -35,8 +41,7 @@ STEPS = (
     "refunds_of_earlier_sales",
     "other_locations",
 )
-PARTS = ("not_handed_over", "late_revenue")
-"""Parts of the journal's revenue."""
+NOTES = ("not_handed_over", "late_revenue")
 
 
 def revenue_of(figures: Figures) -> Decimal:
@@ -45,8 +50,8 @@ def revenue_of(figures: Figures) -> Decimal:
 
 
 def sum_orders(days: DayRange) -> dict[str, Decimal]:
-    """Return the `STEPS` and `PARTS`. It reads every order that was placed, paid or refunded on these days."""
-    sums, order_ids = dict.fromkeys((*STEPS, *PARTS), ZERO), _list_order_ids(days)
+    """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days."""
+    sums, order_ids = dict.fromkeys((*STEPS, *NOTES), ZERO), {*_list_order_ids(days), *_list_waiting_ids(days)}
     for done, some in enumerate(chunks.split(order_ids, sales_sums.MAX_KEYS)):
         long_reports.advance(done * sales_sums.MAX_KEYS / len(order_ids))
         for order in orders.find_many(some).values():
@@ -67,6 +72,30 @@ def _list_order_ids(days: DayRange) -> set[UUID]:
     return found
 
 
+def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
+    """Yield the earlier orders that still wait for their goods, then those whose units were reserved at the end."""
+    (start, end), after = days.bounds, None
+
+    def list_ended(stock: Stock, _: object) -> list[UUID]:
+        reserved = Counter[UUID]()
+        for one in takewhile(lambda one: one.created_at >= end, stock_scans.walk_back(stock)):
+            reserved[one.order_id] += one.reserved_delta or 0
+        return [key for key, units in reserved.items() if key and units < 0]
+
+    before: str | None = listings.time_of(start)
+    while before:
+        entries, before = listings.walk(listings.OPEN_ORDERS, PAID, before=before, limit=pages.MAX_PORTION)
+        yield from (one.key for one in entries)
+    while end < clocks.now():
+        long_reports.advance()
+        found, after = stock_scans.read_lines(
+            Scope(days.location), list_ended, after=after, limit=None, keep=lambda one: one.updated_at >= end
+        )
+        yield from chain.from_iterable(found)
+        if after is None:
+            return
+
+
 def _list_amounts(order: Order, days: DayRange) -> Iterator[tuple[str, Decimal]]:
     (start, end), head, booked = days.bounds, order.head, bookings.of_order(order)
     is_placed_here = days.location in (ALL, order.location)
@@ -74,6 +103,8 @@ def _list_amounts(order: Order, days: DayRange) -> Iterator[tuple[str, Decimal]]
     if is_reported and head.status in SALE_STATUSES and all(one.kind != bookings.SALE for one in booked):
         revenue = head.order_total - sum(order.taxes.values()) - order.cards_sold
         yield "imported_sales" if order.terms.imported_number else "not_yet_paid", -revenue
+    if is_placed_here and any(one.kind == bookings.SALE and one.position.at < end for one in booked):
+        yield "not_handed_over", _sum_waiting(order, end)
     for one in booked:
         revenue, is_sale, is_in_period = (
             revenue_of(one.figures),
@@ -91,7 +122,6 @@ def _list_amounts(order: Order, days: DayRange) -> Iterator[tuple[str, Decimal]]
                 earlier = "placed_earlier" if is_sale else "refunds_of_earlier_sales"
                 yield earlier if is_placed_here else "other_locations", revenue
             if is_sale:
-                yield "not_handed_over", _sum_waiting(order, end)
                 yield "late_revenue", revenue if (order.terms.received_at or start) >= end else ZERO
 
 

@@ -119,6 +119,15 @@ def test_a_day_of_every_kind_of_document_balances(counter, noon, monkeypatch):
     assert first["next"] in table.headers["Link"]
 
 
+@pytest.mark.parametrize("key", ["bonus 1", "bonus"])
+def test_a_booking_of_a_card_is_exported_whatever_the_key_of_its_operation(counter, noon, key, monkeypatch):
+    figures = Figures().add(Figure.BALANCES_OPENED, Decimal(5), "GIFT_CARD")
+    position = bookings.Position(noon, bookings.CARD, str(uuid4()), key)
+    monkeypatch.setattr(journal, "walk", lambda *_: [(position, figures)])
+    export = f"/journal/export?layout=hledger&per=document&from={noon.date()}&to={noon.date()}"
+    assert "(balance/" in counter.request("GET", export).text
+
+
 def test_random_sales_that_come_back_whole_leave_nothing_in_any_account(counter, noon):
     chance = random.Random(1)
     with at(noon):

@@ -101,6 +101,15 @@ def test_the_new_year_has_the_refunds_the_bad_debt_and_the_freight(api):
     )
 
 
+def test_goods_that_were_paid_earlier_wait_until_they_leave(api):
+    days = ("2019-12-19", "2019-12-20", "2020-01-09", "2020-01-10")
+    assert [read_page(api, f"from={day}&to={day}")["not_handed_over"] for day in days] == [0, 200, 200, 0]
+    assert read_page(api, "from=2020-01-09&to=2020-01-09", "north")["not_handed_over"] == 0
+    with at(datetime.fromisoformat("2024-03-01T12:00")):
+        api.on(api.place(item(new_goods(1, price=Decimal(10)), 1)), "payment", method="CARD")
+    assert read_page(api, "from=2024-04-01&to=2024-04-30")["not_handed_over"] == 10
+
+
 def test_the_debts_are_those_of_the_customers_accounts_on_the_last_day(api):
     for year in (OLD, NEW):
         total = api.get(f"/users/reports/debts?on={year[-10:]}")["total"]
@@ -209,3 +218,7 @@ def test_a_supplier_keeps_the_sales_of_its_deliveries(api):
     assert revenues("margins", "from=2022-04-01&to=2022-04-30") == {"A": ("100.00", "0.00")}
     for report in ("margins", "last-year"):
         assert revenues(report, "from=2022-01-01&to=2022-12-31") == {"A": ("100.00", "0.00"), "B": ("40.00", "10.00")}
+    with at(datetime.fromisoformat("2023-08-01T12:00")):
+        api.adjust(item(key, 1), 1)
+        api.sell(item(key, 1))
+    assert revenues("margins", "from=2023-08-01&to=2023-08-31") == {"B": ("10.00", "10.00")}, "it reads 400 days back"

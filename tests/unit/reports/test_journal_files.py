@@ -10,7 +10,7 @@ from itertools import cycle
 import pytest
 
 from store_manager.errors import RequestInvalid
-from store_manager.services.reports.accounting import FIXED_ACCOUNTS, JournalLine
+from store_manager.services.reports.accounting import DOCUMENTS, FIXED_ACCOUNTS, JournalLine
 from store_manager.services.reports.journal_files import Choices, write
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop.shop import Account, Shop
@@ -102,8 +102,7 @@ def test_missing_and_unfit_account_numbers_are_named():
 def test_every_account_and_document_has_a_name_and_a_method_stays_text(layout):
     accounts = [*FIXED_ACCOUNTS, 'payments:=A1,"X"', "tax:GONE"]
     settings = replace(SHOP, accounts=tuple(Account(account, "0530") for account in accounts))
-    kinds = ("day", "order", "closing", "payout", "opening", "void", "stock")
-    lines = [line for kind, account in zip(cycle(kinds), accounts) for line in sale(DAY, f"{kind}/1", account)]
+    lines = [line for kind, account in zip(cycle(DOCUMENTS), accounts) for line in sale(DAY, f"{kind}/1", account)]
     text = export(layout, lines, settings).text
     rows = [line.split("\t") for line in text.splitlines()] if layout == "fec" else list(csv.reader(io.StringIO(text)))
     cells = {cell for row in rows for cell in row}
