@@ -24,7 +24,7 @@ from store_manager.cli import CommandMissing, import_matches, import_questions
 from store_manager.cli.import_reports import count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.database import connections
-from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, SpreadsheetUnreadable
+from store_manager.errors import DatabaseUnavailable, KeyInUse, KeyReused, OutcomeUnknown, SpreadsheetUnreadable
 from store_manager.http.fields import DECIMAL_PLACES
 from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
 from store_manager.models.locations import MAIN
@@ -207,7 +207,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
             return
         shown = sys.maxsize if show_all else SHOWN
         with _progress("Checking prices and names", None):
-            unexpected = surprises.find(sheet, imports.target_of(settings, check_line, may=lambda _: True))
+            unexpected = surprises.find(sheet, imports.target_of(settings, check_line, read_lines, may=lambda _: True))
         describe_file(sheet, file.name, shown, unexpected)
         import_matches.describe(sheet, shown, regions.currency_of(settings))
         importer = _Importer(sheet, _plan(sheet, reference), regions.currency_of(settings), shown)
@@ -265,7 +265,7 @@ def _name_again(file: Path, options: dict[str, Any]) -> str:
 
 def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: bool) -> Sheet:
     """Read a file. The answers to the questions about it are added to the options."""
-    target = imports.target_of(settings, check_line, may=lambda _: True)
+    target = imports.target_of(settings, check_line, read_lines, may=lambda _: True)
     while True:
         try:
             with file.open("rb") as source, ExitStack() as stack, _progress("Reading the file", None):
@@ -283,7 +283,7 @@ def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: b
 
 def _plan(sheet: Sheet, reference: str) -> Plan:
     try:
-        return imports.plan(sheet, reference)
+        return imports.plan(sheet, reference, read_lines)
     except SpreadsheetUnreadable as error:
         raise import_questions.refusal_error(error) from error
 
@@ -308,7 +308,7 @@ def _confirm_and_run(sheet: Sheet, importer: _Importer, options: dict[str, Any],
     if importer.has_work and not yes:
         click.confirm("Import these rows?", abort=True)
     if sheet.kind.name == DELIVERY:
-        imports.plan(sheet, imports.reference_of(sheet, ""))  # a colleague may have booked it since the preview began
+        _plan(sheet, imports.reference_of(sheet, ""))  # a colleague may have booked it since the preview began
     if importer.refuses_all:
         out.print("No row fits, so nothing is imported or remembered.")
         out.print("If the file is misread, add --as KIND or --column HEADER=FIELD.")
@@ -384,6 +384,9 @@ class _Importer:
             raise click.ClickException(
                 f"{why} {count_rows(done)} done. Run the same command again to continue, or with --undo to undo them."
             ) from error
+        except KeyReused as error:
+            advice = "Theirs stands. To book this one, undo that first."
+            raise click.ClickException(f"Somebody has just booked “{self._plan.reference}”. {advice}") from error
         self._sum_up("Done, with what was imported before:" if self._plan.begun else "Done:")
         out.print(f"To undo it: store-manager import --undo --reference {quote(self._plan.reference)}")
 

@@ -380,7 +380,7 @@ class CostField(MoneyField):
 
 
 def _show_unit_cost(cost: Decimal) -> str | None:
-    return _show_cost(cost.normalize())
+    return _show_cost(round(cost, 4).normalize())  # a cost that follows from an invoice's amount may have more places
 
 
 class UnitCostField(CostField):

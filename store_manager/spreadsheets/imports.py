@@ -3,6 +3,9 @@
 A delivery, a count or store credit must be booked once. Each of its pieces has a key that follows from the lines and
 the reference, so the same file finds its earlier batches, until they are undone. Products, prices, customers,
 suppliers and purchase orders describe a state: each import has new keys, and changes only what differs in the store.
+
+Invariant: under one reference, only one reading of a delivery is booked. Its keys follow from the reference alone, so
+the record of each piece is a claim: of two that are sent at once, one is written. An undo frees the reference.
 """
 
 from __future__ import annotations
@@ -15,13 +18,16 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
-from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, MAX_LINES, REFUSED
+from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, REFUSED
 from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, runs
 from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products, supplier_matches
 from store_manager.services.common import upgrades
+from store_manager.services.common.idempotency_keys import DELIVERY_KEY
 from store_manager.services.common.texts import identity_of
 from store_manager.services.customers import users
+from store_manager.services.orders import imported_sales
+from store_manager.services.orders.imported_sales import PastSale
 from store_manager.services.shop import regions, shop
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.layout.headers import original_headers
@@ -32,10 +38,15 @@ from store_manager.spreadsheets.options import Check, Target
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from datetime import datetime
+    from typing import Any
+    from uuid import UUID
 
     from store_manager.models import BatchLine, Product
     from store_manager.settings import Settings
     from store_manager.spreadsheets.sheets import Line, Sheet
+
+    ReadLines = Callable[[str, list[dict[str, Any]]], list[dict[str, Any]]]
+    """Given a kind of batch and the values of lines, returns the lines as the batch takes them."""
 
 MAX_NAME = 80
 """How much of a file's name its reference has."""
@@ -68,7 +79,7 @@ class Plan:
         return piece not in self.begun or piece * MAX_LINES + number in self.retried
 
 
-def target_of(settings: Settings, check: Check, may: Callable[[str], bool]) -> Target:
+def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Callable[[str], bool]) -> Target:
     """Return what the reader has to know of this store, and of the permissions of the user."""
     current, today = shop.read(), clocks.day_of(clocks.now(), regions.timezone_of(settings))
     classes = sorted((one.name for one in current.tax_classes), key=lambda name: name != current.default_tax_class)
@@ -94,12 +105,18 @@ def target_of(settings: Settings, check: Check, may: Callable[[str], bool]) -> T
         find_by_supplier_skus=supplier_matches.find_by_supplier_skus,
         recall_matches=supplier_matches.recall,
         find_customer_name=_find_customer_name,
+        has_other_sale=lambda values: _has_other_sale(PastSale(**read_lines(HISTORY, [values])[0])),
     )
 
 
 def _find_booked(reference: str) -> dict[str, datetime]:
     standing = (head for head in find_batches(reference) if not head.taken_back_at)
     return {head.kind: head.created_at for head in standing if head.kind in (ADJUSTMENTS, ARRIVALS)}
+
+
+def _has_other_sale(sale: PastSale) -> bool:
+    _, stored = imported_sales.find(sale)
+    return stored is not None and not sale.is_stored_as(stored)
 
 
 def _find_products(codes: list[dict[str, str]]) -> list[Product | None]:
@@ -173,7 +190,7 @@ def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
     return f"{name[:MAX_NAME]} {sheet.digest[:8]}".strip()
 
 
-def plan(sheet: Sheet, reference: str) -> Plan:
+def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
     """Return how to send a file under this reference.
 
     Raises `ReferenceTaken` if other lines of a delivery were booked under it: they would be booked again. Raises
@@ -181,14 +198,15 @@ def plan(sheet: Sheet, reference: str) -> Plan:
     """
     if not sheet.lines.count:
         raise _no_rows_error(sheet)
-    same = (ADJUSTMENTS, ARRIVALS) if sheet.kind.name == DELIVERY else (sheet.kind.batch_kind,)
+    is_delivery = sheet.kind.name == DELIVERY
+    same = (ADJUSTMENTS, ARRIVALS) if is_delivery else (sheet.kind.batch_kind,)
     heads = [head for head in find_batches(reference) if head.kind in same]
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
-    ended = len(heads) - len(standing) if sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit else len(heads)
-    key = hashlib.sha256(f"{sheet.digest}\n{identity_of(reference)}\n{ended}".encode()).hexdigest()[:40]
-    count = -(-sheet.accepted // MAX_LINES)
-    ids = {runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id: piece for piece in range(count)}
-    if sheet.kind.name == DELIVERY and not standing <= ids.keys() and not _only_corrects_costs(sheet):
+    ended = len(heads) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(heads)
+    claim = _find_claim(sheet, reference, heads, read_lines) if is_delivery else None
+    key = claim or _hash(sheet.digest, identity_of(reference), ended)
+    ids = {_id_of(sheet, key, piece): piece for piece in range(-(-sheet.accepted // MAX_LINES))}
+    if is_delivery and not standing <= ids.keys() and not _only_corrects_costs(sheet):
         if sheet.layout.invoice:
             advice = "To book it in another way, undo that first. To correct its costs, say that its goods arrived."
             raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
@@ -205,6 +223,28 @@ def plan(sheet: Sheet, reference: str) -> Plan:
         if line.outcome == REFUSED
     )
     return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing), retried)
+
+
+def _find_claim(sheet: Sheet, reference: str, heads: list[BatchLine], read_lines: ReadLines) -> str | None:
+    """Return the key that all readings of a delivery share; None if other batches stand under its reference."""
+    if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
+        return None
+    last_undone = next((head.batch_id for head in heads if head.taken_back_at), None)
+    key = DELIVERY_KEY + _hash(identity_of(reference), last_undone)
+    others = {head.batch_id: head for head in heads if not head.taken_back_at}
+    for piece, lines in split(sheet) if others else ():
+        head = others.get(_id_of(sheet, key, piece))
+        if head and runs.has_lines(head, read_lines(sheet.kind.batch_kind, [line.values for line in lines])):
+            del others[head.batch_id]
+    return None if others else key
+
+
+def _hash(*parts: object) -> str:
+    return hashlib.sha256("\n".join(map(str, parts)).encode()).hexdigest()[:40]
+
+
+def _id_of(sheet: Sheet, key: str, piece: int) -> UUID:
+    return runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id
 
 
 def _only_corrects_costs(sheet: Sheet) -> bool:

@@ -14,7 +14,7 @@ from functools import cache
 from itertools import islice
 from typing import TYPE_CHECKING, cast
 
-from store_manager import clocks
+from store_manager import clocks, money
 from store_manager.models.batches import ARRIVALS
 from store_manager.models.consignments import SENT
 from store_manager.models.locations import MAIN
@@ -205,8 +205,8 @@ class ArrivedReader(DeliveryReader):
                 yield row.line
                 continue
             line, units, value = billed.get(place := self._places.pop(row.number), (row.line, 0, Decimal(0)))
-            count = row.values["delta"]
-            billed[place] = line, units + count, value + count * Decimal(row.values["unit_cost"])
+            del row.values["unit_cost"]  # its four decimal places would lose cents
+            billed[place] = line, units + row.values["delta"], value + cast("Decimal", row.item.amount)
         for place, (line, units, value) in billed.items():
             receipts = self._choose(self._receipts_of(place), units)
             notes = [Fault("arrived_with", name=_name_of(one, self.target)) for one in receipts]
@@ -215,8 +215,12 @@ class ArrivedReader(DeliveryReader):
             if self._invoice.spread > 0 and any(one.item and one.item.freight for one in receipts):
                 notes.append(Fault("freight_twice"))
             sheet.add_notes(line.row, notes)
-            for one in receipts:
-                values = {"delta": one.units, "unit_cost": self.round_per_unit(value / units)}
+            whole, weights = (
+                Decimal(self.round_money(value * arrived / units)),
+                [Decimal(one.units) for one in receipts],
+            )
+            for one, share in zip(receipts, money.share(whole, weights, self.target.currency), strict=True):
+                values = {"delta": one.units, "value": f"{share:f}"}
                 values |= {} if one.location == MAIN else {"location": one.location}
                 yield replace(line, values=line.values | values | {ARRIVED_AS: str(one.movement.movement_id)})
 

@@ -114,6 +114,8 @@ class Target:
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}
     find_customer_name: Callable[[str | None, str | None], str | None] = lambda _email, _phone: None
     """Returns the name of the customer with this e-mail address or phone, for a row that gives no name."""
+    has_other_sale: Callable[[dict[str, Any]], bool] = lambda _values: False
+    """Tells whether the number of a past sale was imported with another time or other items."""
 
     @property
     def is_chain(self) -> bool:

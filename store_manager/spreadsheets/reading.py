@@ -201,7 +201,7 @@ def _read_row(row: Row, sheet: Sheet, reader: LineReader) -> Skip | None:
     if reader.hints.matches.get(row.number) == "":
         return Skip("left_out")
     try:
-        _skip_if_no_data(row, sheet.layout)
+        _skip_if_no_data(row, reader)
         if _is_shifted(row, sheet.layout):
             row.report("", Fault("too_many_cells"), len(sheet.layout.header.names))
         else:
@@ -229,14 +229,21 @@ def _keep_item(row: Row, skip: Skip | None, sheet: Sheet) -> None:
     sheet.items.add(item)
 
 
-def _skip_if_no_data(row: Row, layout: Layout) -> None:
+def _skip_if_no_data(row: Row, reader: LineReader) -> None:
     if not row.filled:
         raise Skip("no_value")
-    first = next((field for field in ("sku", "barcode", "id", "name") if field in row.filled), next(iter(row.filled)))
+    layout = reader.layout
+    first = next(
+        field for field in ("sku", "barcode", "id", "supplier_sku", "name", *row.filled) if field in row.filled
+    )
     labels: tuple[str, ...] = (first, "first_name", "company", "email", "card_code", "order", "sold_at")
     if layout.kind.name == kinds.SUPPLIERS:
         labels += ("supplier",)
-    if any("tot" in row.raw(field).lower() and row.word(field) in TOTALS for field in labels):
+    if any("tot" in row.raw(field).lower() and row.word(field) in TOTALS for field in labels) and not reader.is_goods(
+        row
+    ):
+        if first == "name" and row.filled.keys() & {"price", "cost"} and layout.kind.name != kinds.HISTORY:
+            reader.source.sheet.add_notes(row.number, [Fault("priced_total")])
         raise Skip("total")
     if all(row.raw(field).split() == layout.header.names[columns[0]].split() for field, columns in row.filled.items()):
         raise Skip("heading")  # some lists repeat the header on each page

@@ -26,6 +26,7 @@ def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(page, site, tmp
 
     page.click("A supplier\u2019s costs")
     page.click("See what changes")
+    page.click("These are our own SKUs")  # the supplier has another name for the mug
     page.click(CONFIRM)
     page.see("Changed: 1 Skipped: 1", "3.50 → 3.20")
     page.click("Import these rows")

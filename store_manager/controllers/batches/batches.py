@@ -12,12 +12,13 @@ from store_manager.controllers.money.money_fields import PositiveAmountField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.stock.stocks import UNIT_COST, require_cost_allowed
-from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished
+from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished, field_error
 from store_manager.http import problems
 from store_manager.http.access import require_exemption_allowed, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     COST_IS_SHOWN,
+    SEES_COST,
     Convert,
     DayField,
     FlagField,
@@ -300,8 +301,11 @@ ADJUSTMENT_BATCH = input_of(
         **_LOCATION,
         ARRIVED_AS: IdField(
             description="The movement by which these units have arrived already. The line then adds none, and corrects "
-            "their cost to its `unit_cost`. It needs `correct_costs`",
+            "their cost to its `value`. It needs `correct_costs`",
             limits=RARELY_SET,
+        ),
+        "value": MoneyField(
+            description=f"With `{ARRIVED_AS}`: what all these units cost", limits={"minimum": 0} | RARELY_SET
         ),
     },
     example={"sku": "MOUSE-7", "delta": 30, "reason": "RECEIVED"},
@@ -521,10 +525,13 @@ class AdjustmentBatches(StoreResource):
         of the batch, unless the line has a note of its own. A `CORRECTION` that removes units at a `unit_cost` is a
         return to their supplier.
         """
-        for line in body["lines"]:
+        for number, line in enumerate(body["lines"]):
             require_cost_allowed(line)
             if line.get(ARRIVED_AS):
                 require_operation("correct_costs")
+                require_operation(SEES_COST)
+            elif "value" in line:
+                raise field_error(f"lines[{number}].value", f"needs `{ARRIVED_AS}`")
         return run_batch(ADJUSTMENTS, body, query, key)
 
 

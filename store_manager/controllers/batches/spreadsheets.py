@@ -75,9 +75,12 @@ READING_S = 240.0
 
 ASK, GIVEN = "ask", "given"
 
-_CASE_SIZE = WholeField(
-    description=f"a size from 1 to {MAX_CASE_SIZE}", limits={"minimum": 1, "maximum": MAX_CASE_SIZE}
-)
+_ANSWERS: dict[str, ColumnField] = {
+    "matches": TextField(description="a SKU", limits={"maxLength": 200}),
+    "case_sizes": WholeField(
+        description=f"a size from 1 to {MAX_CASE_SIZE}", limits={"minimum": 1, "maximum": MAX_CASE_SIZE}
+    ),
+}
 
 SMALL_FILE_BYTES = 2_000_000
 _large_file = threading.Lock()
@@ -179,7 +182,8 @@ SPREADSHEET = Representation(
         "reference": _named("The reference to give to every batch", "catalogue.csv 3f2a9c1b"),
         "key": _named(
             f"Send lines 0 to {MAX_LINES - 1} under the idempotency key `KEY-0`, the next {MAX_LINES} under `KEY-1`, "
-            "and so on: then the file can be sent again",
+            "and so on: then the file can be sent again. `IDEMPOTENCY_KEY_REUSED` means that somebody else has just "
+            "booked this delivery: send no more",
             "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b",
         ),
         "begun": restx.List(
@@ -264,6 +268,11 @@ _QUERY = Query(
         "case_sizes": TextField(
             description='The product\'s units in each thing that a row counts, as JSON: `{"7": 24}`',
             limits={"maxLength": 4000},
+        ),
+        "answers_bytes": WholeField(
+            description="For more answers than the 4,000 characters of a URL: the size of a JSON object with `matches` "
+            "and `case_sizes`, which the body has before any file",
+            limits={"minimum": 1, "maximum": SMALL_FILE_BYTES},
         ),
         "remember": FlagField(
             description="Use `columns` for later files with these headers; needs `batch_products`", default=False
@@ -355,11 +364,24 @@ def _read_columns(query: dict[str, Any]) -> dict[str, str]:
     raise RequestInvalid("The columns can't be assigned.", [FieldError("columns", message)])
 
 
-def _read_by_row(query: dict[str, Any], name: str, field: ColumnField) -> dict[int, Any]:
+def _read_answers(query: dict[str, Any], body: bytes) -> dict[str, dict[int, Any]]:
+    """Return `matches` and `case_sizes`, from the query and from the beginning of the body."""
     try:
-        return {int(row): field.read(value) for row, value in orjson.loads(query[name] or "{}").items()}
-    except (ValueError, AttributeError) as error:
-        raise field_error(name, f"must be a JSON object that gives the numbers of rows {field.description}") from error
+        more = orjson.loads(body[: query["answers_bytes"] or 0] or "{}")
+    except ValueError:
+        more = None
+    if not (isinstance(more, dict) and more.keys() <= _ANSWERS.keys()):
+        raise field_error("answers_bytes", "must be the size of a JSON object with `matches` and `case_sizes`")
+    answers = {}
+    for name, field in _ANSWERS.items():
+        try:
+            given = orjson.loads(query[name] or "{}") | more.get(name, {})
+            answers[name] = {int(row): field.read(value) for row, value in given.items()}
+        except (ValueError, TypeError, AttributeError) as error:
+            raise field_error(
+                name, f"must be a JSON object that gives the numbers of rows {field.description}"
+            ) from error
+    return answers
 
 
 def _write_corrections(sheet: Sheet, plan: Plan) -> str:
@@ -417,13 +439,14 @@ class Spreadsheets(StoreResource):
         """
         if query["remember"] or query["confirmation"] == GIVEN:
             require_operation("batch_products")
+        answers, file = _read_answers(query, file), file[query["answers_bytes"] or 0 :]
         hints = Hints(
             decimal_sign=query["decimal"],
             dates=query["dates"],
             goods=query["goods"],
             named=_read_columns(query),
-            matches=_read_by_row(query, "matches", TextField(description="a SKU", limits={"maxLength": 200})),
-            case_sizes=_read_by_row(query, "case_sizes", _CASE_SIZE),
+            matches=answers["matches"],
+            case_sizes=answers["case_sizes"],
             can_confirm=query["confirmation"] == ASK,
             **{name: query[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
             **{
@@ -431,7 +454,7 @@ class Spreadsheets(StoreResource):
                 for name in ("kind", "encoding", "sheet", "replace_stock", "counted_at", "negative_as_zero")
             },
         )
-        target = imports.target_of(store().settings, check_line, may)
+        target = imports.target_of(store().settings, check_line, read_lines, may)
         start = query["orders_bytes"] or 0
         lines, orders = io.BytesIO(file[start:]), io.BytesIO(file[:start]) if start else None
         with (
@@ -439,7 +462,7 @@ class Spreadsheets(StoreResource):
             reading.read(lines, target, hints=hints, limits=LIMITS, language=query["language"], orders=orders) as sheet,
         ):
             reference = imports.reference_of(sheet, query["name"] or "", query["language"])
-            plan = imports.plan(sheet, reference)
+            plan = imports.plan(sheet, reference, read_lines)
             if query["remember"]:
                 imports.remember_columns(sheet)
             if query["confirmation"] == GIVEN:

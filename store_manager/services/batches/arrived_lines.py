@@ -23,8 +23,8 @@ from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.batches.resources import changed_since_error
 from store_manager.services.catalogue import products
 from store_manager.services.common import upgrades
-from store_manager.services.consignments import cost_corrections, settling
-from store_manager.services.stock import balances, late_costs, values
+from store_manager.services.consignments import cost_corrections, purchases, settling
+from store_manager.services.stock import balances, late_costs
 from store_manager.services.stock.flows import UNDO_NOTE, undo_id_of
 from store_manager.services.stock.rules import Action
 from store_manager.services.stock.values import Lot
@@ -188,19 +188,26 @@ def _describe(line: Line, receipt: Receipt, product: Product) -> dict[str, Any]:
 
 
 def _plan(line: Line, product: Product, receipt: Receipt) -> None:
-    cost = line.given.get("unit_cost")
-    if cost is None or line.given["delta"] != receipt.units:
-        raise field_error(ARRIVED_AS, f"needs a `unit_cost`, and the {receipt.units} units that arrived as `delta`")
+    value = line.given.get("value")
+    if value is None or line.given.get("unit_cost") is not None or line.given["delta"] != receipt.units:
+        needs = f"needs a `value` in place of `unit_cost`, and the {receipt.units} units that arrived as `delta`"
+        raise field_error(ARRIVED_AS, needs)
     late_costs.require_within_bound(product.product_id, receipt.movement.created_at)
     line.before, line.after = _describe(line, receipt, product), {ARRIVED_AS: str(receipt.movement.movement_id)}
-    if receipt.item is None:
-        line.after |= {"cost": cost, "value": values.at_unit_cost(product, receipt.units, cost)}
-    elif (
-        paid := receipt.units - (receipt.item.free or 0)
-    ) > 0:  # an order's cost is that of the units that are not free
-        line.after["cost"] = round_to_step(cost * receipt.units / paid, COST_STEP)
+    if receipt.order and receipt.item:
+        line.after["cost"] = _find_unit_cost(receipt.order, receipt.item, receipt.units, value)
     else:
-        line.after |= line.before
+        line.after |= {"cost": round_to_step(value * product.price_per / receipt.units, COST_STEP), "value": value}
+
+
+def _find_unit_cost(order: Consignment, item: ConsignmentRow, units: int, value: Decimal) -> Decimal | None:
+    """Return the cost at which an arrival's units that are not free have this value. It may need over four places."""
+    cost: Decimal | None = item.unit_cost
+    paid, price_per = units - (item.free or 0), order.lines[item.product_id].row.price_per
+    for more_places in range(len(str(paid)) + 1) if paid > 0 else ():
+        if cost is None or purchases.paid_for(order, item.replace(unit_cost=cost), units) != value:
+            cost = round_to_step(value * price_per / paid, COST_STEP.scaleb(-more_places))
+    return cost
 
 
 def _is_same(one: dict[str, Any], other: dict[str, Any]) -> bool:

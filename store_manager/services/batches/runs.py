@@ -81,7 +81,19 @@ if TYPE_CHECKING:
 
     from store_manager.models.products import Product
 
-__all__ = ["Batch", "Line", "Problem", "find_page", "get", "is_readable", "key_of", "reprice", "run", "undo"]
+__all__ = [
+    "Batch",
+    "Line",
+    "Problem",
+    "find_page",
+    "get",
+    "has_lines",
+    "is_readable",
+    "key_of",
+    "reprice",
+    "run",
+    "undo",
+]
 
 LEASE_S = 30.0
 """How long one call works on a batch at most; a request may have less time."""
@@ -131,6 +143,11 @@ def run(
             return _preview(batch)
         recorded = _find_first_call(batch.head, key)
         return _carry_out(records.read(recorded, batch) if recorded else batch, key)
+
+
+def has_lines(head: BatchLine, lines: list[dict[str, Any]]) -> bool:
+    """Tell whether a batch was sent with these lines."""
+    return bool(head.request_digest == _digest_of(head.reference, head.note, lines))
 
 
 def reprice(

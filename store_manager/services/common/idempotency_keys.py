@@ -32,6 +32,10 @@ KEY_NAMESPACE = UUID("5d9a1c9e-7f0b-4c39-9a53-0f3f7a6f6f11")
 _UNIQUE = re.compile(r"[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}", re.IGNORECASE)
 """A UUID or 32 hexadecimal digits, which two callers do not choose by chance."""
 
+DELIVERY_KEY = "delivery."
+_OF_DELIVERY = re.compile(rf"{re.escape(DELIVERY_KEY)}[0-9a-f]{{40}}-\d+")
+"""The key of a piece of a supplier's document. It has one batch, whether that is against a purchase order or not."""
+
 
 @dataclass
 class IdempotencyKey:
@@ -123,7 +127,7 @@ def _hash_name(name: str | None) -> str:
 
 def derive_id(call: str, key: str) -> UUID:
     """Return the id that follows from a key for a call of the API, such as `POST /products`."""
-    return uuid5(KEY_NAMESPACE, f"{call}\n{key}")
+    return uuid5(KEY_NAMESPACE, key if _OF_DELIVERY.fullmatch(key) else f"{call}\n{key}")
 
 
 def key_spent_error() -> KeySpent:

@@ -35,6 +35,12 @@ class SupplierReader(GoodsReader):
         super().__init__(source)
         self._sums = None if self.layout.kind.name in (COSTS, SUPPLIERS) else Sums(source)
 
+    def is_goods(self, row: Row) -> bool:
+        """Tell whether a row is an item by its numbers, or because a person has chosen its product."""
+        return bool(
+            self.layout.invoice or self.hints.matches.get(row.number) or (self._sums and self._sums.is_goods(row))
+        )
+
     def account_for(self, row: Row, skip: Skip | None) -> Skip | None:
         """Add a row to the sums of its document. An unknown item that a person leaves out is remembered."""
         is_item = not row.filled.keys().isdisjoint(("received", "cases", "quantity") if self._sums else COST_FIELDS)
@@ -52,7 +58,7 @@ class SupplierReader(GoodsReader):
 
     def count_received(self, row: Row) -> int | None:
         """Return the units of a row's product that have arrived; None if they are missing or wrong."""
-        field = _counted_field(row)
+        field = counted_field(row)
         self.put_units(row, "delta", row.get(field), are_cases=field == "cases")
         count: int | None = row.values.pop("delta", None)
         return count
@@ -86,7 +92,7 @@ class SupplierReader(GoodsReader):
     def keep_total(self, row: Row, price_per: int, count: int) -> None:
         """Let the last unit take the cents that a cost with four decimal places would lose of a row's total."""
         total, last = Decimal(row.get("row_total") or 0), price_per if count > 0 else -price_per
-        if self.layout.invoice and total != row.item.amount and abs(count) > price_per:
+        if "row_total" in row.filled and total != row.item.amount and abs(count) > price_per:
             cost = (total * price_per / count).quantize(COST_STEP, ROUND_DOWN)
             rest = abs(total - Decimal(self.round_money(cost * (count - last) / price_per)))
             row.parts = [{"delta": count - last, "unit_cost": f"{cost:f}"}, {"delta": last, "unit_cost": f"{rest:f}"}]
@@ -150,7 +156,8 @@ class SupplierReader(GoodsReader):
         return self.round_per_unit(Decimal(cost) * product.price_per / size)
 
 
-def _counted_field(row: Row) -> str:
+def counted_field(row: Row) -> str:
+    """Return the field that says how much of a row has arrived."""
     return "cases" if "cases" in row.filled and "received" not in row.filled else "received"
 
 
@@ -190,7 +197,7 @@ class DeliveryReader(SupplierReader):
 
     def read(self, row: Row) -> None:
         """Read a product and the units that arrived."""
-        if row.filled.keys().isdisjoint(("received", "cases")) or row.get(_counted_field(row)) == 0:
+        if row.filled.keys().isdisjoint(("received", "cases")) or row.get(counted_field(row)) == 0:
             raise Skip("no_value")
         if (named := self.require_product(row)) is None:
             return

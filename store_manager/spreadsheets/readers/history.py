@@ -59,6 +59,8 @@ class HistoryReader(GoodsReader):
         """By number: the name of the location in the last row that has one."""
         self._sellers: dict[str, tuple[str, ...]] = {}
         """By number: the names of all locations that have it."""
+        self._bare_numbers: dict[str, str] = {}
+        """By a number with its shop's name: the number that the file has."""
         self._number = ""
         """The number of the row above."""
         self._equal_rows: Counter[str] = Counter()
@@ -82,7 +84,8 @@ class HistoryReader(GoodsReader):
         ):
             return number
         row.notes.append(Fault("number_shared"))
-        return f"{number} ({shop})"
+        self._bare_numbers[apart := f"{number} ({shop})"] = number
+        return apart
 
     def _rank(self, shop: str) -> tuple[bool, str] | None:
         """Return a shop's rank among those that count at the default location; None if it has another location."""
@@ -189,13 +192,23 @@ class HistoryReader(GoodsReader):
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
         """Yield each sale with all its rows, wherever they stand, and then its returns."""
         with closing(Spool[_Item]()) as spool:
-            positions: dict[str | int, list[int]] = {}
+            positions: dict[str | int, dict[str, list[int]]] = {}
             for row in rows:
                 item = self._item if self._item and self._item.line is row.line else _Item(row.line, {})
                 number = row.values.get("number") or row.raw("order")
-                positions.setdefault(_sale_key_of(number, row) if number else row.number, []).append(spool.add(item))
-            for of_number in positions.values():
-                yield from self._make_lines(list(map(spool.get, of_number)), sheet)
+                key = _sale_key_of(self._bare_numbers.get(number, number), row) if number else row.number
+                positions.setdefault(key, {}).setdefault(identity_of(number), []).append(spool.add(item))
+            for shops in positions.values():
+                lines = [one for own in shops.values() for one in self._make_lines(list(map(spool.get, own)), sheet)]
+                # The stored sale may have the rows of all these shops, which would then count twice.
+                if len(shops) > 1 and any(self.target.has_other_sale(one.values) for one in lines if not one.refused):
+                    fault = Fault("history_merged")
+                    for line in lines:
+                        line.wrong.append(
+                            WrongCell(sheet.place_of(line.row, "order"), fault.reason, fault.say(sheet.language))
+                        )
+                        line.refused = True
+                yield from lines
 
     def _make_lines(self, items: list[_Item], sheet: Sheet) -> list[Line]:
         """Return the lines of all rows with one number. If one is wrong, only that one is returned."""

@@ -40,6 +40,10 @@ class LineReader(ABC):
     def read(self, row: Row) -> None:
         """Fill the line of a row. Raises Skip."""
 
+    def is_goods(self, row: Row) -> bool:  # noqa: ARG002 - most files have no sums
+        """Tell whether a row is certainly an item, even if it is called a total."""
+        return False
+
     def account_for(self, row: Row, skip: Skip | None) -> Skip | None:  # noqa: ARG002 - most files have no sums
         """Note a row that was read or skipped. Return why it is skipped, or None if it becomes a line."""
         return skip

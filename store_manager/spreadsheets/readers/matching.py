@@ -1,7 +1,7 @@
 """The one way in which a row finds its product: by its barcode, the shop's SKU and the supplier's code.
 
 What a person has answered, now or for an earlier document of the supplier, comes first. Codes that name different
-products are a question. So is a code that may be the supplier's own, if the row's name or barcode does not fit.
+products are a question. So is a code that may be the supplier's own, unless the row has the product's name.
 """
 
 import re
@@ -14,9 +14,10 @@ from store_manager.models.products import Product
 from store_manager.models.suppliers import MAX_CODE, SupplierMatch
 from store_manager.services.catalogue import suppliers
 from store_manager.services.common.texts import identity_of, identity_of_barcode
-from store_manager.spreadsheets.faults import Fault
-from store_manager.spreadsheets.layout.kinds import FROM_SUPPLIERS
+from store_manager.spreadsheets.faults import Choice, Fault, Question
+from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS
 from store_manager.spreadsheets.layout.names import fold_name
+from store_manager.spreadsheets.layout.questions import assign_columns
 from store_manager.spreadsheets.readers import units
 from store_manager.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.spreadsheets.readers.skus import Skus, make_sku, options_in
@@ -31,7 +32,10 @@ ROWS_AT_ONCE = 100
 MAX_NAMED = 10
 """How many of the products that share a supplier's code a question offers."""
 
-SHORTEST_ABBREVIATION = 3
+_OWN_HEADERS = ("sku", "ugs")
+"""What the store itself calls the column of its SKUs."""
+
+_WORD = re.compile(r"\d+|[^\d ]+")
 
 _CODE_IN_NAME = re.compile(r"\[(.+?)\] ")
 """Odoo names a product as `[A1] Mug`."""
@@ -53,9 +57,11 @@ class Matcher:
         self._source, self._skus, self._hints, self._target = source, skus, source.hints, source.target
         layout = source.sheet.layout
         self._is_bought = layout.kind.name in FROM_SUPPLIERS
-        is_ours = layout.is_export or "supplier_sku" in layout.fields or "sku" in layout.assigned.values()
-        self._code_field = "sku" if self._is_bought and not is_ours else "supplier_sku"
-        """The field that may have the supplier's code. A supplier calls its own code a SKU, too."""
+        is_assigned = not {"sku", "id"}.isdisjoint(layout.assigned.values())
+        self._is_ours = not self._is_bought or layout.is_export or "supplier_sku" in layout.fields or is_assigned
+        """Whether the file's SKUs and ids are the shop's. A supplier calls its own code a SKU, too."""
+        self._code_field = "supplier_sku" if self._is_ours else "sku"
+        """The field that may have the supplier's code."""
         self._matches_of = cache(lambda supplier: self._target.recall_matches(supplier) if supplier else {})
         self._ahead, self._read_until = source.rows(), 0
         self._products: dict[tuple[str, Any], Product | None] = {}
@@ -117,7 +123,7 @@ class Matcher:
                 chosen,
                 *(one for one in clues if one.field == "barcode" and identity_of_barcode(one.value) != known),
             ]
-        found = [(its, clue.is_sure or _fits(row, its)) for clue in clues if (its := self._look_up(clue))]
+        found = [(its, clue.is_sure or self._is_confirmed(row, its)) for clue in clues if (its := self._look_up(clue))]
         found = found or self._find_without_codes(row)
         products = list({product.sku: product for product, _ in found}.values())
         row.item.candidates = list(map(Named.of, products))
@@ -125,8 +131,32 @@ class Matcher:
         if len(products) > 1:
             return None, Fault("several_products", names=names)
         if products and not any(is_sure for _, is_sure in found):
+            self._ask_whose_codes(names)
             return None, Fault("doubtful_product", text=row.item.name or row.item.code, names=names)
         return next(iter(products), None), None
+
+    def _is_confirmed(self, row: Row, product: Product) -> bool:
+        """Tell whether a row means the product that only a doubtful code has found."""
+        if "barcode" in row.filled and product.barcode:
+            return False
+        if "name" in row.filled:
+            return _has_name_of(row, product)
+        layout, supplier = self._source.sheet.layout, self._hints.supplier
+        is_offered = any(one.value == product.sku for one in self._list_offers(row, self._supplier_of(row)))
+        if is_offered or layout.kind.name not in (COSTS, DELIVERY):  # the shop writes its orders and offers itself
+            return True
+        if supplier:
+            return bool(product.supplier) and _may_supply(supplier, product)
+        return any(fold_name(layout.header.names[one]) in _OWN_HEADERS for one in layout.fields.get("sku", ()))
+
+    def _ask_whose_codes(self, names: str) -> None:
+        """Raise one Question for a file that has nothing to confirm any of its codes."""
+        layout = self._source.sheet.layout
+        columns = layout.fields.get("sku") or layout.fields.get("id")
+        if columns and not self._is_ours and layout.fields.keys().isdisjoint(("name", "barcode")):
+            named = {"columns": layout.header.describe(*columns)}
+            choices = [Choice(f"has_{one}", None, assign_columns(columns, one), named) for one in PRODUCT_FIELDS[:2]]
+            raise Question("whose_codes", choices, columns=named["columns"], names=names)
 
     def _list_clues(self, row: Row) -> list[Clue]:
         clues = [Clue("barcode", barcode)] if (barcode := row.get("barcode")) else []
@@ -134,11 +164,11 @@ class Matcher:
             clues.append(Clue("sku", in_name[1]))
         if "sku" in row.filled:
             skus = [self._skus.read(row.copy_aside()), row.get("sku") if self._is_bought else None]
-            clues += [Clue("sku", sku, self._code_field != "sku") for sku in skus if sku]
+            clues += [Clue("sku", sku, self._is_ours) for sku in skus if sku]
         elif not clues:  # the import of a catalogue took the id as the SKU, or made one
             key = "-".join(filter(None, (row.get("id"), variant_in(row))))
             made = None if variant_in(row) else self._skus.read(row.copy_aside(), name=row.raw("name"))
-            clues += [Clue("sku", sku) for sku in (key, key and make_sku([key]), made) if sku]
+            clues += [Clue("sku", sku, self._is_ours or not key) for sku in (key, key and make_sku([key]), made) if sku]
         return clues
 
     def _list_offers(self, row: Row, supplier: str) -> list[Clue]:
@@ -148,7 +178,7 @@ class Matcher:
     def _find_without_codes(self, row: Row) -> list[tuple[Product, bool]]:
         """Return what fits a row whose codes are unknown: a SKU that is the supplier's code, or the exact name."""
         name, same_code = row.raw("name"), self._look_up(Clue("sku", row.get("supplier_sku")))
-        if same_code and name and _fits(row, same_code):
+        if same_code and name and self._is_confirmed(row, same_code):
             return [(same_code, True)]
         has_codes = row.filled.keys() & {"sku", "barcode"} or variant_in(row)
         named = self._target.find_by_name(name) if name and not has_codes else []
@@ -216,14 +246,6 @@ class Matcher:
         return self._products.get(clue[:2])
 
 
-def _names_agree(one: str, other: str) -> bool:
-    """Tell whether one name has all words of the other, perhaps abbreviated, and one has all numbers of the other."""
-    fewer, more = sorted(map(_words_of, (one, other)), key=len)
-    some, others = sorted((set(re.findall(r"\d+", name[:MAX_CODE])) for name in (one, other)), key=len)
-    has_words = all(any(_is_same_word(*sorted((word, its), key=len)) for its in more) for word in fewer)
-    return some <= others and has_words and bool(fewer) == bool(more)
-
-
 def variant_in(row: Row) -> str:
     """Return PrestaShop's id of a variant, which is 0 for a product without variants."""
     variant: str = row.get("variant_id") or ""
@@ -238,20 +260,10 @@ def _differ(identity: Callable[[str], str], one: str | None, other: str) -> bool
     return bool(one and other and identity(one) != identity(other))
 
 
-def _words_of(name: str) -> list[str]:
-    """Return the words of a name without its sizes and numbers, which everybody writes differently."""
-    words = fold_name(name[:MAX_CODE]).split()
-    return list(filter(str.isalpha, words)) or words
-
-
-def _is_same_word(short: str, long: str) -> bool:
-    return short == long or (len(short) >= SHORTEST_ABBREVIATION and long.startswith(short))
-
-
-def _fits(row: Row, product: Product) -> bool:
-    """Tell whether nothing in a row speaks against a product that its barcode has not found."""
-    has_other_barcode = "barcode" in row.filled and product.barcode
-    return not has_other_barcode and ("name" not in row.filled or _names_agree(row.raw("name"), product.name))
+def _has_name_of(row: Row, product: Product) -> bool:
+    """Tell whether the names have the same words and numbers. One more makes another product, as in `Mug rack`."""
+    own, *names = (_WORD.findall(fold_name(one[:MAX_CODE])) for one in (product.name, row.raw("name"), _name_of(row)))
+    return bool(own) and own in names
 
 
 def _may_supply(supplier: str, product: Product) -> bool:

@@ -13,7 +13,7 @@ from store_manager.services.common.texts import identity_of
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.purchase_columns import OWN_ORDERS
 from store_manager.spreadsheets.readers import packs
-from store_manager.spreadsheets.readers.costs import SupplierReader
+from store_manager.spreadsheets.readers.costs import SupplierReader, counted_field
 from store_manager.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.spreadsheets.sheets import Line, Sheet, WrongCell
 
@@ -201,7 +201,7 @@ class ArrivalReader(_OrderReader):
 
     def read(self, row: Row) -> None:
         """Read the units that arrived. Without a cost, they have that of the order."""
-        field = "cases" if "cases" in row.filled and "received" not in row.filled else "received"
+        field = counted_field(row)
         if field not in row.filled or row.get(field) == 0:
             raise Skip("no_value")
         item = self.read_item(row, field)
@@ -213,7 +213,7 @@ class ArrivalReader(_OrderReader):
             raise Skip("no_value")
         row.values.clear()
         row.put("number", self.layout.purchase_order)
-        if item and row.item.amount is not None and not row.line.refused:
+        if item and units == item["quantity"] and row.item.amount is not None and not row.line.refused:
             self.keep_total(row, self._price_per, units)
         parts = [{"quantity": one["delta"], "unit_cost": one["unit_cost"]} for one in row.parts]
         row.put("items", item and [item | part for part in parts or [{"quantity": units}]])

@@ -1,16 +1,17 @@
 """Adds up the rows of a supplier's document, and compares them with the totals that it states."""
 
 import re
+from collections import defaultdict
 from decimal import Decimal
 
 from store_manager.money import minor_unit
 from store_manager.spreadsheets.faults import Fault
 from store_manager.spreadsheets.formats.cells import MAX_WORD
 from store_manager.spreadsheets.layout.names import fold_name
-from store_manager.spreadsheets.readers.matching import PRODUCT_FIELDS
 from store_manager.spreadsheets.readers.rows import Row, Skip, Source
 
 _TOTAL = re.compile(r"\b((sub)?totals?|totaux|totale|totaal|\w*summe|gesamt\w*)\b")
+_COUNTS = ("received", "cases", "quantity")
 
 
 class Sums:
@@ -21,14 +22,24 @@ class Sums:
         self._all = self._before_total = Decimal(0)
         self._rows, self._is_footer = 0, False
         """The rows since the last total. After a total, a row without goods belongs to the footer, as the tax does."""
+        self._columns: defaultdict[str, list[Decimal]] = defaultdict(lambda: [Decimal(0)] * 2)
+        """By field: the sum of all goods so far, and of those since the last total."""
+
+    def is_goods(self, row: Row) -> bool:
+        """Tell whether a row counts goods. One that is called a total does, unless it adds up the rows above."""
+        if row.filled.keys().isdisjoint(_COUNTS):
+            return False
+        is_called_total = any(_TOTAL.search(row.word(field)) for field in row.filled)
+        return not is_called_total or any(one not in self._columns[field] for field, one in _numbers_of(row).items())
 
     def add(self, row: Row, skip: Skip | None) -> Skip | None:
         """Count a row, and return why it is skipped. The first total after the goods is wrong unless they give it."""
         stated = row.copy_aside().get("row_total")
         amount = row.item.amount if stated is None else Decimal(stated)
-        is_total = skip and (skip.reason == "total" or any(_TOTAL.match(row.word(one)) for one in PRODUCT_FIELDS))
-        is_counted = not is_total and row.filled.keys() & {"received", "cases", "quantity"}
-        is_goods = not skip or is_counted or self._sheet.layout.invoice  # whose totals are no rows
+        is_goods = not skip or self._sheet.layout.invoice or self.is_goods(row)  # an invoice's totals are no rows
+        for field, number in _numbers_of(row).items():
+            whole, part = self._columns[field]
+            self._columns[field] = [whole + number, part + number] if is_goods else [whole, Decimal(0)]
         if amount is None or (self._is_footer and not is_goods):
             return skip
         if skip and not is_goods and self._is_total(row, amount):
@@ -48,3 +59,8 @@ class Sums:
     def _is_total(self, row: Row, amount: Decimal) -> bool:
         texts = [fold_name(str(cell)[:MAX_WORD]) for cell in row.cells if cell]
         return any(map(_TOTAL.search, texts)) or (len(texts) == 1 and amount == self._all)
+
+
+def _numbers_of(row: Row) -> dict[str, Decimal]:
+    aside = row.copy_aside()
+    return {field: Decimal(number) for field in (*_COUNTS, "cost") if (number := aside.get(field)) is not None}

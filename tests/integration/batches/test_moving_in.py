@@ -77,3 +77,26 @@ def test_base_products_and_their_packs_come_in_from_one_file(command):
         assert "new" not in command("import", "--preview", content=lines).splitlines()[-1]
     for pack, base in ((f"{key}-99-6", f"{key}-99"), (f"{key}b-0-6", f"{key}b-0")):
         assert shops.find_product(pack).pack_of == shops.find_product(base).product_id
+
+
+@pytest.mark.parametrize("first_import", ["merged", "south alone"])
+def test_a_receipt_that_is_stored_under_the_bare_number_does_not_come_in_again_with_its_shop(
+    command, api, first_import
+):
+    number, day, header = uuid4().hex, "2006-05-17", "Date,Store,Receipt no,SKU,Qty,Unit price"
+    north, south = f"¶{day},North,{number},A,1,9.00", f"¶{day},South,{number},B,1,4.00"
+    earlier = north + south.replace("South", "North") if first_import == "merged" else south  # as 1.2.0 has read them
+
+    def sales():
+        days = api.call("GET", f"/orders/reports/sales-by-day?from={day}&to={day}")["days"]
+        return [(one["orders"], one["revenue"]) for one in days]
+
+    command("import", "--yes", "--as", "history", "--reference", number, content=header + earlier)
+    before = sales()
+    said = command("import", "--yes", "--as", "history", content=header + north + south, status=1)
+    assert (sales(), "Undo that import" in " ".join(said.split())) == (before, True)
+    command("import", "--undo", "--reference", number)
+    for _ in range(2):
+        command("import", "--yes", "--as", "history", content=header + north + south)
+    assert sales() == [(2, "13.00")]
+    command("import", "--undo", "--as", "history", content=header + north + south)

@@ -41,7 +41,9 @@ def test_with_yes_a_supplier_s_list_stops_and_names_the_option_that_changes_only
         "--column Price=price",
         "--as products --column Price=cost --column RRP=price",
     ]
-    done = run("import", supplier_list, "--yes", "--as", "costs")
+    doubted = run("import", supplier_list, "--yes", "--as", "costs")  # the supplier has another name for the mug
+    assert (doubted.exit_code, "--match ROW=SKU" in doubted.stdout, values_of(mug)) == (1, True, (mug.name, 9, 3))
+    done = run("import", supplier_list, "--yes", "--as", "costs", "--column", "Item code=sku")
     assert (done.exit_code, values_of(mug), is_sold(f"X{mug.sku}")) == (0, (mug.name, 9, Decimal("3.20")), False)
     assert run("import", supplier_list, "--as", "costs", "--undo").exit_code == 0
     assert values_of(mug) == (mug.name, 9, 3)
@@ -56,7 +58,7 @@ def test_the_command_asks_and_its_preview_leads_with_the_surprises(run, mug, sup
         f"  row 2: “{mug.name}” is renamed “MUG WHT”",
     ]
     assert values_of(mug) == (mug.name, 9, 3)
-    assert run("import", supplier_list, input="1\ny\n").exit_code == 0
+    assert run("import", supplier_list, "--match", f"2={mug.sku}", input="1\ny\n").exit_code == 0
     assert values_of(mug) == (mug.name, 9, Decimal("3.20"))
 
 

@@ -6,15 +6,18 @@ from decimal import Decimal
 from uuid import UUID
 
 import click
+import orjson
 import pytest
 
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.stocks import StockCheck
+from store_manager.cli import spreadsheets as import_command
 from store_manager.http import access
 from store_manager.models.consignments import COST
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import purchase_lines
+from store_manager.services.common.upgrades import TO_1_3
 from store_manager.services.stock import balances, flows
 from store_manager.spreadsheets.options import Target
 from tests.support import shops
@@ -164,6 +167,74 @@ def test_an_invoice_that_a_colleague_books_during_the_preview_is_not_booked_agai
     monkeypatch.setattr(click, "confirm", lambda *_, **__: book(invoice))
     assert "was booked as" in command("import", "--case-size", "1=6", str(tmp_path / "mine"), status=1)
     assert held(mug.product_id) == (10, "25.00")
+
+
+def confirm(api, sheet):
+    """Send the first batch of a file, as the page does."""
+    body = {"reference": sheet["reference"], "lines": [one["values"] for one in sheet["lines"]]}
+    headers = {"Idempotency-Key": f"{sheet['key']}-0"}
+    return api.app.test_client().post(f"/batches/{sheet['batch']}", json=body, headers=headers).status_code
+
+
+@pytest.mark.parametrize("other", ["case_sizes", "purchase_order"])
+def test_of_two_people_who_have_both_passed_the_check_only_one_books_the_invoice(api, book, mug, other):
+    order = purchase(api, item(str(mug.product_id), 10, unit_cost="2.00")).sent()
+    invoice, choices = invoice_of(mug).ubl(), {"case_sizes": '{"1": 6}', "purchase_order": order.draft["number"]}
+    sheets = [
+        api.app.test_client().post("/spreadsheets", data=invoice, query_string=one).json
+        for one in ({}, {other: choices[other]})
+    ]
+    assert [confirm(api, one) for one in (*sheets, sheets[0])] == [207, 422, 207]
+    assert held(mug.product_id) == (10, "25.00")
+    book(invoice, "--undo")
+    book(invoice, "--case-size", "1=6")
+    assert held(mug.product_id) == (60, "25.00")
+
+
+def test_the_command_says_that_a_colleague_was_faster_after_its_last_check(api, book, mug, monkeypatch):
+    invoice, run = invoice_of(mug).ubl(), import_command._Importer.run
+    sheet = api.app.test_client().post("/spreadsheets", data=invoice).json
+    monkeypatch.setattr(import_command._Importer, "run", lambda importer: (confirm(api, sheet), run(importer)))
+    assert "has just booked" in book(invoice, "--case-size", "1=6", status=1)
+    assert held(mug.product_id) == (10, "25.00")
+
+
+def test_a_delivery_that_was_booked_before_the_upgrade_is_not_booked_again(book, mug, monkeypatch):
+    reference = shops.new_key()
+    with monkeypatch.context() as before:
+        before.setattr(type(TO_1_3), "is_finished", lambda upgrade: upgrade is not TO_1_3)
+        book(note_of(mug), "--reference", reference)
+    assert "imported before" in book(note_of(mug), "--reference", reference)
+    assert "was booked as" in book(note_of(mug, 3), "--reference", reference, status=1)
+    assert held(mug.product_id) == (10, "20.00")
+
+
+def test_goods_that_have_arrived_get_the_amounts_of_their_invoice_to_the_cent(api, book, mug):
+    cup, nail = shops.new_product(0), shops.new_product(0)
+    order = purchase(api, item(str(cup.product_id), 3000, unit_cost="0.02")).sent()
+    order.post("arrivals", item(str(cup.product_id), 3000, free=100))
+    for product, units in ((mug, 3000), (nail, 1), (nail, 1), (nail, 1)):
+        book(note_of(product, units), "--reference", shops.new_key())
+    lines = [Billed("Mug", units, "100.00", sku=one.sku) for one, units in ((mug, 3000), (cup, 3100), (nail, 3))]
+    book(invoice := SupplierInvoice(lines, shops.new_key()).ubl(), "--goods", "arrived")
+    assert [held(one.product_id)[1] for one in (mug, cup, nail)] == ["100.00"] * 3
+    shown = api.call("GET", f"/purchase-orders/{order.draft['purchase_order_id']}")
+    assert ("'0.0333'" in str(shown), order.audit(timedelta(0))) == (True, [])
+    book(invoice, "--undo")
+    assert [held(one.product_id)[1] for one in (mug, cup, nail)] == ["6000.00", "60.00", "6.00"]
+
+
+def test_more_answers_than_a_url_holds_come_before_the_file(api, mug):
+    rows = range(2, 502)
+    answers = orjson.dumps({"matches": {str(row): mug.sku for row in rows}, "case_sizes": {"2": 6}})
+    content = "Supplier SKU,Delivered" + "".join(f"\n{shops.new_key()},1" for _ in rows)
+    url = f"/spreadsheets?reference={shops.new_key()}&answers_bytes="
+    sheet = api.app.test_client().post(f"{url}{len(answers)}", data=answers + content.encode()).json
+    assert [one["values"]["delta"] for one in sheet["lines"]] == [6] + [1] * 499
+    assert (
+        api.app.test_client().post(f"{url}9", data=answers + content.encode()).json["errors"][0]["param"]
+        == "answers_bytes"
+    )
 
 
 def test_the_command_unpacks_a_pdf_in_a_process_with_little_memory(book, mug):

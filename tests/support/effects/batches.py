@@ -178,8 +178,8 @@ def cost_of_a_delivery(shop):
     line = {"sku": f"{shop.word}-1", "delta": 4, "reason": "RECEIVED", "unit_cost": 2}
     shop.send("POST", "/batches/adjustments", {"lines": [line]})
     arrived_as = shop.send("GET", f"{url}/movements")["movements"][0]["movement_id"]
-    body = {"lines": [line | {"unit_cost": 3, "arrived_as": arrived_as}]}
-    return Call("/batches/adjustments", body, {"lines.arrived_as": shop.product()}, read=url)
+    body = {"lines": [line | {"unit_cost": None, "value": 12, "arrived_as": arrived_as}]}
+    return Call("/batches/adjustments", body, {"lines.arrived_as": shop.product(), "lines.value": 13}, read=url)
 
 
 @case("read_spreadsheet")

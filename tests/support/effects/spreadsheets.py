@@ -36,3 +36,10 @@ def counts(_shop):
 def new_headers(shop):
     content = f"sku,name,price,{shop.word}\nA,Tea,1,".encode()
     return Call("/spreadsheets", content, {"?confirmation": Refused("ask", "SPREADSHEET_UNREADABLE")})
+
+
+@case("read_spreadsheet")
+def answers_in_the_body(_shop):
+    first = b'{"matches": {"2": ""}}'
+    url, vary = f"/spreadsheets?answers_bytes={len(first)}", {"?answers_bytes": Refused("3", "REQUEST_INVALID")}
+    return Call(url, first + b"sku,stock\nA,2\nB,3", vary, ignore=("key", "reference"))

@@ -26,6 +26,7 @@ from tests.support.effects import Call, access, accounts, consignments, events, 
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
 from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, new_browser, sign_in
+from tests.support.supplier_invoices import Billed, SupplierInvoice
 from tests.support.tills import configured_shop
 
 
@@ -403,8 +404,38 @@ def correct_costs_and_return_units(shop):
     shop.send("POST", "/batches/adjustments", {"lines": [line]})
     movement = shop.send("GET", f"/stocks/{line['product_id']}/movements")["movements"][0]
     back = {"product_id": shop.product(5, cost=1), "delta": -2, "reason": "CORRECTION", "unit_cost": 2}
-    return Call(
-        "/batches/adjustments", {"lines": [line | {"unit_cost": 3, "arrived_as": movement["movement_id"]}, back]}
+    billed = line | {"unit_cost": None, "value": 12, "arrived_as": movement["movement_id"]}
+    return Call("/batches/adjustments", {"lines": [billed, back]})
+
+
+@case("batch_adjustments-claim")
+def claim_an_invoice(shop):
+    """Wherever the first booking stops, another reading is not booked beside it, and an undo frees the invoice."""
+    url = f"/stocks/{shop.product(5, cost=1)}"
+    invoice = SupplierInvoice([Billed("Lamp", 2, "6.00", sku=f"{shop.word}-1")]).ubl()
+
+    def read(case_size):
+        sheet = shop.client.post(
+            "/spreadsheets", data=invoice, query_string={"case_sizes": f'{{"1": {case_size}}}'}
+        ).json
+        return {
+            "reference": sheet["reference"],
+            "lines": [one["values"] for one in sheet["lines"]],
+        }, f"{sheet['key']}-0"
+
+    def book(body, key):
+        shop.client.post("/batches/adjustments", json=body, headers={"Idempotency-Key": key})
+        return shop.client.get(url).json["quantity"]
+
+    def book_the_other_reading():
+        assert book(*rival) in (5, 7, 17)
+        for head in shop.client.get("/batches").json["batches"]:
+            shop.client.delete(f"/batches/{head['batch_id']}")
+        assert book(*read(6)) == 17
+
+    (body, key), rival = read(1), read(6)
+    return Special(
+        "/batches/adjustments", body, headers={"Idempotency-Key": key}, probe=book_the_other_reading, keeps_key=True
     )
 
 

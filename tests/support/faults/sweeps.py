@@ -130,7 +130,7 @@ class _PreparedCase:
     def _send(self, key="the-first-key-of-a-trial"):
         call, self._client._cookies = self._call, copy(self._cookies)
         content = {"data" if isinstance(call.body, bytes) else "json": call.body}
-        headers = call.headers | ({"Idempotency-Key": key} if self._operation.is_keyed else {})
+        headers = ({"Idempotency-Key": key} if self._operation.is_keyed else {}) | call.headers
         return self._client.open(call.url, method=self._operation.method, headers=headers, **content)
 
     def _retry(self, state):

@@ -44,10 +44,10 @@ def said_of(content, target=STORE, **hints):
 
 
 def test_beside_an_advised_price_each_meaning_of_the_price_can_be_chosen():
-    assert answers_to(RRP) == [
+    assert answers_to(RRP.replace("MUG WHT", "MUG")) == [
         [{"sku": "A1", "cost": "3.20"}],
-        [{"sku": "A1", "name": "MUG WHT", "price": "3.20"}],
-        [{"sku": "A1", "name": "MUG WHT", "price": "9.50", "cost": "3.20"}],
+        [{"sku": "A1", "name": "MUG", "price": "3.20"}],
+        [{"sku": "A1", "name": "MUG", "price": "9.50", "cost": "3.20"}],
     ]
 
 
@@ -81,7 +81,9 @@ def test_a_supplier_s_minimum_order_is_no_stock():
 def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(content):
     choices = question_of(content)["choices"]
     assert choices[0]["kind"] == "costs"
-    assert values_of(content, target=STORE, kind="costs") == [{"sku": "A1", "cost": "3.20"}]
+    answers = {2: "A1"} if "MUG " in content else {}  # a longer name may be another product's
+    assert bool(wrong_of(content, target=STORE, kind="costs")) == bool(answers)
+    assert values_of(content, target=STORE, kind="costs", matches=answers) == [{"sku": "A1", "cost": "3.20"}]
 
 
 def test_a_file_with_two_prices_may_be_a_supplier_s_list():
@@ -150,7 +152,7 @@ def test_a_cost_is_converted_to_what_the_product_s_price_is_for():
     [
         ("SKU,Qty shipped,Unit,Units per case,Unit cost¶A1,2,case,12,3.40¶115,2,each,12,1", "24; 2"),
         ("SKU,Cases received,Case pack¶A1,2,12", "24"),
-        ("Réf;Qté livrée;Unité;Colisage¶A1;1,5;Carton;12", "18"),
+        ("UGS;Qté livrée;Unité;Colisage¶A1;1,5;Carton;12", "18"),
         ("SKU,Units received,Case size¶A1,2,12", "2"),
         ("SKU,Received,Unit¶A1,2,Case of 12¶A1,1,dozen", "24; 12"),
     ],

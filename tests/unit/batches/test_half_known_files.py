@@ -5,6 +5,7 @@ from decimal import Decimal
 
 import pytest
 
+from store_manager.controllers.batches.line_checks import read_lines
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
 from store_manager.services.shop.shop import Location
@@ -25,7 +26,7 @@ RECEIPTS = (
 
 def refusal_of(content, target=SHOP, **hints):
     with pytest.raises(SpreadsheetUnreadable) as caught, read(content, target, **hints) as sheet:
-        imports.plan(sheet, "file")
+        imports.plan(sheet, "file", read_lines)
     return caught.value.details | {"message": caught.value.message}
 
 

@@ -41,6 +41,13 @@ def test_a_line_that_is_called_a_total_is_only_left_out():
         assert (sheet.refused, sheet.total, sheet.left_out) == (0, 90, 5)
 
 
+def test_a_line_that_is_called_total_is_goods():
+    invoice = SupplierInvoice([MUGS, Billed("Total", 200, "5.00")])
+    with read(invoice.ubl(), STORE) as sheet:
+        assert [(one.name, one.status) for one in sheet.items] == [("Mug", "found"), ("Total", "open")]
+    assert booked(invoice, matches={2: "A1"}) == [(200, "0.45"), (200, "0.0250")]
+
+
 def test_an_invoice_against_an_order_keeps_its_cents():
     content = SupplierInvoice([Billed("Mug", 3000, "100.00", sku="A1")]).ubl()
     [line] = values_of(content, target=STORE, purchase_order="7")

@@ -49,7 +49,7 @@ def after(content, **hints):
         ("Supplier SKU,Delivered,Unit cost¶ ac-77 ,6,3.10", "6 A1 at 3.10"),
         (f"Item no,EAN,Delivered,Unit cost¶AC-77,{EAN},6,3.10", "6 A1 at 3.10"),
         (f"Item no,EAN,Name,Delivered¶X9,{EAN},Becher,6", "6 A1 at None"),
-        ("Item no,Description,Delivered¶2002,TOM. CAN 400G,6", "6 2002 at None"),
+        ("Item no,Description,Delivered¶2002, TOMATO-CAN,6", "6 2002 at None"),
         ("Name,Delivered¶teapot,1", "1 1001 at None"),
         ("SKU,Delivered,Unit cost,Per,Line total¶A2,200,45.00,100,90.00", "200 A2 at 0.45"),
         ("SKU,Delivered,Unit cost,Per¶A2,200,45.00,100", "200 A2 at 0.45"),
@@ -62,7 +62,7 @@ def after(content, **hints):
             "SKU,Delivered,Unit,Line total¶A2,3,,10.00¶A1,2,,0.00¶B,1.5,kg,30.00",
             "3 A2 at 3.3333; 2 A1 at 0.00; 1500 B at 20.00",
         ),
-        ("SKU,Delivered,Unit cost,Total¶A2,300,0.33,100.00", "300 A2 at 0.3333"),
+        ("SKU,Delivered,Unit cost,Total¶A2,300,0.33,100.00", "299 A2 at 0.3333; 1 A2 at 0.34"),
         ("SKU,Delivered,Retail price,Line total¶A2,10,2.00,20.00", "10 A2 at None"),
         ("SKU,Delivered,Unit cost,Total incl. VAT¶A2,10,1.00,12.00", "10 A2 at 1.00"),
     ],
@@ -79,6 +79,11 @@ def test_a_delivery_books_the_product_and_the_amount_that_it_means(content, expe
         ("Item no,Name,Delivered¶2002,Lemonade can,6", None, {"2002"}),
         ("Item no,EAN,Delivered¶2002,5901234123457,6", None, {"2002"}),
         ("Supplier SKU,Delivered¶2002,6", None, {"2002"}),
+        ("Item no,Name,Delivered¶2002,,6", None, {"2002"}),
+        ("Item no,Name,Delivered¶2002,Tomato can opener,6", None, {"2002"}),
+        ("Item no,Name,Delivered¶2002,Tomato can 5 kg,6", None, {"2002"}),
+        ("Supplier SKU,Name,Delivered¶2002,Tom,6", None, {"2002"}),
+        ("Product ID,Name,Delivered¶2002,Lemonade,6", None, {"2002"}),
         ("Item no,Description,Price¶2002,Lemonade,0.40", "costs", {"2002"}),
         ("PO,Supplier,Item no,Ordered¶7,Acme,1001,6", "purchases", {"A2", "1001"}),
         (f"SKU,Barcode,Stock¶1001,{EAN},6", None, {"A1", "1001"}),
@@ -99,6 +104,37 @@ def test_a_row_in_doubt_is_a_question_in_each_kind_of_file_until_it_is_answered(
 def test_a_similar_name_does_not_confirm_a_code(header, name):
     shop = store_of(product("15", "Gilded brass necklace 45 cm"))
     assert wrong_of(f"Item no,{header},Delivered¶15,{name},6", target=shop) == [("A2", "doubtful_product")]
+
+
+@pytest.mark.parametrize(
+    ("content", "hints"),
+    [
+        ("Item no,Delivered¶2002,6", {}),
+        ("Product ID,Delivered¶2002,6", {}),
+        ("Item no,Cost¶2002,6", {"kind": "costs"}),
+        ("SKU,Delivered¶2002,6", {"supplier": "Acme"}),
+    ],
+)
+def test_a_file_with_nothing_but_codes_is_asked_whose_they_are(content, hints):
+    with pytest.raises(SpreadsheetUnreadable, match=r"2002 \(Tomato can\)") as caught:
+        read(content, STORE, **hints)
+    ours, theirs = (one["columns"] for one in caught.value.details["choices"])
+    assert [one["sku"] for one in values_of(content, target=STORE, named=ours, **hints)] == ["2002"]
+    assert wrong_of(content, target=STORE, named=theirs, **hints) == [("A2", "doubtful_product")]
+
+
+def test_a_row_that_is_called_total_is_goods_unless_it_adds_up_the_rows_above():
+    shop, rows = store_of(*GOODS, product("Y", "Total")), "Name,Delivered,Line total¶Mug,2,6.00¶Total,6,9.00"
+    assert booked(f"{rows}¶Total,8,15.00", shop) == "2 A1 at 3.00; 6 Y at 1.50"
+    assert wrong_of(f"{rows}¶Total,8,15.00", target=STORE) == [("A3", "no_such_product")]
+    with read(f"{rows}¶Total,8,15.00", STORE, matches={3: ""}) as sheet:
+        assert (sheet.refused, sheet.total, sheet.left_out) == (0, 6, 9)
+    assert booked("Supplier SKU,Name,Delivered¶AC-77,Mug,2¶X,Total,2", matches={3: "A2"}).endswith("2 A2 at None")
+
+
+def test_a_catalogue_says_that_it_has_skipped_a_total_with_a_price():
+    with read("Name,Price¶Mug,9.00¶Total,3.50") as sheet:
+        assert any("give it a SKU" in note for note in sheet.notes())
 
 
 @pytest.mark.parametrize("unit", ["each", "wheel", "500 g"])
@@ -143,7 +179,7 @@ def test_sizes_that_share_a_code_are_told_apart():
 
 
 def test_a_case_size_holds_only_for_its_unit_and_a_size_in_the_file_comes_first():
-    header = "Item no,Delivered,Unit¶"
+    header = "SKU,Delivered,Unit¶"
     assert wrong_of(f"{header}A1,1,box", target=STORE) == [("C2", "no_case_size")]
     shop = after(f"{header}A1,1,box", case_sizes={2: 10})
     lines = values_of(f"{header}A1,1,box¶A1,1,each¶A1,1,box of 4", target=shop, supplier="Acme")

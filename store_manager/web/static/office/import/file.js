@@ -28,6 +28,7 @@ import { Rows, Summary, Surprises } from "./rows.js";
  * @typedef {object} Preview
  * @property {File} file
  * @property {File} [orders] The second file of purchase orders.
+ * @property {Blob} byRow What people have answered for its rows.
  * @property {FileQuery} query
  * @property {Sheet} sheet
  * @property {Outcomes} outcomes
@@ -42,14 +43,14 @@ const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,.xml,.pdf";
 const MAX_BYTES = 20_000_000;
 const READING_TIMEOUT_MS = 300_000;
 
-/** @param {{ file: File, orders?: File }} files @param {FileQuery} query */
-async function readFile({ file, orders }, query) {
+/** @param {{ file: File, orders?: File, byRow: Blob }} files @param {FileQuery} query */
+async function readFile({ file, orders, byRow }, query) {
   // A browser refuses to read a file that was saved again after it was chosen.
   const parts = (orders ? [orders, file] : [file]).map((one) => one.arrayBuffer());
   const content = await Promise.all(parts).catch(() => Promise.reject(new Mistake(t("file_changed"))));
   return call("POST", "/spreadsheets", {
-    query: { ...query, name: file.name, orders_bytes: orders?.size },
-    file: new Blob(content),
+    query: { ...query, name: file.name, orders_bytes: orders?.size, answers_bytes: byRow.size },
+    file: new Blob([byRow, ...content]),
     timeoutMs: READING_TIMEOUT_MS,
   });
 }
@@ -61,11 +62,17 @@ function ignoreExisting(error) {
   }
 }
 
-/** @param {Answers} answers @returns {FileQuery} */
-function queryOfAnswers(answers) {
+/** A URL has no room for the answers of a long document. @param {Answers} answers */
+function writeAnswers(answers) {
   /** @param {(answer: Answer) => unknown} read */
-  const byRow = (read) => JSON.stringify(Object.fromEntries([...answers].map(([row, one]) => [row, read(one)])));
-  return { matches: byRow((one) => one.product?.sku ?? ""), case_sizes: byRow((one) => one.case_size ?? undefined) };
+  const byRow = (read) => Object.fromEntries([...answers].map(([row, one]) => [row, read(one)]));
+  const matches = byRow((one) => one.product?.sku ?? "");
+  return new Blob([JSON.stringify({ matches, case_sizes: byRow((one) => one.case_size ?? undefined) })]);
+}
+
+/** All readings of a delivery have the same keys, so only the first one is booked. @param {unknown} error @returns {never} */
+function explainRival(error) {
+  throw error instanceof Refused && error.code === "IDEMPOTENCY_KEY_REUSED" ? new Mistake(t("just_booked")) : error;
 }
 
 /** Store what a supplier's items are. The store then needs these answers no more. @param {Sheet} sheet @param {Answers} answers */
@@ -107,11 +114,11 @@ export function FileImport({ undos, only, location = "", onImported }) {
     }
   }, [answers]);
 
-  /** @param {File} chosen @param {FileQuery} given */
-  async function look(chosen, given, isDated = false) {
-    const query = { ...given, ...queryOfAnswers(ofRows) };
+  /** @param {File} chosen @param {FileQuery} query */
+  async function look(chosen, query, isDated = false) {
+    const files = { file: chosen, orders, byRow: writeAnswers(ofRows) };
     await progress.run("comparing", async (onProgress) => {
-      const sheet = await readFile({ file: chosen, orders }, query).catch(explainRefusal);
+      const sheet = await readFile(files, query).catch(explainRefusal);
       if (sheet?.columns.some((one) => one.needs_decision) && accepted.isConfirmed) {
         setLayout(sheet); // a correction has left another column unread
       } else if (sheet) {
@@ -119,7 +126,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
         await remember(sheet, ofRows);
         const outcomes = await sendLines(sheet, { onProgress });
         const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
-        setResult({ inputs, preview: { file: chosen, orders, query, sheet, outcomes, needsTime, isDated } });
+        setResult({ inputs, preview: { ...files, query, sheet, outcomes, needsTime, isDated } });
       }
     });
   }
@@ -193,7 +200,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
         if (isAccepted && accepted.isConfirmed && may("batch_products")) {
           await readFile(shown, { ...shown.query, confirmation: "given" });
         }
-        return sendLines(shown.sheet, { preview: shown.outcomes, onProgress });
+        return sendLines(shown.sheet, { preview: shown.outcomes, onProgress }).catch(explainRival);
       })
       .finally(onImported);
     setResult({ inputs, preview: { ...shown, outcomes, isDone: true } });

@@ -6,7 +6,7 @@ import { h, useEffect, useRef } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
-import { allowedKinds } from "./options.js";
+import { allowedKinds, namesSupplier } from "./options.js";
 import { nameColumn } from "./rows.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -100,6 +100,12 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
             onChange: (field) => onAssign(assign(layout, assigned, column, field)),
           })
         : h("strong", null, nameColumn(column)),
+      // A supplier calls its codes SKUs, too. The store trusts only those that a person has assigned.
+      kind &&
+        namesSupplier(kind) &&
+        value === "sku" &&
+        assigned[keyOf(column)] !== "sku" &&
+        h(Action, { class: "quiet", run: () => onAssign(assign(layout, assigned, column, "sku")) }, t("own_skus")),
       h(
         "div",
         { class: "soft small samples" },
