@@ -7,8 +7,8 @@ nodes are killed at once and started again. Then no order may be PENDING, one or
 leave, which readers skip, and which its `--repair` removes.
 
 Four cashiers share two tills, two gift cards and an account. They sell with split payments, refund, and close shifts.
-No cent may be lost or doubled, no receipt number skipped, no card overspent, and no credit limit passed.
-Two invoicers compete for their sales and refunds: no invoice number may be missing or used twice.
+No cent may be lost or doubled, no receipt number skipped, no card overspent, and no sale may pass the limit, which
+they raise and lower. Two invoicers compete for their sales and refunds: no number may be missing or used twice.
 
 The tills stand at two locations. Two clerks transfer goods between them and buy from a supplier, and an importer
 creates products with their stocks. What was sent must have arrived, be lost or be in transit, in units and in value.

@@ -30,7 +30,8 @@ if TYPE_CHECKING:
     from benchmarks.histories.histories import Attempt
 
 CARD_LOAD, CARD_PAYMENT = "5.00", "3.00"
-LIMIT = "12.00"
+LIMITS = ("12.00", "6.00")
+"""The account is opened with the first, and then has either."""
 CASH, BANK_CARD = {"method": "CASH", "tendered": "20.00"}, {"method": "CARD"}
 
 ACTIONS = {"sell": 3, "sell by gift card": 6, "sell on account": 4, "load": 2, "refund": 6, "close": 2}
@@ -72,6 +73,10 @@ class Checkout:
         quantity, rest = random.randint(1, 3), random.choice([CASH, BANK_CARD])
         card_id = self.account["card_id"] if action == "sell on account" else card_id
         return self.sell(client, till, quantity, rest, card_id=None if action == "sell" else card_id, retry=retry)
+
+    def change_limit(self, client: Client, random: Random) -> Attempt:
+        """Raise the limit of the account, or lower it, also below the debt."""
+        return client.set_limit(self.account["user_id"], random.choice(LIMITS))
 
     def sell_scarce_goods(self, client: Client, random: Random) -> None:
         """Sell the scarce product, or all units of an imported product to two customers at once.
@@ -137,7 +142,7 @@ def create_checkout(server: Server) -> Checkout:
     path = f"/orders/reports/journal?location=all&per=day&from={datetime.now(UTC).date() - timedelta(days=1)}"
     codes = {card["card_id"]: card["code"] for card in cards}
     user_id = send_until_answered(server, "POST", "/users", {"name": f"Garage {tag}"}).body["user_id"]
-    account = send_until_answered(server, "PUT", f"/users/{user_id}/account", {"limit": LIMIT}).body
+    account = send_until_answered(server, "PUT", f"/users/{user_id}/account", {"limit": LIMITS[0]}).body
     return Checkout(stockroom, tills, codes, dict.fromkeys(tills, 1), path, _read_accounts(server, path), account)
 
 
@@ -155,12 +160,13 @@ def read_books(servers: Sequence[Server], checkout: Checkout, sale_ids: Iterable
         replies = pool.map(get_until_answered, cycle(servers), [f"/orders/{order_id}" for order_id in sale_ids])
         sales = {reply.body["order_id"]: parse_sale(reply) for reply in replies if reply.status == HTTPStatus.OK}
     before, after = checkout.accounts_before, _read_accounts(server, checkout.journal_path)
+    account = get_until_answered(server, f"/users/{checkout.account['user_id']}/account").body
     return Books(
         sales=sales,
         shifts=shifts,
         receipts=receipts,
         cards={key: get_until_answered(server, f"/gift-cards/{key}").body["balance"] for key in checkout.codes},
-        customer_account=get_until_answered(server, f"/users/{checkout.account['user_id']}/account").body,
+        customer_account=account | {"first_limit": checkout.account["limit"]},
         accounts={name: str(after.get(name, 0) - before.get(name, 0)) for name in before | after},
     )
 

@@ -207,6 +207,12 @@ class Client:
         request = _Request(OperationKind.CLOSE, "POST", path, {"till": till, "shift": shift, **body}, body)
         return self._send(request, operation, self._retry_timeout_s)
 
+    def set_limit(self, user_id: str, limit: str) -> Attempt:
+        """Set the limit of an account. Sent once, as it has no key."""
+        body = {"limit": limit}
+        request = _Request(OperationKind.SET_LIMIT, "PUT", f"/users/{user_id}/account", body, body)
+        return self._send(request, self._new_id(), 0.0)
+
     def import_products(
         self, lines: list[dict[str, Any]], operation: str | None = None, *, retry: bool = True, twice: bool = False
     ) -> Attempt:
@@ -314,7 +320,7 @@ def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:  # 
             return {name: body[name] for name in ("version", "quantity", "reserved", "available")}
         case OperationKind.SELL | OperationKind.REFUND:
             return {name: body.get(name) for name in ("order_id", "entries", "receipt_number")}
-        case OperationKind.CLOSE:
+        case OperationKind.CLOSE | OperationKind.SET_LIMIT:
             return dict(body)
         case OperationKind.IMPORT:
             return {

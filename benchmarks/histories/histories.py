@@ -34,12 +34,13 @@ class OperationKind(StrEnum):
     SELL = "sell"
     REFUND = "refund"
     CLOSE = "close shift"
+    SET_LIMIT = "set limit"
     IMPORT = "import"
     TRANSFER = "transfer"
     PURCHASE = "purchase"
 
 
-CASHIER_KINDS = (OperationKind.SELL, OperationKind.REFUND, OperationKind.CLOSE)
+CASHIER_KINDS = (OperationKind.SELL, OperationKind.REFUND, OperationKind.CLOSE, OperationKind.SET_LIMIT)
 CLERK_KINDS = (OperationKind.TRANSFER, OperationKind.PURCHASE)
 """Each operation of these kinds is one step of a document."""
 
@@ -159,6 +160,7 @@ class Books:
     """The money of the cashiers at the end, in the API's JSON.
 
     `cards` has the balance of each gift card. `accounts` has the debits less the credits since the history began.
+    `customer_account` also has the `first_limit`, with which it was opened.
     """
 
     sales: dict[str, dict[str, Any]] = field(default_factory=dict)

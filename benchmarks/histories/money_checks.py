@@ -87,7 +87,7 @@ def check_money(history: History) -> Iterator[Found]:
     for card_id, balance in books.cards.items():
         yield from _check_card(card_id, Decimal(balance), [one for one in documents.values() if one.card_id == card_id])
     if books.customer_account:
-        yield from _check_account(books.customer_account, list(documents.values()))
+        yield from _check_account(books.customer_account, list(documents.values()), history.operations)
     yield from _check_journal(books, list(documents.values()))
 
 
@@ -190,26 +190,36 @@ def _check_closings(books: Books, operations: dict[str, Operation]) -> Iterator[
             yield from _compare(MoneyRule.CLOSINGS, f"closing {key}", by_note.get(key, {}) | later, told | later)
 
 
-def _list_changes(documents: list[Document]) -> list[Decimal]:
-    def most_favourable_time(document: Document) -> float:
-        """Place a credit as early as it can have happened, and a debit as late."""
-        operation = document.operation
-        if document.card_change > 0:
-            return operation.started_s
-        return operation.result.ended_s if operation.outcome is Outcome.OK else math.inf
-
-    return [one.card_change for one in sorted(documents, key=most_favourable_time)]
+def _most_favourable_time(document: Document) -> float:
+    """Place a credit as early as it can have happened, and a debit as late."""
+    return document.operation.started_s if document.card_change > 0 else _latest_time(document.operation)
 
 
-def _check_account(account: Json, documents: list[Document]) -> Iterator[Found]:
-    changes = _list_changes([one for one in documents if one.card_id == account["card_id"]])
-    yield from _compare(MoneyRule.DEBT, account["user_id"], Decimal(account["debt"]), -sum(changes))
-    if (highest := -min(accumulate(changes), default=0)) > Decimal(account["limit"]):
-        yield MoneyRule.LIMIT, account["user_id"], f"the debt rose to {highest} or more"
+def _latest_time(operation: Operation) -> float:
+    return operation.result.ended_s if operation.outcome is Outcome.OK else math.inf
+
+
+def _check_account(account: Json, documents: list[Document], operations: list[Operation]) -> Iterator[Found]:
+    """Of the sales that had ended with a sale, the last one was decided during it, and left at least their debt."""
+    settings = [one for one in operations if one.kind is OperationKind.SET_LIMIT and one.outcome is not Outcome.FAIL]
+    debt = Decimal(0)
+    for document in sorted((one for one in documents if one.card_id == account["card_id"]), key=_most_favourable_time):
+        debt -= document.card_change
+        if document.card_change < 0 and debt > (limit := _find_highest_limit(account, settings, document.operation)):
+            yield MoneyRule.LIMIT, document.key[0], f"the debt rose to {debt} or more, with a limit of {limit} or less"
+    yield from _compare(MoneyRule.DEBT, account["user_id"], Decimal(account["debt"]), debt)
+
+
+def _find_highest_limit(account: Json, settings: list[Operation], sale: Operation) -> Decimal:
+    """Return the highest limit that was set before the end of a sale, and not surely replaced before its start."""
+    replaced_s = max((one.started_s for one in settings if _latest_time(one) < sale.started_s), default=-math.inf)
+    limits = [(-math.inf, -math.inf, account["first_limit"])]
+    limits += [(one.started_s, _latest_time(one), one.request["limit"]) for one in settings]
+    return max(Decimal(limit) for start, end, limit in limits if start <= _latest_time(sale) and end >= replaced_s)
 
 
 def _check_card(card_id: str, balance: Decimal, documents: list[Document]) -> Iterator[Found]:
-    changes = _list_changes(documents)
+    changes = [one.card_change for one in sorted(documents, key=_most_favourable_time)]
     yield from _compare(MoneyRule.CARDS, card_id, balance, sum(changes))
     if (lowest := min([balance, *accumulate(changes)])) < 0:
         yield MoneyRule.OVERSPENT, card_id, f"its balance fell to {lowest} or less"

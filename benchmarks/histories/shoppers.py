@@ -46,6 +46,9 @@ WITHOUT_RETRY = 0.1
 WITH_SCARCE_GOODS = 0.2
 """The part of the cashiers' actions that are sales which may be short."""
 
+WITH_NEW_LIMIT = 0.03
+"""The part of the cashiers' actions before which they set the limit of the account."""
+
 READER_PAUSE_S, RESTOCKER_PAUSE_S, CASHIER_PAUSE_S = 0.02, 0.1, 0.1
 CLERK_PAUSE_S, IMPORTER_PAUSE_S = 0.7, 3.0
 IDLE_PAUSE_S = 0.5
@@ -220,6 +223,8 @@ class Traffic:
 
     def _serve(self, checkout: Checkout, client: Client, random: Random) -> None:
         time.sleep(CASHIER_PAUSE_S)
+        if random.random() < WITH_NEW_LIMIT:
+            checkout.change_limit(client, random)
         if random.random() < WITH_SCARCE_GOODS:
             checkout.sell_scarce_goods(client, random)
         else:

@@ -48,6 +48,7 @@ def act_by_script(checkout, new_client):
     checkout.sell(client, till, 1, CASH)
     for at in (till, other_till) * 3:  # the last two would pass the limit
         checkout.sell(client, at, 1, CASH, card_id=checkout.account["card_id"])
+    client.set_limit(checkout.account["user_id"], "6.00")  # below the debt, which breaks no rule
     checkout.close(client, till, "10.00")
     for _ in range(3):
         client.refund(order_id, checkout.product_id, till)
