@@ -131,12 +131,15 @@ def sum_written_off(history: Iterable[CardOperation]) -> Decimal:
 def plan_recovery(history: Sequence[CardOperation], new: CardOperation, limit: Decimal) -> CardOperation:
     """Return the change of the write-offs that a new operation causes. Its `owed` is zero if there is none.
 
-    The limit gets back what write-offs have taken from it since a manager last set it.
+    The limit is the one that a manager last set, less what has been written off since then and still is.
     """
     amount = derive([*history, new]).unbooked
     set_at = max((one.at for one in history if one.kind == LIMIT), default=None)
-    since = [one for one in history if one.kind == WRITE_OFF and one.held and (set_at is None or one.at > set_at)]
-    lowered = sum(one.held for one in since)
-    most = sum(one.held for one in since if one.held > 0 and not one.operation.startswith(RECOVERY))
-    held = min(max(amount, ZERO - lowered), most - lowered, limit)
+    since = [one for one in history if one.kind == WRITE_OFF and (set_at is None or one.at > set_at)]
+    given_up = standing = ZERO
+    for one in sorted(since, key=lambda one: (one.at, one.operation.startswith(RECOVERY))):
+        given_up += ZERO if one.operation.startswith(RECOVERY) else max(one.owed, ZERO)
+        standing = min(max(standing + one.owed, ZERO), given_up)
+    lowered = sum(one.held or ZERO for one in since)
+    held = min(max(standing + amount, ZERO), given_up, limit + lowered) - lowered
     return CardOperation(kind=WRITE_OFF, amount=amount - held, held=held or None)

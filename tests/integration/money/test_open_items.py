@@ -104,6 +104,21 @@ def test_a_debt_past_its_limit_refuses_only_new_sales(trader):
     assert ({one["write_off_id"] for one in statement(trader)["lines"]}, trader.audit(first)) == ({None}, [])
 
 
+def test_the_limit_comes_back_only_as_far_as_less_than_it_stays_written_off(trader):
+    trader.buy(8)
+    trader.call("PUT", trader.path, limit=40)
+    undo = write_off(trader, 42)
+    write_off(trader, 50)
+    trader.pay(10)
+    assert pick(statement(trader), "written_off limit") == ["82.00", "0.00"]
+    cheque = trader.pay(47, "CHEQUE")
+    assert pick(statement(trader), "written_off limit") == ["35.00", "5.00"]
+    for mistake in (f"{trader.path}/payments/{cheque['payment_id']}", undo):
+        assert trader.request("DELETE", mistake).json["limit"] == "0.00"
+    trader.pay(82)
+    assert pick(statement(trader), "written_off limit") == ["0.00", "40.00"]
+
+
 def test_the_review_of_an_offline_sale_charges_the_rest_and_all_of_it_ages_from_the_sale(trader):
     trader.call("PUT", trader.path, limit=100, due_days=7)
     sale = trader.buy(10, sold_at=f"{days_ago(20).isoformat()}Z")

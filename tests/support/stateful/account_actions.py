@@ -16,7 +16,7 @@ def has_debt(machine):
 @action(2)
 def set_limit(machine):
     def predict(shop, body):
-        shop.limit, shop.limit_lowered = cents(body["limit"]), 0
+        shop.limit, shop.limit_set, shop.written_off_since = cents(body["limit"]), cents(body["limit"]), 0
 
     send(machine, "PUT", "", {"limit": machine.pick("90.00", "30.00", "4.00")}, predict)
 

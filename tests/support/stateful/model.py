@@ -168,7 +168,8 @@ class Shop:
     accounts: Counter = field(default_factory=Counter)  # debits less credits
     receipts: list = field(default_factory=list)  # the shift and the amount of each
     limit: int | None = None  # of the customer's account
-    limit_lowered: int = 0  # by write-offs, since it was set
+    limit_set: int = 0
+    written_off_since: int = 0
     debts: list = field(default_factory=list)
     shift: int = 1
     drawer: int = 0
@@ -401,8 +402,8 @@ class Shop:
                 part = min(amount, debt.written_off)
                 debt.written_off, amount, written_off = debt.written_off - part, amount - part, written_off - part
         self.book("bad_debts", ACCOUNT, written_off)
-        lowered = min(max(written_off, -self.limit_lowered), self.limit)
-        self.limit, self.limit_lowered = self.limit - lowered, self.limit_lowered + lowered
+        self.written_off_since = max(self.written_off_since + written_off, 0)
+        self.limit = max(self.limit_set - self.written_off_since, 0)
 
     def print_receipt(self, body, money):
         """Post pairs of an account and an amount to the till, if the request names it."""
