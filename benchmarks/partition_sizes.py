@@ -84,7 +84,7 @@ BOUNDS = {
     "suppliers": Bound(1, "one key", 10_000),
     "mails": Bound(1, "a purchase order with 500 lines", 1_000_000),
     "invoices": Bound(20_000, "10,000 invoices a month", 1000),
-    "invoice_pins": Bound(100, "an order with 99 credit notes", 100),
+    "invoice_pins": Bound(200, "an order with 99 credit notes", 100),
     "invoice_series": Bound(600, "50 years", 100),
     "mail_listing": Bound(10_000, "10,000 mails a day", 500),
     "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),

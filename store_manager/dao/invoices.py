@@ -23,7 +23,7 @@ _FIND_BOOKING = prepare(InvoicedBooking.objects.filter(**params("series", "booki
 _LIST_BOOKINGS = prepare(InvoicedBooking.objects.filter(series=param(), booking__gt=NO_BOOKING).limit(None))
 _INSERT_BOOKING = prepare(InvoicedBooking.objects.if_not_exists().insert())
 
-_LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param()))
+_LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param(), entry__gt=0))
 _PIN = prepare(InvoicePin.objects.if_not_exists().insert())
 
 _LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listings.ALL))
@@ -101,17 +101,13 @@ def list_pins(order_id: UUID, *, serial: bool = False) -> list[InvoicePin]:
     return _LIST_PINS.all(order_id=order_id, level=conditional.SERIAL if serial else None)
 
 
-def pin(wanted: InvoicePin) -> InvoicePin:
-    """Write a pin unless its key has one, and return the one that holds.
+def pin(wanted: InvoicePin, earlier: int) -> bool:
+    """Write a pin unless its order has more than `earlier` pins since the restore. False may also mean it was written.
 
-    Consistency: LWT. Safe to send again. Partition: (order_id).
+    Consistency: LWT on the absence of the pin and its turn. Safe to send again. Partition: (order_id).
     """
-    if conditional.apply(lambda: _PIN.run(wanted), lambda: False):
-        return wanted
-    stored = list_pins(wanted.order_id, serial=True)
-    return next((one for one in stored if (one.entry, one.restore) == (wanted.entry, wanted.restore)), None) or pin(
-        wanted
-    )
+    turn = wanted.replace(entry=-earlier)
+    return conditional.apply(lambda: run_batch([_PIN.part(wanted), _PIN.part(turn)]), lambda: False)
 
 
 def list_series() -> list[str]:

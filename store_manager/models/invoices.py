@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from cassandra.cqlengine import columns
 from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
 from store_manager.models.parties import Party
+from store_manager.money import ZERO
+
+if TYPE_CHECKING:
+    from decimal import Decimal
 
 INVOICE, CREDIT_NOTE, QUOTE = "INVOICE", "CREDIT_NOTE", "QUOTE"
 """The kinds. A quote has the form of an invoice, but it has no number and is never stored."""
@@ -103,8 +109,10 @@ class Invoice(StoreModel):
     delivered_on = shown(
         columns.Date(), "When the last goods were handed over; null if they were not, or it is not known"
     )
+    difference = hidden(columns.Decimal())
+    """What an offline till took or charged beyond the `total`; negative if less. Likewise for a refund of its sale."""
     paid_on = hidden(columns.Date())
-    """When the last part was paid, if nothing is `on_account`."""
+    """When the last part was paid, if exactly the `total` was."""
     iban = hidden(columns.Text())
     logo_id = hidden(columns.UUID())
     exemption = hidden(columns.Text())
@@ -123,6 +131,11 @@ class Invoice(StoreModel):
     def slot(self) -> int:
         """Its place among the documents of its order, under which it is pinned and marked."""
         return slot_of(self.entry, self.revision)
+
+    @property
+    def settled(self) -> Decimal:
+        """The money that had changed hands when it was issued."""
+        return self.total + (self.difference or ZERO) - self.on_account
 
     @property
     def is_cancellation(self) -> bool:
@@ -146,7 +159,7 @@ class InvoicedBooking(StoreModel):
 class InvoicePin(StoreModel):
     """The series in which a booking gets its invoice. Serves: continue there after a crash, the invoices of an order.
 
-    Partition size: 1 row for each invoice or credit note of an order, rarely one more after a restore.
+    Partition size: 2 rows for each invoice or credit note of an order, rarely more after a restore.
     """
 
     __table_name__ = "invoice_pins"
@@ -154,7 +167,7 @@ class InvoicePin(StoreModel):
 
     order_id = columns.UUID(partition_key=True)
     entry = columns.Integer(primary_key=True)
-    """The `slot` of the document."""
+    """The `slot` of the document. The rows from 0 downwards are no pins: each lets only one pin be the next."""
     restore = columns.Text(primary_key=True)
     """The time of the store's last restore, or empty. A pin from before a restore only finds, and issues nothing."""
     series = columns.Text()

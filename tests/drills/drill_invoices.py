@@ -156,6 +156,23 @@ def test_the_rules_accept_goods_that_are_not_handed_over(api, find_faults):
     assert (find_faults(xml), find_faults(xml, FRENCH)) == ([], [NOT_IN_EUROS])
 
 
+@pytest.mark.parametrize("method", ["CARD", "STORE_ACCOUNT"])
+@pytest.mark.parametrize("amount", [100, 121])
+def test_the_rules_accept_an_offline_till_that_charged_another_total(api, find_faults, method, amount):
+    user_id = api.call("POST", "/users", **GERMAN)["user_id"]
+    api.call("PUT", f"/users/{user_id}/account", limit=1000)
+    with invoicing_shop():
+        item, payments = new_item("12.00", 10) | {"unit_price": "12.00"}, [{"method": method, "amount": amount}]
+        sold = {"sold_at": clocks.system_time().isoformat(), "key": str(uuid4())}
+        sale = api.sell(item, user_id=user_id, payments=payments, **sold)
+        api.on(sale, "returns", refund="60.00")
+        issued = [api.on(sale, "invoices"), api.on(sale, "invoices", entry=2)]
+        issued += [api.call("POST", f"/invoices/{one['number']}/cancellation") for one in reversed(issued)]
+    assert "RoundingAmount" in xml_of(api, issued[0])
+    for xml in (xml_of(api, one) for one in issued):
+        assert (find_faults(xml), find_faults(xml, FRENCH)) == ([], [NOT_IN_EUROS]), xml
+
+
 def test_the_rules_accept_a_shop_without_taxes(api, find_faults):
     with invoicing_shop(tax_number=None, taxes=[], tax_classes=[], default_tax_class=None):
         xml = issue(api, api.sell(new_item()), buyer=BUYER | {"tax_number": "FR40303265045"})

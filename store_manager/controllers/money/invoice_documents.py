@@ -141,7 +141,7 @@ def _name_process(invoice: Invoice) -> str:
     if not invoice.edition:
         return "B1"
     kinds = {"S" if line.is_service else "B" for line in invoice.lines}
-    return ("M" if len(kinds) > 1 else kinds.pop()) + ("1" if invoice.on_account else "2")
+    return ("M" if len(kinds) > 1 else kinds.pop()) + ("1" if invoice.on_account or invoice.difference else "2")
 
 
 def _find_vat_number(invoice: Invoice, party: Party) -> str | None:

@@ -12,7 +12,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OrderStateConflict, field_error
 from store_manager.models.claims import ACTIVE
-from store_manager.models.gift_cards import ACCOUNT, UNVERIFIED, CustomerAccount
+from store_manager.models.gift_cards import ACCOUNT, CustomerAccount
 from store_manager.models.order_money import CORRECTION, REFUND, Flag, Review
 from store_manager.models.orders import FLAGGED, FULFILLED
 from store_manager.money import ZERO
@@ -35,8 +35,6 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
 
 MAX_CORRECTIONS = 20
-
-_MEANT_FOR_ACCOUNT = UNVERIFIED + ACCOUNT
 
 
 def correct_method(order_id: UUID, method: str, number: int | None = None, version: int | None = None) -> Order:
@@ -100,7 +98,8 @@ def _fits_account(order: Order, entry: Entry, earlier: Sequence[Entry] = ()) -> 
         paid = money_taken.present_payments(order).get(entry.payment or 0)
         return paid is not None and paid.card_kind == ACCOUNT
     user = user_rows.find(order.head.user_id) if order.head.user_id else None
-    right = replace(entry, method=ACCOUNT, rounding=_find_rounding(order, entry, ACCOUNT))
+    # What a till charged beyond the total pays for no gift card, so it is no obstacle.
+    right = replace(entry, method=ACCOUNT, rounding=min(_find_rounding(order, entry, ACCOUNT), ZERO))
     return bool(user and user.state == ACTIVE and payment_entries.with_personal_card(order, earlier, right).card_id)
 
 
@@ -110,7 +109,7 @@ def _plan_corrections(order: Order, wrong: list[Entry], method: str) -> list[Ent
     numbers = [one.number for one in wrong if method == ACCOUNT]
     planned: list[Entry] = []
     refunds = [one for one in money_taken.present_refunds(order).values() if one.payment in numbers]
-    for entry in (*wrong, *(one for one in refunds if one.method == _MEANT_FOR_ACCOUNT)):
+    for entry in (*wrong, *(one for one in refunds if one.method == money_taken.MEANT_FOR_ACCOUNT)):
         planned += _plan_correction(order, planned, entry, method, stamp._replace(location=wrong[0].location))
     return planned
 
@@ -162,11 +161,12 @@ def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
 
 
 def _find_kept_back(order: Order, payment: Entry) -> Decimal:
-    """Return what refunds have kept back because no card covered this payment. The customer does not owe that."""
-    uncovered = [one for one in money_taken.present_payments(order).values() if money_taken.is_uncovered(order, one)]
-    if uncovered != [payment] or any(flag.kind == Difference.TOTAL for flag in order.terms.flags):
-        return ZERO
-    return max(ZERO - sum(one.rounding for one in money_taken.present_refunds(order).values()), ZERO)
+    """Return what refunds have kept back because no card covered this payment. The customer does not owe that.
+
+    It is negative if they have paid out money in the place of this payment, which the customer then owes too.
+    """
+    refunds = money_taken.present_refunds(order).values() if money_taken.lacks_only(order, payment) else ()
+    return ZERO - sum(one.rounding for one in refunds)
 
 
 def find_flagged(*, limit: int, cursor: str | None, location: str | None = None) -> Page[Order]:
@@ -231,6 +231,6 @@ def _plan_charges(order: Order) -> list[Entry]:
     fitting: list[Entry] = []
     for payment in money_taken.present_payments(order).values():
         earlier = [replace(one, method=ACCOUNT, card_id=CustomerAccount.id_for(order.head.user_id)) for one in fitting]
-        if payment.method == _MEANT_FOR_ACCOUNT and _fits_account(order, payment, earlier):
+        if payment.method == money_taken.MEANT_FOR_ACCOUNT and _fits_account(order, payment, earlier):
             fitting.append(payment)
     return _plan_corrections(order, fitting, ACCOUNT) if fitting and upgrades.TO_1_3.is_finished() else []

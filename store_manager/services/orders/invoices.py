@@ -3,7 +3,8 @@
 Invariant: a booking has at most one invoice that stands, a series has no gap, and an invoice never changes. A wrong one
 is cancelled by a copy of the opposite kind. The documents of a booking take turns, and each has a slot of its own.
 
-1. A conditional write pins the slot to a series. Every later request continues there, also in the next month.
+1. A conditional write pins the slot to a series. Every later request continues there, also in the next month. So does
+   every other document of the order until that one is issued: only within a series can two of them exclude each other.
 2. One conditional batch inserts the invoice under the next number, and the row that marks its slot.
 
 A crash before step 2 has used no number, so nothing needs recovery. A restored store does not know which numbers were
@@ -22,17 +23,17 @@ from store_manager import clocks
 from store_manager.dao import conditional, invoices, users
 from store_manager.errors import Conflict, Contended, InvoiceExists, NotFound, OrderStateConflict, field_error
 from store_manager.models.claims import ACTIVE
-from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.intents import Scope
 from store_manager.models.invoices import CREDIT_NOTE, EDITION, INVOICE, NO_BOOKING, QUOTE, Invoice, InvoicePin
+from store_manager.models.order_money import CORRECTION
 from store_manager.models.orders import FULFILLED
 from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.common import outcomes, pages, restores, upgrades
 from store_manager.services.documents.intents import Intent
-from store_manager.services.money import accounts, bookings, methods, receipts
+from store_manager.services.money import accounts, bookings, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken
 from store_manager.services.shop import locations, shop
 
@@ -41,7 +42,6 @@ if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
     from uuid import UUID
 
-    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
 
 _NUMBER = re.compile(r"(\d{4}-\d\d(?:-R\d{10})?)-(\d{1,9})", re.ASCII)
@@ -122,14 +122,12 @@ def _draft(
     settings, location = shop.read(), booking.figures.location
     booked_on = _day_at(location, booking.position.at, timezone)
     contents = invoice_contents.describe(order, booking.items, settings)
-    refunds = [one for one in money_taken.present_refunds(order).values() if one.version == booking.entries[0].version]
-    entries = money_taken.present_payments(order).values() if is_sale else refunds
-    # Unless a till charged another total, a rounding is what a refund kept back and the review does not charge.
-    has_other_total = any(flag.kind == "TOTAL" for flag in order.terms.flags)
-    charged = sum((abs(one.collected) if has_other_total else one.amount for one in entries if _is_unpaid(one)), ZERO)
+    version = booking.entries[0].version
+    settled, charged = money_taken.split_sale(order) if is_sale else money_taken.split_refund(order, version)
+    has_edition = upgrades.TO_1_3.is_finished()  # a server of version 1.2.0 knows only the first edition
     # Only payments lower what is due: a refund has its own credit note, and a write-off is not the buyer's business.
     items = accounts.list_items(order) if is_sale and charged else []
-    on_account = min(max(charged - sum(one.paid for one in items), ZERO), contents["total"])
+    on_account = max(charged - sum(one.paid for one in items), ZERO)
     draft = Invoice(
         **contents,
         **details | {"buyer": details.get("buyer") or _find_customer(order)},
@@ -143,19 +141,21 @@ def _draft(
         location=location,
         booked_on=booked_on,
         due_on=booked_on + timedelta(days=accounts.due_days_of(order)) if is_sale and on_account else None,
-        on_account=on_account,
+        on_account=on_account if has_edition else min(on_account, contents["total"]),
         note=settings.invoice_note,
     )
     if draft.buyer.province or draft.buyer_order_number or draft.exemption_kind:
         upgrades.TO_1_3.require_finished("A province, an order number or a kind of exemption on an invoice")
-    if upgrades.TO_1_3.is_finished():  # a server of version 1.2.0 knows only the first edition
+    if has_edition:
+        difference = settled + charged - draft.total if money_taken.differs_from_total(order) else ZERO
         delivered_at = _find_delivery(order)
         paid_at = max((one.settled_at for one in items if one.settled_at), default=booking.position.at)
         draft = draft.replace(
             **invoice_contents.describe_letterhead(draft.seller, draft.buyer, settings),
             edition=EDITION,
             delivered_on=_day_at(order.location, delivered_at, timezone) if delivered_at else None,
-            paid_on=None if on_account else _day_at(location, paid_at, timezone),
+            difference=difference or None,
+            paid_on=None if on_account or difference else _day_at(location, paid_at, timezone),
             iban=settings.iban if is_sale else None,
         )
     invoice_contents.require_complete(draft)
@@ -168,11 +168,6 @@ def _find_delivery(order: Order) -> datetime | None:
         return None
     in_parts = [one.at for one in order.handovers if one.kind == HANDED_OVER]
     return order.head.reached[FULFILLED] if any(order.remaining.values()) else max(in_parts, default=None)
-
-
-def _is_unpaid(entry: Entry) -> bool:
-    """Tell whether an entry went on an account, or was meant to by an offline till."""
-    return entry.card_kind == methods.ACCOUNT or entry.method == UNVERIFIED + methods.ACCOUNT
 
 
 def _find_corrected(order: Order, latest: dict[int, Invoice]) -> Invoice | None:
@@ -203,9 +198,7 @@ def _number(draft: Invoice, timezone: tzinfo) -> tuple[Invoice, bool]:
     if restored_at and series <= f"{restored_at + timedelta(days=1):%Y-%m}":  # the local month may be ahead
         series += f"-R{restored_at:%m%d%H%M%S}"
     Intent(Scope.INVOICING, draft.order_id, clocks.now()).write()
-    pin = invoices.pin(
-        InvoicePin(order_id=draft.order_id, entry=draft.slot, restore=str(restored_at or ""), series=series)
-    )
+    pin = _pin(InvoicePin(order_id=draft.order_id, entry=draft.slot, restore=str(restored_at or ""), series=series))
     for _ in conditional.attempts():
         last = invoices.find_last_sequence(pin.series)
         if draft.corrects:  # the insert fails if the series gets another document after this check
@@ -218,6 +211,18 @@ def _number(draft: Invoice, timezone: tzinfo) -> tuple[Invoice, bool]:
         if stored := invoices.find_pinned(pin, serial=True):
             return stored, stored.change_id == draft.change_id
     raise Contended("Other requests kept taking the next number. No invoice was issued.")
+
+
+def _pin(wanted: InvoicePin) -> InvoicePin:
+    """Return the pin of a slot. A new one has the series in which another document of the order waits, if any."""
+    for _ in conditional.attempts():
+        pins = [one for one in invoices.list_pins(wanted.order_id, serial=True) if one.restore == wanted.restore]
+        if own := next((one for one in pins if one.entry == wanted.entry), None):
+            return own
+        waiting = (one.series for one in pins if not invoices.find_pinned(one, serial=True))
+        if invoices.pin(new := wanted.replace(series=next(waiting, wanted.series)), len(pins)):
+            return new
+    raise Contended("Other requests kept issuing documents of this order. No invoice was issued.")
 
 
 def quote(basket: baskets.Basket) -> Invoice:
@@ -265,7 +270,9 @@ def find_number(order_id: UUID, entry: int | None) -> str | None:
     """Return the number of the standing credit note of an entry, or by default of the sale's invoice."""
     if not (issued := standing(order_id)):
         return None
-    found = issued.get(receipts.choose_booking(lifecycle.get(order_id), entry).entries[0].number)
+    order = lifecycle.get(order_id)
+    corrected = next((one.payment for one in order.entries if (one.number, one.kind) == (entry, CORRECTION)), entry)
+    found = issued.get(receipts.choose_booking(order, corrected).entries[0].number)
     return found.number if found else None
 
 

@@ -13,15 +13,20 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
+from store_manager.models.gift_cards import ACCOUNT, UNVERIFIED
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from decimal import Decimal
 
     from store_manager.models.orders import Order
+
+MEANT_FOR_ACCOUNT = UNVERIFIED + ACCOUNT
+"""The method of what an offline till put on an account that could not take it."""
 
 
 @dataclass
@@ -65,6 +70,43 @@ def differs_from_total(order: Order) -> bool:
 def is_uncovered(order: Order, payment: Entry) -> bool:
     """Tell whether an offline till accepted a gift card or store credit for this payment, and no card gave it."""
     return differs_from_total(order) and payment.card_id is None and methods.claims_card(payment.method)
+
+
+def lacks_only(order: Order, payment: Entry) -> bool:
+    """Tell whether this payment, which no card covered, is the only reason for which refunds keep money back."""
+    uncovered = [one for one in present_payments(order).values() if is_uncovered(order, one)]
+    return uncovered == [payment] and all(flag.kind != "TOTAL" for flag in order.terms.flags)
+
+
+def split_sale(order: Order) -> tuple[Decimal, Decimal]:
+    """Return the money that a sale took, and what it put on the account before any refund, or was meant to."""
+    payments = present_payments(order).values()
+    as_sold = [order.entries[one.number - 1] for one in payments if _is_on_account(one)]
+    charged = sum((one.collected if differs_from_total(order) else one.amount for one in as_sold), ZERO)
+    return _sum_settled(order, payments), charged
+
+
+def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:
+    """Return the money that the refund of this version paid out, and what it takes off the debt.
+
+    That includes what it kept back, if the later charge of an uncovered payment is that much lower.
+    """
+    refunds = [one for one in present_refunds(order).values() if one.version == version]
+    settled = _sum_settled(order, refunds)
+    corrected_since = {one.payment for one in order.entries if one.kind == CORRECTION and one.version > version}
+    for number, payment in present_payments(order).items():
+        was_lowered = number in corrected_since and payment.rounding != order.entries[number - 1].rounding
+        if differs_from_total(order) and _is_on_account(payment) and (was_lowered or lacks_only(order, payment)):
+            return settled, max(sum(one.amount for one in refunds) - settled, ZERO)
+    return settled, ZERO - sum(one.collected for one in refunds if _is_on_account(one))
+
+
+def _is_on_account(entry: Entry) -> bool:
+    return entry.card_kind == ACCOUNT or entry.method == MEANT_FOR_ACCOUNT
+
+
+def _sum_settled(order: Order, entries: Iterable[Entry]) -> Decimal:
+    return sum((abs(one.collected) for one in entries if not (_is_on_account(one) or is_uncovered(order, one))), ZERO)
 
 
 def _find_unrefunded(order: Order) -> dict[int, Part]:

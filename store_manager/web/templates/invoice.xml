@@ -131,8 +131,11 @@
         <ram:LineTotalAmount>{{ money(net) }}</ram:LineTotalAmount>
         <ram:TaxBasisTotalAmount>{{ money(net) }}</ram:TaxBasisTotalAmount>
         <ram:TaxTotalAmount currencyID="{{ invoice.currency }}">{{ money(invoice.total - net) }}</ram:TaxTotalAmount>
+        {%- if invoice.difference %}
+        <ram:RoundingAmount>{{ money(invoice.difference) }}</ram:RoundingAmount>
+        {%- endif %}
         <ram:GrandTotalAmount>{{ money(invoice.total) }}</ram:GrandTotalAmount>
-        <ram:TotalPrepaidAmount>{{ money(invoice.total - invoice.on_account) }}</ram:TotalPrepaidAmount>
+        <ram:TotalPrepaidAmount>{{ money(invoice.settled) }}</ram:TotalPrepaidAmount>
         <ram:DuePayableAmount>{{ money(invoice.on_account) }}</ram:DuePayableAmount>
       </ram:SpecifiedTradeSettlementHeaderMonetarySummation>
       {%- if invoice.corrects %}

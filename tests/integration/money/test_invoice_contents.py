@@ -1,7 +1,9 @@
 """What an invoice says, and how a wrong one is cancelled."""
 
-from datetime import UTC, date, timedelta
+import re
+from datetime import UTC, date, datetime, timedelta
 from decimal import ROUND_HALF_UP, Decimal
+from functools import partial
 from hashlib import sha256
 from uuid import UUID, uuid4
 
@@ -12,10 +14,12 @@ from store_manager import clocks
 from store_manager.audit.findings import GracePeriod
 from store_manager.audit.invoices import InvoiceCheck
 from store_manager.dao import invoices as rows
+from store_manager.errors import StoreError
 from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.parties import Party
 from store_manager.services.orders import invoices
 from tests.support.counters import CARD, new_item, one, pick
+from tests.support.crashes import crash_in
 from tests.support.invoices import BUYER, GERMAN, IBAN, SELLER, invoicing_shop
 from tests.support.locations import limit_caller
 
@@ -94,15 +98,50 @@ def test_no_credit_note_names_an_invoice_that_a_colleague_cancels_meanwhile(api,
     api.on(sale, "returns", items=[one(item)])
     wrong, pin = issue(api, sale), rows.pin
 
-    def let_a_colleague_act(wanted):
+    def let_a_colleague_act(wanted, *more):
         monkeypatch.setattr(rows, "pin", pin)
         _ = invoices.cancel(wrong["number"], UTC) if cancels_first else invoices.issue(wanted.order_id, UTC, 2)
-        return pin(wanted)
+        return pin(wanted, *more)
 
     monkeypatch.setattr(rows, "pin", let_a_colleague_act)
     refusal = api.on(sale, "invoices", status=409, entry=2) if cancels_first else cancel(api, wrong, 409)
     assert wrong["number"] in refusal["detail"]
     assert len(invoices.standing(UUID(sale["order_id"]))) == (0 if cancels_first else 2)
+
+
+@pytest.mark.parametrize(("year", "cancels_first"), [(2037, True), (2038, False)])
+def test_nor_does_it_when_the_colleague_acts_in_the_next_month(api, item, monkeypatch, travel, year, cancels_first):
+    sale = api.sell(item)
+    api.on(sale, "returns", items=[one(item)])
+    wrong, insert, order_id = issue(api, sale), rows.insert, UUID(sale["order_id"])
+    steps = [partial(invoices.issue, order_id, UTC, 2), partial(invoices.cancel, wrong["number"], UTC)]
+
+    def let_a_colleague_act(invoice):
+        monkeypatch.setattr(rows, "insert", insert)
+        with travel.to(datetime(year, 2, 1, 0, 1)):  # noqa: DTZ001
+            steps[cancels_first]()
+        return insert(invoice)
+
+    monkeypatch.setattr(rows, "insert", let_a_colleague_act)
+    with travel.to(datetime(year, 1, 31, 23, 59)), pytest.raises(StoreError, match=wrong["number"]):  # noqa: DTZ001
+        steps[not cancels_first]()
+    assert len(invoices.standing(order_id)) == (0 if cancels_first else 2)
+
+
+def test_two_documents_of_an_order_that_are_pinned_at_once_wait_in_one_series(api, item, monkeypatch, travel):
+    sale = api.sell(item)
+    api.on(sale, "returns", items=[one(item)])
+    wrong, pin = issue(api, sale), rows.pin
+
+    def let_a_colleague_begin(*values):
+        monkeypatch.setattr(rows, "pin", pin)
+        with travel.to(datetime(2039, 2, 1, 0, 1)), crash_in(rows, "insert"):  # noqa: DTZ001
+            invoices.cancel(wrong["number"], UTC)
+        return pin(*values)
+
+    monkeypatch.setattr(rows, "pin", let_a_colleague_begin)
+    with travel.to(datetime(2039, 1, 31, 23, 59)):  # noqa: DTZ001
+        assert invoices.issue(UUID(sale["order_id"]), UTC, 2)[0].series == "2039-02"
 
 
 def test_a_credit_note_follows_the_corrected_method_of_its_refund(api, item):
@@ -130,10 +169,59 @@ def test_an_invoice_asks_only_for_what_was_not_paid(api, item, travel, paid, due
     assert ("To pay by" in text_of(api, invoice)) == (paid < 120)
 
 
-def test_an_invoice_asks_for_what_an_offline_till_charged(api, item):
-    payments = [{"method": "STORE_ACCOUNT", "amount": 100}]
-    sale = api.sell(item | {"unit_price": "12.00"}, user_id=debtor(api), payments=payments, **offline())
-    assert issue(api, sale)["on_account"] == "100.00"
+@pytest.mark.parametrize(
+    ("payments", "amounts"),
+    [
+        ({"STORE_ACCOUNT": 100}, ["-20.00", "0.00", "100.00"]),
+        ({"CARD": 100}, ["-20.00", "100.00", "0.00"]),
+        ({"CARD": 30, "STORE_ACCOUNT": 91}, ["1.00", "30.00", "91.00"]),
+        ({"STORE_ACCOUNT": 121}, ["1.00", "0.00", "121.00"]),
+        ({"STORE_POINTS": 30, "STORE_ACCOUNT": 90}, ["-30.00", "0.00", "90.00"]),  # the customer has no points
+    ],
+)
+def test_an_invoice_says_what_an_offline_till_charged(api, item, payments, amounts):
+    payments, user_id = [{"method": method, "amount": amount} for method, amount in payments.items()], debtor(api)
+    sale = api.sell(item | {"unit_price": "12.00"}, user_id=user_id, payments=payments, **offline())
+    invoice = issue(api, sale)
+    assert in_xml(api, invoice, "RoundingAmount", "TotalPrepaidAmount", "DuePayableAmount") == amounts
+    page = text_of(api, invoice)
+    assert f"Difference at the till</th><td>{amounts[0]}<" in page
+    assert re.findall(r"Paid</th><td>(.*?)<", page) == ([] if amounts[1] == "0.00" else [amounts[1]])
+    api.on(sale, "review")
+    assert api.get(f"/users/{user_id}/account")["debt"] == invoice["on_account"] == amounts[2]
+
+
+@pytest.mark.parametrize(
+    ("method", "points", "returned", "debt"),
+    [("STORE_POINTS", 3000, 1, "86.00"), ("STORE_POINTS", 1000, 1, "90.00"), ("CARD", 1, 9, "4.00")],
+)
+def test_the_papers_of_an_offline_sale_that_passed_the_limit_add_up_to_its_debt(
+    api, item, method, points, returned, debt
+):
+    line = BUYER | {"email": f"{uuid4().hex}@example.fr", "credit_limit": 50, "points": points}
+    api.request("POST", "/batches/customers", {"lines": [line]})
+    user_id = api.get(f"/users?email={line['email']}")["users"][0]["user_id"]
+    payments = [{"method": method, "amount": 30}, *ON_ACCOUNT]
+    sale = api.sell(item | {"unit_price": "12.00"}, user_id=user_id, payments=payments, **offline())
+
+    def take_back(quantity):
+        entry = len(api.get(f"/orders/{sale['order_id']}")["entries"]) + 1
+        api.on(sale, "returns", items=[item | {"quantity": quantity}])
+        return api.on(sale, "invoices", entry=entry)
+
+    def add_up(invoice, *notes):
+        asked = Decimal(invoice["on_account"]) - sum(Decimal(note["on_account"]) for note in notes)
+        return [str(asked), api.get(f"/users/{user_id}/account")["debt"]]
+
+    invoice, note = issue(api, sale), take_back(returned)
+    api.on(sale, "review")
+    assert add_up(invoice, note) == [debt] * 2
+    for wrong in (note, invoice):
+        cancel(api, wrong)
+    papers = [issue(api, sale), issue(api, sale, entry=note["entry"])]
+    assert add_up(*papers) == [debt] * 2
+    assert add_up(*papers, take_back(10 - returned)) == ["0.00"] * 2
+    assert None not in [line["invoice_number"] for line in api.get(f"/users/{user_id}/account/statement")["lines"]]
 
 
 def test_an_invoice_less_its_credit_note_is_the_debt_of_an_offline_sale_past_the_limit(api, item):

@@ -237,6 +237,12 @@ def correct_what_was_written_off(shop):
     return Call(f"{written_off(shop)[0]}/payment", CASH)
 
 
+@case("correct_payment-to_account")
+def correct_past_the_limit(shop):
+    shop.send("PUT", f"/users/{(user_id := shop.user())}/account", {"limit": 1})
+    return Call(f"{sell(shop, shop.product(9), user_id=user_id)}/payment", {"method": "STORE_ACCOUNT"})
+
+
 @case("reverse_write_off")
 def reverse_write_off(shop):
     path = written_off(shop)[1]
