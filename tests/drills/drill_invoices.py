@@ -165,8 +165,9 @@ def test_the_rules_accept_an_offline_till_that_charged_another_total(api, find_f
         item, payments = new_item("12.00", 10) | {"unit_price": "12.00"}, [{"method": method, "amount": amount}]
         sold = {"sold_at": clocks.system_time().isoformat(), "key": str(uuid4())}
         sale = api.sell(item, user_id=user_id, payments=payments, **sold)
-        api.on(sale, "returns", refund="60.00")
-        issued = [api.on(sale, "invoices"), api.on(sale, "invoices", entry=2)]
+        api.on(sale, "review")
+        refund = api.on(sale, "returns", refund="60.00")["entries"][-1]
+        issued = [api.on(sale, "invoices"), api.on(sale, "invoices", entry=refund["number"])]
         issued += [api.call("POST", f"/invoices/{one['number']}/cancellation") for one in reversed(issued)]
     assert "RoundingAmount" in xml_of(api, issued[0])
     for xml in (xml_of(api, one) for one in issued):
