@@ -58,4 +58,5 @@ class UsualCosts:
             for item, units in order.list_arrivals(key)
             if item.unit_cost and units > (item.free or 0)
         ]
-        return {key: cost for _, key, cost in sorted(paid, key=lambda one: one[0])}
+        latest = {key: cost for _, key, cost in sorted(paid, key=lambda one: one[0])}
+        return {key: cost if cost == round(cost, 4) else round(cost, 4) for key, cost in latest.items()}
