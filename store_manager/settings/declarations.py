@@ -357,7 +357,7 @@ class Settings:
     )
     schema_migrations: str = _declare(
         "",
-        "Directory of your own migrations; empty: `migrations` in the working directory. The store's always run",
+        "Directory of your own migrations; empty: `migrations` in the working directory. The store brings its own",
         TEXT,
     )
     store_address: str = _declare(
