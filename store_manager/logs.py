@@ -21,6 +21,9 @@ from store_manager import clocks
 if TYPE_CHECKING:
     from collections.abc import MutableMapping
 
+WATCH_HEADER = "X-Store-Watch"
+"""`run` asks its own server again and again whether it is ready. With this header, that is not logged."""
+
 request_id: ContextVar[str | None] = ContextVar("request_id", default=None)
 """The id of the request that is being answered: every line has it."""
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import io
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager.backups import generations, places
 from store_manager.backups.errors import BackupDiskMissing
+from store_manager.errors import StoreError
 from store_manager.services.common import alarms
 from store_manager.services.upkeep import backup_records
 
@@ -29,6 +31,25 @@ def accept(folder: places.Folder, warn: Callable[[str], object]) -> None:
         warn(f"Warning: {folder} is on the store's own disk, so its backups would be lost with it.")
 
 
+def expect_disk(address: str) -> None:
+    """Take a folder as in use by another machine. Here, it gets backups only while that disk is mounted on it."""
+    if address and not places.is_remote(address):
+        alarms.write_note(_FOLDER, str(Path(address)))
+
+
+def is_at_hand(place: places.Place) -> bool:
+    """Tell whether a place is a bucket, or a folder with the backups' disk."""
+    if not isinstance(place, places.Folder):
+        return True
+    with suppress(StoreError):
+        return not _is_bare(place.list_names())
+    return False
+
+
+def _is_bare(names: list[str]) -> bool:
+    return MARK not in names and not generations.list_keyspaces(names)
+
+
 def _mark(folder: places.Folder) -> None:
     if MARK not in folder.list_names():
         folder.put(MARK, io.BytesIO(b"Store Manager backs up into this folder.\n"))
@@ -41,10 +62,9 @@ def require_disk(folder: places.Folder) -> None:
     names, is_known = folder.list_names(), alarms.read_note(_FOLDER) == str(folder)
     last_file, _ = backup_records.find_file_and_failure()
     was_used = is_known or (last_file and Path(last_file).parent == folder.path)
-    is_bare = MARK not in names and not generations.list_keyspaces(names)
     # The mount point itself may have backups, which version 1.2.0 wrote while the disk was missing.
     is_unmounted = is_known and _find_mount_point(folder) in Path(alarms.read_note(_MOUNT_POINT) or "/").parents
-    if is_unmounted or (was_used and is_bare):
+    if is_unmounted or (was_used and _is_bare(names)):
         raise BackupDiskMissing(
             f"The disk of {folder} is missing: connect and mount it. If you have replaced it, run "
             "`store-manager backup --new-disk` once"

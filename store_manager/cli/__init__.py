@@ -42,14 +42,14 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "restore": ("restore", "Restore a backup into an empty keyspace."),
     "cluster": ("cluster", "Show and maintain the nodes of a cluster."),
     "shell": ("shell", "Open Python with the Models imported and connected."),
-    "machines": ("machines", "Set up a shop on three machines."),
+    "machines": ("machines", "Grow a shop to three machines."),
     "settings": ("settings", "Print the effective settings."),
     "lab": ("lab", "Run a local Cassandra cluster for failure experiments."),
 }
 """Each verb: the module of this package that has it under its name, and what it does."""
 
 
-NEED_LAB = {"run", "setup", "upgrade", "reset", "autostart", "lab"}
+NEED_LAB = {"run", "setup", "upgrade", "reset", "autostart", "lab", "machines invite"}
 """The verbs that need the packages of the extra `lab`."""
 
 
@@ -122,10 +122,17 @@ def main() -> None:
 def _import_command(name: str) -> click.Command:
     module, _ = COMMANDS[name]
     function = f"{name}_" if iskeyword(name) else name.replace("-", "_")
-    try:
+    with needing_packages(name):
         command: click.Command = getattr(import_module(f"{__name__}.{module}"), function)
+    return command
+
+
+@contextmanager
+def needing_packages(name: str) -> Iterator[None]:
+    """Raise CommandMissing if the imports of a verb fail."""
+    try:
+        yield
     except ModuleNotFoundError as error:
         message = f"`store-manager {name}` is not part of this installation, which has no {error.name}"
         remedy = "install store-manager[lab]" if name in NEED_LAB else "install store-manager again"
         raise CommandMissing(f"{message}: {remedy}") from error
-    return command

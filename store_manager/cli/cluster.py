@@ -25,6 +25,7 @@ from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
+from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -85,6 +86,9 @@ def repair(*, paxos: bool, as_json: bool) -> None:
     kinds = (PAXOS,) if paxos else (FULL, PAXOS)
     options = repairs.PAXOS_OPTIONS if paxos else repairs.FULL_OPTIONS
     with _connected() as (database, settings), _managed(database, settings) as nodes:
+        addresses = [node.address for node, _ in nodes]
+        if _is_one_of_three():  # its node has every row, so its ranges are the whole ring
+            options, addresses = options | {"primaryRange": "false"}, [one.address for one in database.health().nodes]
         for kind in kinds:
             repair_records.find_repair(kind)  # if the table for the record is missing, fail before the repair
         started_at = clocks.now()
@@ -94,13 +98,13 @@ def repair(*, paxos: bool, as_json: bool) -> None:
             ):
                 update(progress)
         finished_at = clocks.now()
-        _record_repair(kinds, started_at, len(nodes))
+        _record_repair(kinds, started_at, len(addresses))
     duration_s = round((finished_at - started_at).total_seconds(), 3)
     if as_json:
-        document = {"kinds": kinds, "nodes": [node.address for node, _ in nodes], "duration_s": duration_s}
+        document = {"kinds": kinds, "nodes": addresses, "duration_s": duration_s}
         click.echo(json.dumps(document, indent=2))
     else:
-        out.print(f"{' and '.join(kinds)}: {len(nodes)} nodes repaired in {duration_s:.1f} s")
+        out.print(f"{' and '.join(kinds)}: {len(addresses)} nodes repaired in {duration_s:.1f} s")
 
 
 @cluster.command("note-repair")
@@ -242,7 +246,10 @@ def _connected() -> Iterator[tuple[Database, Settings]]:
 def _managed(
     database: Database, settings: Settings, *, require_all: bool = True, timeout_s: int = management.ANSWER_TIMEOUT_S
 ) -> Iterator[Sequence[tuple[NodeStatus, Management]]]:
-    """Yield every node of the ring with its management; unless `require_all`, only those that answer."""
+    """Yield every node of the ring with its management; unless `require_all`, only those that answer.
+
+    A machine of `machines invite` reaches only the management of its own node.
+    """
     found = statuses.read_status(database)
     addresses = [node.address for node in found.nodes]
     endpoints = [
@@ -250,7 +257,14 @@ def _managed(
     ]
     user, password = settings.cassandra_jmx_username, settings.cassandra_jmx_password
     with management.connect(endpoints, user, password, require_all=require_all, timeout_s=timeout_s) as managed:
+        if _is_one_of_three() and len(addresses) > 1:
+            err.print("This uses the node of this machine alone.")
+            require_all = False
         yield repairs.match_all(found, managed) if require_all else repairs.match_reached(found, managed)
+
+
+def _is_one_of_three() -> bool:
+    return not os.environ.get("CASSANDRA_HOSTS") and (find_machines_folder() / CONNECTION_FILE).exists()
 
 
 def _find_lab_hosts(addresses: list[str]) -> list[str]:

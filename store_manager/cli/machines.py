@@ -10,6 +10,7 @@ from typing import TextIO
 import click
 
 from store_manager import logs
+from store_manager.cli import needing_packages
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.machines import first_start, folders, repairs, shop_roots
@@ -28,7 +29,25 @@ FOLDER = click.Path(path_type=Path, file_okay=False)
 
 @click.group()
 def machines() -> None:
-    """Set up a shop on three machines; see docs/how-to/three-machines.md."""
+    """Run a shop on three machines.
+
+    A shop of `setup` grows by `invite`. The other commands are for Docker: see docs/how-to/three-machines.md.
+    """
+
+
+@machines.command()
+@click.option(
+    "--replace", "replaced", type=click.IntRange(1, 3), metavar="NUMBER", help="The dead or damaged machine that goes."
+)
+def invite(replaced: int | None) -> None:
+    """Print the command that adds a machine to this running shop. With the third one, the data are copied.
+
+    The first invitation restarts the store once. See docs/how-to/grow-to-three-machines.md.
+    """
+    logs.configure("CRITICAL", "console")
+    with needing_packages("machines invite"):
+        from store_manager.cli import invitations  # noqa: PLC0415 - the other commands run without the extra `lab`
+    invitations.invite(replaced)
 
 
 @machines.command()
@@ -111,11 +130,11 @@ def set_up(superuser_password_file: TextIO) -> None:
 def repair(*, survivors: bool) -> None:
     """Repair the three nodes now, through the one on this machine."""
     logs.configure("CRITICAL", "console")
-    with closing(connections.connect(load())) as database:
+    with closing(connections.connect(settings := load())) as database:
         if survivors:
-            repairs.repair_survivors(database)
+            repairs.repair_survivors(database, settings)
         else:
-            repairs.repair(database, FULL)
+            repairs.repair(database, settings, FULL)
     click.echo("The repair is complete.")
 
 
@@ -129,7 +148,7 @@ def schedule_repairs() -> None:
             with closing(connections.connect(settings)) as database:
                 shop_settings.read()
                 if kind := repairs.find_due(regions.timezone_of(settings)):
-                    repairs.repair(database, kind)
+                    repairs.repair(database, settings, kind)
                     click.echo(f"The {kind} repair is complete.")
         except StoreError as error:
             click.echo(f"No repair now, next attempt in {REPAIR_CHECK_S} s: {error.message}", err=True)

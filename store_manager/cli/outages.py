@@ -15,7 +15,7 @@ import click
 
 from store_manager.cli import signals
 from store_manager.errors import DatabaseUnavailable
-from store_manager.node.errors import AlreadyRunning, DataDamaged, NodeError
+from store_manager.node.errors import AlreadyRunning, DataDamaged, MachineAlone, NodeError, StartAgain
 from store_manager.server import main as server
 from store_manager.services.common import alarms
 
@@ -40,7 +40,13 @@ class StandIn:
         """Run the store until it ends for another reason than its node. It must call `make_way` before it serves."""
         try:
             while error := _attempt(run_store):
+                if isinstance(error, StartAgain):
+                    click.echo(f"{error.message} Its node starts again.", err=True)
+                    time.sleep(1)
+                    continue
                 self._step_in(error)
+                if isinstance(error, MachineAlone):  # the next attempt itself waits for the others
+                    self._pause_s = FIRST_PAUSE_S
                 if isinstance(error, DataDamaged):  # it rarely passes, but a disk may be mounted late
                     self._pause_s = MAX_PAUSE_S
                 time.sleep(self._pause_s)

@@ -23,6 +23,7 @@ from store_manager.timekeeping import healing
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.members.keepers import Keeper
     from store_manager.settings import Settings
     from store_manager.timekeeping.watching import Watch
 
@@ -33,13 +34,16 @@ MAX_ATTEMPTS = 3
 
 
 @contextmanager
-def scheduled(settings: Settings, watch: Watch | None = None) -> Iterator[None]:
-    """Audit a shop of `setup` whenever that is due, and any watched shop after a long pause or a wrong clock."""
+def scheduled(settings: Settings, watch: Watch | None = None, keeper: Keeper | None = None) -> Iterator[None]:
+    """Audit a shop of `setup` whenever that is due, and any watched shop after a long pause or a wrong clock.
+
+    Of several machines, only the one that leads audits.
+    """
     if not (settings.store_address or watch):
         yield
         return
     stopping = threading.Event()
-    thread = threading.Thread(target=_follow, args=(settings, stopping, watch), name="audits", daemon=True)
+    thread = threading.Thread(target=_follow, args=(settings, stopping, watch, keeper), name="audits", daemon=True)
     thread.start()
     try:
         yield
@@ -48,7 +52,9 @@ def scheduled(settings: Settings, watch: Watch | None = None) -> Iterator[None]:
         thread.join()
 
 
-def _follow(settings: Settings, stopping: threading.Event, watch: Watch | None = None) -> None:
+def _follow(
+    settings: Settings, stopping: threading.Event, watch: Watch | None = None, keeper: Keeper | None = None
+) -> None:
     # A restore or an upgrade may have ended the cause of an alarm.
     is_wanted = any(alarm.code == "AUDIT_FAILED" for alarm in alarms.list_open(settings))
     next_s, tried = 0.0, 0
@@ -56,6 +62,8 @@ def _follow(settings: Settings, stopping: threading.Event, watch: Watch | None =
     while not stopping.wait(settings.order_pending_limit_s + 3 * settings.recovery_interval_s):
         repairs, spans = (watch.record.repairs_due, list(watch.record.wrong_spans)) if watch else (0, [])
         is_due = is_wanted or (settings.store_address and nightly.is_due())
+        if keeper and not (is_wanted or keeper.view().audits):
+            next_s = time.monotonic() + RETRY_S  # so no audit begins at the moment when another machine fails
         if repairs > tried or (is_due and time.monotonic() >= next_s):
             attempts = alarms.read_note(verdicts.ATTEMPTS) or ""
             if len(attempts) >= MAX_ATTEMPTS:

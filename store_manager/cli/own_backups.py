@@ -10,18 +10,20 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager.backups import saving
+from store_manager.backups import marks, saving
 from store_manager.backups.errors import BackupDiskMissing, BackupFailed
 from store_manager.backups.generations import Retention
-from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.backups.schedules import CHECK_EVERY_S, DURATIONS_PER_INTERVAL, Schedule
 from store_manager.backups.targets import Target
 from store_manager.cli import own_nodes, upgrade_copies
 from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
+from store_manager.members import memberships
 from store_manager.models import MODELS
 from store_manager.schema import comparisons, migrations, own_tables
 from store_manager.services.common import alarms, upgrades
+from store_manager.services.upkeep import backup_records
 from store_manager.setup import shop_copies
 
 if TYPE_CHECKING:
@@ -66,7 +68,7 @@ def _needs_upgrade(database: Database, settings: Settings, confirmed: tuple[str,
     pending = migrations.find_pending(database, settings, confirmed=confirmed)
     if pending or comparisons.plan(database, settings, MODELS).runnable:
         return True
-    return own_nodes.are_used() and not upgrades.read()
+    return own_nodes.are_all() and not upgrades.read()
 
 
 def _save_here(database: Database, settings: Settings) -> str:
@@ -111,7 +113,11 @@ def _follow(schedule: Schedule, stopping: threading.Event) -> None:
         awaits_disk = any(alarm.code == "BACKUP_DISK_MISSING" for alarm in alarms.list_open(settings))
         try:
             with suppress(_StoreEnds):
-                if (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(end_if_stopping):
+                if _is_left_to_others(schedule):
+                    alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED")
+                elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
+                    end_if_stopping
+                ):
                     failures = 0
                     if not alarms.list_open(settings):
                         upgrade_copies.remove_expired()
@@ -123,3 +129,13 @@ def _follow(schedule: Schedule, stopping: threading.Event) -> None:
                 alarms.begin(settings, "BACKUP_FAILED", str(error))
                 alarms.end(settings, "BACKUP_DISK_MISSING")
         stopping.wait(CHECK_EVERY_S)
+
+
+def _is_left_to_others(schedule: Schedule) -> bool:
+    """Tell whether the backups' disk is not at this machine, while another machine of the shop keeps them on time."""
+    if not memberships.is_shared() or marks.is_at_hand(schedule.target.place):
+        return False
+    with closing(connections.connect(schedule.settings)):
+        age_s = backup_records.find_age_s()
+        late_s = max(schedule.interval, DURATIONS_PER_INTERVAL * backup_records.find_duration()).total_seconds()
+    return age_s is not None and age_s < late_s + MAX_FAILURES * CHECK_EVERY_S

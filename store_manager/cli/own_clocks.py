@@ -26,6 +26,7 @@ from store_manager.cli import own_nodes, signals
 from store_manager.clock_records import read_clocks, to_moment
 from store_manager.database import connections
 from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.members import memberships
 from store_manager.node.errors import AlreadyRunning, DiskFull, NodeError, translate_file_errors
 from store_manager.services.common import upgrades
 from store_manager.services.events import watermark
@@ -65,6 +66,7 @@ def watched(settings: Settings, nodes: int) -> Iterator[watching.Watch | None]:
             raise AlreadyRunning(f"The store in {cluster.directory} is already running; nothing was changed.") from None
         watching.await_network_time()
         watch = watching.Watch(settings, cluster.directory / "clock")
+        watch.is_new = watch.is_new and not memberships.exists()
         with watch.following():
             yield watch
 
@@ -80,6 +82,9 @@ def run_guarded(watch: watching.Watch | None, settings: Settings, run_store: Cal
         return
     on_interrupt = signal.getsignal(signal.SIGINT)
     while True:
+        if not memberships.has_only_node():  # a rewrite would not reach the other nodes, so the keeper stops this one
+            run_store()
+            return
         _catch_up(watch, settings)
         watch.is_armed, watch.has_stopped_store = True, False
         try:
@@ -110,7 +115,7 @@ def _catch_up(watch: watching.Watch, settings: Settings) -> None:
             with watch.changing() as record:
                 record.set_back_from_s, watch.peak_s = max(record.set_back_from_s, record.written_s), 0
             try:
-                _rewrite(cluster, saving.with_long_timeouts(own_nodes.point_at_shop(settings, 1)), record.written_s)
+                _rewrite(cluster, saving.with_long_timeouts(own_nodes.point_at(cluster, settings)), record.written_s)
             finally:
                 _tidy_up(cluster)
             with watch.changing():

@@ -15,6 +15,7 @@ from store_manager.cli.progress import console, showing_steps
 from store_manager.dao import copies
 from store_manager.database import connections
 from store_manager.errors import StoreError
+from store_manager.members import memberships
 from store_manager.node import jars, records
 from store_manager.node.clusters import DEFAULT_HEAP_MB, DEFAULT_NETWORK, LocalCluster
 from store_manager.node.errors import NodeError, damage_error
@@ -34,6 +35,11 @@ _NO_SALES = "no-sales"
 def are_used() -> bool:
     """Tell whether `run` starts nodes, because the environment names no cluster."""
     return not os.environ.get("CASSANDRA_HOSTS")
+
+
+def are_all() -> bool:
+    """Tell whether `run` starts all nodes of the shop, so that no other server can use them."""
+    return are_used() and not memberships.is_shared()
 
 
 def find_home() -> Path:
@@ -92,9 +98,7 @@ def require_same_shop(settings: Settings, nodes: int) -> None:
             f"The shop is not in keyspace {settings.cassandra_keyspace}: correct CASSANDRA_KEYSPACE in .env."
         )
     if not settings.store_address:
-        _say(
-            f"Warning: .env has lost the shop's address, {address}, and perhaps more. Run `store-manager setup` again."
-        )
+        say(f"Warning: .env has lost the shop's address, {address}, and perhaps more. Run `store-manager setup` again.")
 
 
 @contextmanager
@@ -107,20 +111,27 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
     cluster = find_cluster(nodes, os.environ.get("LAB_NETWORK"))
     if warning := explain_other_hosts(settings, cluster):
         console.print(warning)
-    # Apart from `up`: its progress bar can't be inside another one.
-    jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
-    with showing_steps("Cassandra") as report:
-        cluster.up(report)
-    try:
-        own = _point_at(cluster, settings)
+    with started(cluster):
+        own = point_at(cluster, settings)
         factor = own.cassandra_replication_factor
         if nodes > MIN_SAFE_REPLICATION_FACTOR:
             with closing(connections.open_database(own)) as database:
                 factor = database.replication_factor()  # an existing shop keeps its own, whatever the setting says
             console.print(f"With replication factor {factor}, {connections.describe_survival(own, nodes, factor)}.")
-        with Supervisor(cluster, (factor - 1) // 2, _say, _end_store):
+        with Supervisor(cluster, (factor - 1) // 2, say, end_store):
             yield own
         _note_if_unsold(cluster, own)
+
+
+@contextmanager
+def started(cluster: LocalCluster) -> Iterator[None]:
+    """Start the nodes, and stop them when the block ends."""
+    # Apart from `up`: its progress bar can't be inside another one.
+    jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
+    with showing_steps("Cassandra") as report:
+        cluster.up(report)
+    try:
+        yield
     finally:
         with showing_steps("Stopping Cassandra"):
             cluster.down()
@@ -137,10 +148,13 @@ def explain_other_hosts(settings: Settings, cluster: LocalCluster) -> str | None
 
 def point_at_shop(settings: Settings, nodes: int) -> Settings:
     """Return the settings that reach the database of a running `run`."""
-    return _point_at(find_cluster(nodes, os.environ.get("LAB_NETWORK")), settings) if are_used() else settings
+    if not are_used() or (nodes == 1 and memberships.exists()):
+        return settings
+    return point_at(find_cluster(nodes, os.environ.get("LAB_NETWORK")), settings)
 
 
-def _point_at(cluster: LocalCluster, settings: Settings) -> Settings:
+def point_at(cluster: LocalCluster, settings: Settings) -> Settings:
+    """Return the settings that reach nodes on loopback."""
     return replace(
         settings,
         cassandra_hosts=tuple(cluster.addresses),
@@ -158,11 +172,13 @@ def _point_at(cluster: LocalCluster, settings: Settings) -> Settings:
     )
 
 
-def _say(text: str) -> None:
+def say(text: str) -> None:
+    """Write a line into the log."""
     click.echo(text, err=True)
 
 
-def _end_store() -> None:
+def end_store() -> None:
+    """End the server, or the start that is under way."""
     os.kill(os.getpid(), signal.SIGTERM)
 
 

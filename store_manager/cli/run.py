@@ -14,14 +14,17 @@ import click
 from store_manager import logs, readiness
 from store_manager.backups import files, restoring, saving
 from store_manager.backups.errors import KeyspaceInUse
-from store_manager.cli import outages, own_audits, own_backups, own_clocks, own_nodes, restore, signals
+from store_manager.cli import outages, own_audits, own_backups, own_clocks, own_machines, own_nodes, restore, signals
 from store_manager.cli.progress import console, showing_steps
 from store_manager.cluster import replication
 from store_manager.database import connections
+from store_manager.members import memberships
 from store_manager.node import owners
+from store_manager.node.errors import MachineStopped
 from store_manager.node.nodes import MAX_NODES
 from store_manager.samples import first_start
 from store_manager.schema import advice
+from store_manager.schema.errors import MigrationChanged, NodeAway
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import describe_progress, sync
 from store_manager.server import main as server
@@ -38,6 +41,7 @@ if TYPE_CHECKING:
 
     from store_manager.backups.targets import Target
     from store_manager.database.connections import Database
+    from store_manager.members.keepers import Keeper
     from store_manager.timekeeping.watching import Watch
 
 IS_RESTORED = "LAB_IS_RESTORED"
@@ -84,10 +88,7 @@ def run(
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
     and errors, unless LOG_LEVEL is set.
     """
-    if address is not None and not address.strip():
-        raise click.BadParameter("is empty", param_hint="--restore")
-    if not address and (key or skip or keep_keys):
-        raise click.UsageError("--key, --keep-keys and --skip need --restore.")
+    _check_restore(address, has_options=bool(key or skip or keep_keys))
     address = None if os.environ.get(IS_RESTORED) else address
     if die_with_parent:
         owners.die_with_parent(os.getppid())
@@ -100,7 +101,8 @@ def run(
     backup_target = own_backups.find_target(settings)
     with ExitStack() as stack, ExitStack() as fetched:
         watch = stack.enter_context(own_clocks.watched(settings, nodes))
-        settings = stack.enter_context(serving.on_network(settings))
+        keeper = stack.enter_context(own_machines.keeping(settings, nodes, watch))
+        settings = stack.enter_context(serving.on_network(settings, keeper))
         stack.enter_context(alarm_mails.mailing(settings))
         backup = fetched.enter_context(restore.fetch(address, settings, key)) if address else None
         if backup:
@@ -111,20 +113,29 @@ def run(
 
         def run_store() -> None:
             nonlocal backup, upgrade_backup
-            if not backup:
+            if not (backup or keeper):
                 own_nodes.require_same_shop(settings, nodes)
-            with own_nodes.running(settings, nodes) as own:
+            with own_machines.running(keeper, settings) if keeper else own_nodes.running(settings, nodes) as own:
                 if backup:
                     restore_shop(own, nodes, backup, confirm, skip, keep_keys=keep_keys)
                     fetched.close()
                     switches.restart_variables[IS_RESTORED] = "1"
                     backup, upgrade_backup = None, False
-                _serve(own, nodes, confirm, backup_target, stand_in, watch, upgrade_backup=upgrade_backup)
+                _serve(own, nodes, confirm, backup_target, stand_in, watch, keeper, upgrade_backup=upgrade_backup)
 
         if settings.store_address and not backup:
             stand_in.keep_trying(lambda: own_clocks.run_guarded(watch, settings, run_store))
         else:
             own_clocks.run_guarded(watch, settings, run_store)
+
+
+def _check_restore(address: str | None, *, has_options: bool) -> None:
+    if address is not None and not address.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not address and has_options:
+        raise click.UsageError("--key, --keep-keys and --skip need --restore.")
+    if address and own_nodes.are_used() and memberships.exists() and not os.environ.get(IS_RESTORED):
+        raise click.UsageError("This machine is one of several. Use `store-manager setup --restore`.")
 
 
 def _serve(
@@ -134,6 +145,7 @@ def _serve(
     backup_target: Target | None,
     stand_in: outages.StandIn,
     watch: Watch | None,
+    keeper: Keeper | None,
     *,
     upgrade_backup: bool,
 ) -> None:
@@ -141,9 +153,16 @@ def _serve(
     logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
     if own_nodes.are_used() and nodes == 1:  # nobody chose that factor, and `_announce` says what it means
         logs.muted_warnings.update(replication_warnings(settings, nodes))
-    if upgrade_backup:
-        own_backups.save_before_upgrade(settings, confirm)
-    _prepare(settings, confirm)
+    try:
+        if upgrade_backup:
+            own_backups.save_before_upgrade(settings, confirm)
+        _prepare(settings, confirm)
+    except (MigrationChanged, NodeAway) as error:
+        if not memberships.is_shared():
+            raise
+        if isinstance(error, NodeAway):
+            raise MachineStopped("This version has to change the shop's tables, which needs all machines.") from error
+        click.echo(f"This machine serves without changing the shop's tables. {error.message}", err=True)
     own_clocks.heal(watch, settings)
     if sys.stderr.isatty():
         logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
@@ -151,8 +170,9 @@ def _serve(
     if settings.store_address and own_nodes.are_used():
         own_nodes.remember_shop(nodes, settings.store_address)
     stand_in.make_way()
+    own_watch = watch if memberships.has_only_node() else None  # else the sales of a wrong time may be the others'
     threading.Thread(target=_announce, args=(settings, link), daemon=True).start()
-    with own_backups.scheduled(settings, backup_target), own_audits.scheduled(settings, watch):
+    with own_backups.scheduled(settings, backup_target), own_audits.scheduled(settings, own_watch, keeper):
         server.serve(settings)
 
 
@@ -216,7 +236,7 @@ def _prepare(settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
                 database,
                 settings,
                 # The server of own nodes starts later.
-                options=SyncOptions(confirmed=confirmed, servers_stopped=own_nodes.are_used()),
+                options=SyncOptions(confirmed=confirmed, servers_stopped=own_nodes.are_all()),
                 on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}"),
             )
         if not synced.was_empty:
@@ -241,10 +261,10 @@ def _prepare(settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
 def _finish_upgrade() -> None:
     if upgrades.read():
         return
-    if own_nodes.are_used():  # these nodes have no other server, so no old one
+    if own_nodes.are_all():  # these nodes have no other server, so no old one
         legacy_search.catch_up()
         finishing_upgrades.finish()
-    else:
+    elif not own_nodes.are_used():  # else the leading machine finishes it, when all have upgraded
         console.print(finishing_upgrades.REMINDER)
 
 
@@ -257,7 +277,7 @@ def _announce(settings: Settings, link: str | None) -> None:
             console.print(f"The store is still starting. {url}/readyz says what it waits for.", soft_wrap=True)
         time.sleep(SLOW_POLL_S if is_slow else POLL_S)
     console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
-    if own_nodes.are_used() and not settings.backup_to:
+    if own_nodes.are_all() and not settings.backup_to:
         console.print("This machine has the only copy of the data.")
     if sheets.PATH.exists() and not os.environ.get(units.NO_LINK):  # else `setup` says so
         console.print(f"{sheets.PATH} has the backup's secret key. Print it, then delete it.")

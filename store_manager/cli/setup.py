@@ -8,10 +8,12 @@ from pathlib import Path
 
 import click
 
-from store_manager import logs
-from store_manager.cli import own_nodes, restore, run, setup_backups, setup_restores, signals, starts
+from store_manager import clocks, logs
+from store_manager.cli import invitations, own_nodes, restore, run, setup_backups, setup_restores, signals, starts
+from store_manager.members import memberships
 from store_manager.node import owners
 from store_manager.node.nodes import MAX_NODES
+from store_manager.services.common import alarms
 from store_manager.settings import Settings, format_value, load
 from store_manager.settings.declarations import is_loopback
 from store_manager.settings.env_files import EnvFile
@@ -43,6 +45,7 @@ ENV = Path(".env")
 @click.option("--yes", is_flag=True, help="Ask nothing, and keep the present settings.")
 @click.option("--backup-to", metavar="PLACE", help="A folder or s3://BUCKET/FOLDER for the backups.")
 @click.option("--restore", "source", metavar="PLACE", help="Bring a lost shop back from its backups, or from one file.")
+@click.option("--join", "code", metavar="CODE", help="Join the shop whose `machines invite` has printed this code.")
 @restore.restore_options
 @signals.exiting()
 def setup(
@@ -54,6 +57,7 @@ def setup(
     yes: bool,
     backup_to: str | None,
     source: str | None,
+    code: str | None,
     key: Path | None,
     confirm: tuple[str, ...],
     skip: tuple[str, ...],
@@ -66,32 +70,36 @@ def setup(
 
     For a new place of the backups, it writes restore-sheet.txt. That sheet has all that --restore asks for.
     """
-    if sys.platform != "linux":
-        raise click.ClickException("A shop's server needs Linux. To try the store here, use `make run`.")
-    if os.geteuid() == 0 and os.environ.get("SUDO_USER", "root") != "root":
-        raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
+    _require_owner_on_linux()
     if source is not None and not source.strip():
         raise click.BadParameter("is empty", param_hint="--restore")
     if not source and (key or confirm or skip or keep_keys):
         raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
+    if code is not None and any(one is not None for one in (name, address, nodes, backup_to, source)):
+        raise click.UsageError("With --join, the shop brings its own name, address, nodes and backups.")
     owners.hang_up_with_terminal()
     logs.configure("ERROR", "console")
     questions, nodes, before = Questions(is_asking=not yes), own_nodes.choose_nodes(nodes), load()
     serving.require_no_other_https(before)
     is_running = starts.Store(nodes).is_running()
+    if code is not None:
+        invitations.join(code, before, is_running=is_running)
+        invitations.start(autostart=autostart)
+        return
     if source:
         with setup_restores.opening(questions, before, source.strip(), key) as found:
-            setup_restores.confirm_replacement(questions, nodes, is_running=is_running)
+            setup_restores.confirm_replacement(questions, found, nodes, is_running=is_running)
             settings = _take_over(questions, before, found, nodes, name, address)
             with own_nodes.running(settings, nodes) as own:
                 run.restore_shop(own, nodes, found.backup, confirm, skip, keep_keys=keep_keys)
+        alarms.write_note(memberships.RESTORED, clocks.now().isoformat())
         has_backups = found.shop is not None and bool(settings.backup_to)
         before, values, is_running = settings, {}, False
     else:
         if not before.store_address:
             _confirm_move(questions, before, is_running=is_running)
         values = _choose_network(before, is_running=is_running)
-        values |= _choose_address(questions, before, values, name, address)
+        values |= _keep_name(before, name, address) or _choose_address(questions, before, values, name, address)
         values["PRINTERS"] = _ask_for_printers(questions, before)
         has_backups = False
     choice = None
@@ -109,11 +117,19 @@ def setup(
         click.echo(f"The shop is set up. {verb}{', which then makes a backup' if choice and choice.is_due else ''}.")
 
 
+def _require_owner_on_linux() -> None:
+    if sys.platform != "linux":
+        raise click.ClickException("A shop's server needs Linux. To try the store here, use `make run`.")
+    if os.geteuid() == 0 and os.environ.get("SUDO_USER", "root") != "root":
+        raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
+
+
 def _start(questions: Questions, settings: Settings, nodes: int, choice: setup_backups.Choice | None) -> None:
     with starts.started(nodes) as store:
         if choice is None or setup_backups.try_backup(store.settings, choice):
             setup_backups.hand_over_sheet(questions)
-        codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
+        if serving.is_ready(settings):  # else this machine still waits for the shop's data
+            codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
 
 
 def _take_over(
@@ -139,7 +155,7 @@ def _take_over(
         if not before.backup_public_keys:  # the questions about backups follow the restore
             values.pop("BACKUP_TO", None)
     setup_restores.set_aside(nodes)
-    return _save(before, values)
+    return _save(load(), values)  # without the connection to the former nodes
 
 
 def _confirm_move(questions: Questions, before: Settings, *, is_running: bool) -> None:
@@ -167,6 +183,16 @@ def _choose_network(before: Settings, *, is_running: bool) -> dict[str, str]:
 def _choose_certificates(before: Settings) -> dict[str, str]:
     is_open = not before.store_address and before.store_certificates == Settings().store_certificates
     return {"STORE_CERTIFICATES": str(own_nodes.find_home() / "certificates")} if is_open else {}
+
+
+def _keep_name(before: Settings, name: str | None, fixed: str | None) -> dict[str, str]:
+    """Return the name, if this machine shares it with others."""
+    present = before.store_address
+    if not (present and memberships.exists()):
+        return {}
+    if fixed is not None or (name is not None and names.to_address(name) != present):
+        raise click.UsageError(f"The shop's machines share the name {present}, so it can't change on one of them.")
+    return {"STORE_ADDRESS": present}
 
 
 def _choose_address(
@@ -219,7 +245,9 @@ def _save(before: Settings, values: dict[str, str]) -> Settings:
     is_new = not certificates.has_root(settings)
     certificates.provide_root(settings)
     certificates.renew(settings)
-    env_edits.update(ENV, values)
+    if env_edits.update(ENV, values) and memberships.exists():
+        click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
+    alarms.write_note(memberships.WAS_MEMBER, None)
     click.echo(f"The store's address is {settings.store_url}/")
     if is_new and settings.store_address == before.store_address:
         click.echo("The shop's root certificate was missing. Each device has to install the new one.")

@@ -13,7 +13,8 @@ from store_manager import clocks
 from store_manager.backups import fetching, files, places
 from store_manager.backups.errors import SecretKeyUnusable
 from store_manager.cli import own_nodes, restore, setup_backups
-from store_manager.node.errors import DataDamaged
+from store_manager.members import memberships, reports
+from store_manager.node.errors import DataDamaged, MachineAlone
 from store_manager.services.common import alarms
 from store_manager.setup import env_edits, shop_copies, units
 
@@ -31,6 +32,7 @@ class Found:
     backup: files.OpenBackup
     shop: shop_copies.ShopCopy | None
     values: dict[str, str]
+    began_at: str
 
 
 @contextmanager
@@ -50,15 +52,15 @@ def opening(questions: Questions, before: Settings, address: str, key: Path | No
     settings = env_edits.preview(before, values)
     place, name = places.locate(settings.backup_to, settings)
     with fetching.fetch(settings.backup_to, settings, read_key) as backup:
-        files.verify(backup)
+        manifest = files.verify(backup)
         shop = shop_copies.read(backup)
         values["BACKUP_TO"] = str(place)
         if name and not places.is_remote(address):  # a single file may be a copy, in any folder
             del values["BACKUP_TO"]
-        yield Found(backup, shop, values)
+        yield Found(backup, shop, values, manifest.began_at)
 
 
-def confirm_replacement(questions: Questions, nodes: int, *, is_running: bool) -> None:
+def confirm_replacement(questions: Questions, found: Found, nodes: int, *, is_running: bool) -> None:
     """Raise unless the shop here, if there is one, may make way. Its unit is then stopped."""
     if is_running and not units.is_active_for(Path.cwd()):
         raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then run the setup again.")
@@ -70,7 +72,14 @@ def confirm_replacement(questions: Questions, nodes: int, *, is_running: bool) -
         click.echo(f"{cluster.directory} has a shop already, {'without' if is_unsold else 'which may have'} sales.")
         if is_damaged := cluster.is_damaged() or alarms.read_note(DataDamaged.code) is not None:
             click.echo("Its data are damaged.")
-        if not questions.confirm("Set it aside, and restore the backup in its place?", default=is_unsold or is_damaged):
+        if memberships.exists():
+            click.echo(
+                "It is one of several machines, and may lack sales that only the others had. The shop goes back to "
+                f"{found.began_at[:19].replace('T', ' ')} UTC, on this machine alone. The tills bring later sales "
+                "back. All other changes since then are lost, and the other machines stop when they find this one."
+            )
+        is_lost = is_damaged or alarms.read_note(MachineAlone.code) is not None
+        if not questions.confirm("Set it aside, and restore the backup in its place?", default=is_unsold or is_lost):
             raise click.ClickException("Nothing was restored, because the shop here was not set aside.")
     units.stop(Path.cwd())
 
@@ -80,4 +89,7 @@ def set_aside(nodes: int) -> None:
     if own_nodes.are_used() and (folder := own_nodes.find_cluster(nodes).directory).exists():
         kept = folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
         click.echo(f"The former shop's data are now in {kept}.")
-    alarms.write_note(DataDamaged.code, None)
+    if own_nodes.are_used() and nodes == 1:
+        memberships.forget()
+    for code in (*alarms.OUTAGES, *reports.ALARMS):
+        alarms.write_note(code, None)

@@ -14,9 +14,10 @@ import click
 from store_manager.cli import own_nodes
 from store_manager.cli.progress import console, showing_steps
 from store_manager.machines.errors import DeploymentInvalid
+from store_manager.members import channels, memberships
 from store_manager.node import jars
 from store_manager.settings import load
-from store_manager.setup import serving, units
+from store_manager.setup import serving, switches, units
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -46,7 +47,8 @@ class Store:
         if not own_nodes.are_used():
             return serving.is_ready(load())
         cluster = own_nodes.find_cluster(self._nodes)
-        return units.is_active_for(Path.cwd()) or any(map(cluster.process, cluster.nodes))
+        is_member = memberships.exists() and switches.is_store_running()
+        return is_member or units.is_active_for(Path.cwd()) or any(map(cluster.process, cluster.nodes))
 
     def is_up_to_date(self) -> bool:
         """Tell whether the store is ready, and has started since `.env` was last changed."""
@@ -93,7 +95,7 @@ class Store:
     def _await_ready(self) -> None:
         settings, deadline_s = load(), time.monotonic() + START_TIMEOUT_S
         log = "See above" if self._child else "`journalctl -u store-manager` says why"
-        while not serving.is_ready(settings):
+        while not (serving.is_ready(settings) or _awaits_data(settings)):
             if outage := serving.find_served_outage(settings):
                 raise click.ClickException(f"The store did not start. {outage.detail or outage.message}")
             is_alive = self._child.poll() is None if self._child else units.is_active_for(Path.cwd())
@@ -115,6 +117,12 @@ class Store:
             with suppress(KeyboardInterrupt):
                 self._child.terminate()
                 self._child.wait()
+
+
+def _awaits_data(settings: Settings) -> bool:
+    """Tell whether the store runs on a machine that has joined, and does not have the shop's data yet."""
+    membership = memberships.find()
+    return bool(membership and not membership.has_node and channels.accepts(serving.find_host(settings), channels.PORT))
 
 
 @contextmanager

@@ -15,23 +15,32 @@ import socket
 import subprocess
 import sys
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import readiness
+from store_manager import logs, readiness
 from store_manager.cli import own_nodes, signals, upgrade_copies
+from store_manager.database import connections
+from store_manager.members import memberships
+from store_manager.members.rosters import WAITING
+from store_manager.services.common import leases
+from store_manager.services.upkeep import machine_states
 from store_manager.settings import Settings, load
-from store_manager.setup import switches
-from store_manager.setup.switches import NEXT, NEXT_COMMIT, PAUSE, POLL_S, UNFINISHED, VENV, WORK
+from store_manager.setup import serving, switches
+from store_manager.setup.switches import NEXT, NEXT_COMMIT, PAUSE, POLL_S, UNFINISHED, UPGRADING, VENV, WORK
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 MANUAL = "docs/how-to/upgrade.md"
+PAGES = ("/counter", "/office")
 SPARE_BYTES = 2 * 2**30
 """Room for the new packages, and for what the check writes."""
 
-STOP_TIMEOUT_S = 300
 RESTART_TIMEOUT_S = 10
 CHECK_TIMEOUT_S = 1200
 """The time for a check or a start. Each GB of data adds as much again."""
@@ -44,6 +53,8 @@ def upgrade() -> None:
 
     The store sells during the download, pauses for the check, and then starts again by itself. If the check fails or
     is interrupted, the store goes on with its present version.
+
+    In a shop of three machines, run it on one machine after the other. The other two sell meanwhile.
     """
     _require_shop_in_checkout()
     try:
@@ -55,7 +66,11 @@ def upgrade() -> None:
             _clean_up()
             stack.callback(_clean_up)
             if commit := _fetch():
-                _upgrade_to(commit)
+                membership = memberships.find()
+                if membership and (membership.roster.is_shared or not membership.has_node):
+                    _upgrade_one_of_several(commit)
+                else:
+                    _upgrade_to(commit)
             else:
                 click.echo("This folder has the newest version already.")
     except BlockingIOError:
@@ -68,6 +83,8 @@ def _upgrade_to(commit: str) -> None:
     settings, timeout_s = load(), CHECK_TIMEOUT_S * (1 + _require_room() / 2**30)
     click.echo(f"Downloading {commit}. The shop can sell meanwhile.")
     _download()
+    if (membership := memberships.find()) and membership.roster.step != WAITING:
+        raise click.ClickException("The data are being copied to the other machines. Upgrade when that is done.")
     was_running, was_ready = switches.is_store_running(), readiness.is_ready(settings)
     with switches.locking(PAUSE):
         click.echo("The store pauses while the new version is checked on a copy. Tills sell offline meanwhile.")
@@ -80,7 +97,48 @@ def _upgrade_to(commit: str) -> None:
     click.echo(f"The check has passed, and the shop has version {commit}. Its former data are in {kept}.")
     click.echo("The store starts again." if was_running else "The store was stopped before. Start it as usual.")
     if was_running and was_ready:
-        _await_ready(settings, timeout_s)
+        if not _starts(settings, timeout_s):
+            raise click.ClickException(f"The store did not start, and its log says why. To roll back, see {MANUAL}.")
+        click.echo("The store is ready.")
+
+
+def _upgrade_one_of_several(commit: str) -> None:
+    """Try the new version on the shop itself, because a copy of one node has no quorum. Only the code can go back."""
+    settings = load()
+    _require_room(copies=0)
+    click.echo(f"Downloading {commit}. The shop can sell meanwhile.")
+    _download()
+    was_ready = readiness.is_ready(settings)
+    UPGRADING.touch()
+    with switches.locking(UPGRADING), _taking_turn(settings) if was_ready else nullcontext():
+        click.echo("This machine restarts with the new version. The other machines sell meanwhile.")
+        with switches.locking(PAUSE):
+            _await_pause()
+            _require_no_changes()
+            switches.switch()
+        if was_ready and not (
+            _starts(settings, CHECK_TIMEOUT_S) and all(serving.responds(settings, one) for one in PAGES)
+        ):
+            with switches.locking(PAUSE):
+                _await_pause()
+                switches.switch_back()
+            raise click.ClickException(
+                "The new version does not work here, and the store's log says why. This machine has its former version "
+                "again. Start its store, unless it starts by itself."
+            )
+    click.echo(f"This machine has version {commit}. Upgrade the others too: new features wait until all three have it.")
+
+
+@contextmanager
+def _taking_turn(settings: Settings) -> Iterator[None]:
+    """Keep the other machines from upgrading. Raises ClickException unless the shop can do without this one."""
+    logs.configure("CRITICAL", "console")
+    with closing(connections.connect(settings)), leases.hold("upgrade of a machine") as is_mine:
+        if not is_mine:
+            raise click.ClickException("Another machine of the shop is being upgraded. Wait for it.")
+        if not ((state := machine_states.find(settings)) and state.may_fail):
+            raise click.ClickException(f"{state.describe() if state else ''} Upgrade when one machine may fail.")
+        yield
 
 
 def _require_shop_in_checkout() -> None:
@@ -94,6 +152,8 @@ def _require_shop_in_checkout() -> None:
         )
     if Path.cwd() != CHECKOUT or CHECKOUT.stat().st_uid != os.geteuid():
         raise click.ClickException(f"Run `make upgrade` in {CHECKOUT}, as the user who owns it, and without sudo.")
+    if own_nodes.are_used() and memberships.exists():  # such a machine may be waiting for its node
+        return
     if not own_nodes.are_used() or not own_nodes.list_shops():
         raise click.ClickException(
             f"The shop's data are not in {own_nodes.find_home()}. Set LAB_HOME, or see {MANUAL}."
@@ -130,13 +190,13 @@ def _require_no_changes() -> None:
     _git("read-tree", "--dry-run", "-m", "-u", "HEAD", NEXT_COMMIT, failure=failure)  # a new file may be in the way
 
 
-def _require_room() -> int:
+def _require_room(copies: int = 1) -> int:
     """Return the bytes of the shop's data, if the disk has room for a copy and for the download."""
     shops = [own_nodes.find_cluster(nodes).directory for nodes in own_nodes.list_shops()]
     # The running node deletes files meanwhile, which `du` reports as an error.
-    sizes = subprocess.run(["du", "-skLc", *shops], capture_output=True, check=False).stdout  # noqa: S603, S607
+    sizes = subprocess.run(["du", "-skLc", os.devnull, *shops], capture_output=True, check=False).stdout  # noqa: S603, S607
     size_bytes = 1024 * int(sizes.splitlines()[-1].split()[0])
-    for folder, needed_bytes in ((own_nodes.find_home(), size_bytes + SPARE_BYTES), (CHECKOUT, SPARE_BYTES)):
+    for folder, needed_bytes in ((own_nodes.find_home(), copies * size_bytes + SPARE_BYTES), (CHECKOUT, SPARE_BYTES)):
         if shutil.disk_usage(folder).free < needed_bytes:
             raise click.ClickException(f"The upgrade needs {needed_bytes // 2**20:,} MB free in {folder}. Make room.")
     return size_bytes
@@ -168,10 +228,7 @@ def _has_running_node() -> bool:
 
 
 def _await_pause() -> None:
-    deadline_s = time.monotonic() + STOP_TIMEOUT_S
-    while switches.is_store_running() and time.monotonic() < deadline_s:
-        time.sleep(POLL_S)
-    if switches.is_store_running() or _has_running_node():
+    if not switches.await_pause() or _has_running_node():
         raise click.ClickException("The store did not pause. Stop it, then run `make upgrade` again.")
 
 
@@ -198,14 +255,16 @@ def _try_on_copy(version: Path, timeout_s: float) -> set[str] | None:
     return set((trial / "findings").read_text(encoding="utf-8").splitlines())
 
 
-def _await_ready(settings: Settings, timeout_s: float) -> None:
+def _starts(settings: Settings, timeout_s: float) -> bool:
+    """Wait until the store is ready, and tell whether it is."""
     started_s = seen_s = time.monotonic()
     while not readiness.is_ready(settings):
         seen_s = time.monotonic() if switches.is_store_running() else seen_s
-        if time.monotonic() > min(started_s + timeout_s, seen_s + RESTART_TIMEOUT_S):
-            raise click.ClickException(f"The store did not start, and its log says why. To roll back, see {MANUAL}.")
+        is_late = time.monotonic() > min(started_s + timeout_s, seen_s + RESTART_TIMEOUT_S)
+        if is_late or serving.find_served_outage(settings):
+            return False
         time.sleep(POLL_S)
-    click.echo("The store is ready.")
+    return True
 
 
 def _clean_up() -> None:

@@ -63,5 +63,11 @@ def remove_expired() -> None:
             remove(copy)
 
 
+def remove_dated() -> None:
+    """Delete all dated copies."""
+    for copy in _list_dated():
+        remove(copy)
+
+
 def _list_dated() -> list[Path]:
     return list(own_nodes.find_home().glob("copy-????????T??????Z"))

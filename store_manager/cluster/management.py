@@ -36,6 +36,7 @@ WORK_TIMEOUT_S = 86_400
 
 STORAGE = "org.apache.cassandra.db:type=StorageService"
 PROXY = "org.apache.cassandra.db:type=StorageProxy"
+GOSSIP = "org.apache.cassandra.net:type=Gossiper"
 METRICS = "org.apache.cassandra.metrics"
 POLL_S = 1.0
 LOST_NOTIFICATIONS = {
@@ -150,6 +151,10 @@ class Management:
     def rebuild(self, source_datacenter: str) -> None:
         """Stream all data that the node owns from another data centre."""
         self._call(STORAGE, "rebuild", (source_datacenter, "String"))
+
+    def assassinate(self, endpoint: str) -> None:
+        """Remove a dead node, given by address and port, from the ring. Nothing is streamed."""
+        self._call(GOSSIP, "assassinateEndpoint", (endpoint, "String"))
 
     def take_snapshot(self, name: str, keyspaces: Sequence[str]) -> None:
         """Take a snapshot of keyspaces in the node's data directories."""

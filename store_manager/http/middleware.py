@@ -135,15 +135,16 @@ def _describe_statements(stats: StatementStats) -> Headers:
 def _log_and_count(request: Request, status: int, duration_s: float, stats: StatementStats) -> None:
     method, rule = request.method, request.url_rule
     route = UNKNOWN if rule is None else rule.rule
-    log.info(
-        "request",
-        method=method,
-        route=route,
-        status=status,
-        duration_ms=round(duration_s * 1000, 3),
-        statements=stats.statements,
-        statements_ms=round(stats.seconds * 1000, 3),
-    )
+    if not (route == "/readyz" and logs.WATCH_HEADER in request.headers):
+        log.info(
+            "request",
+            method=method,
+            route=route,
+            status=status,
+            duration_ms=round(duration_s * 1000, 3),
+            statements=stats.statements,
+            statements_ms=round(stats.seconds * 1000, 3),
+        )
     metrics.count_request(
         method if method in _METHODS else UNKNOWN,
         route,

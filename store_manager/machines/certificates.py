@@ -63,9 +63,13 @@ def create_authority(name: str, *limits: x509.ExtensionType) -> Identity:
 
 
 def issue(authority: Identity, address: IPv4Address) -> str:
-    """Return a PEM file with a new key and its certificate, for a server and client at this address."""
+    """Return a PEM file with a new key and its certificate, for a server and client at this address.
+
+    It is valid for as long as its authority, whatever this machine's clock says.
+    """
     usage = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH])
-    issued = sign(str(address), authority, x509.SubjectAlternativeName([x509.IPAddress(address)]), usage)
+    names, start = x509.SubjectAlternativeName([x509.IPAddress(address)]), authority.certificate.not_valid_before_utc
+    issued = sign(str(address), authority, names, usage, start=start + CLOCK_MARGIN)
     return issued.key_pem + issued.certificate_pem
 
 

@@ -5,6 +5,7 @@ Every node has every row, so the ranges of one node are the whole ring.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import TYPE_CHECKING
 
@@ -18,7 +19,13 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from store_manager.database.connections import Database
+    from store_manager.settings import Settings
 
+Report = Callable[[float], object]
+"""Gets the part of a repair that is done, from 0 to 1."""
+
+LOCAL = "127.0.0.1"
+SURVIVOR_OPTIONS = repairs.FULL_OPTIONS | {"forceRepair": "true", "repairPaxos": "false"}
 PAXOS_INTERVAL = timedelta(hours=1)
 FULL_INTERVAL = timedelta(days=5)
 QUIET_HOUR = 3
@@ -40,22 +47,35 @@ def choose_due(last: Mapping[str, datetime], now: datetime, timezone: tzinfo) ->
     )
 
 
-def repair(database: Database, kind: str) -> None:
+def repair(database: Database, settings: Settings, kind: str, report: Report = lambda _done: None) -> None:
     """Repair all nodes, and record it. Raises UpkeepFailed, or ManagementError, as when a node is down."""
     started_at = clocks.now()
-    _run(database, repairs.FULL_OPTIONS if kind == FULL else repairs.PAXOS_OPTIONS)
+    run(settings, _list_keyspaces(database), repairs.FULL_OPTIONS if kind == FULL else repairs.PAXOS_OPTIONS, report)
     for done in {kind, PAXOS}:
         records.note_repair(done, started_at=started_at, finished_at=clocks.now(), nodes=database.replication_factor())
 
 
-def repair_survivors(database: Database) -> None:
+def repair_survivors(database: Database, settings: Settings) -> None:
     """Give the nodes that are up the same rows; a replacement streams each row from only one of them."""
-    _run(database, repairs.FULL_OPTIONS | {"forceRepair": "true", "repairPaxos": "false"})
+    run(settings, _list_keyspaces(database), SURVIVOR_OPTIONS)
 
 
-def _run(database: Database, options: dict[str, str]) -> None:
+def _list_keyspaces(database: Database) -> list[str]:
     if len(database.cluster.metadata.all_hosts()) != database.replication_factor():
         raise UpkeepFailed("Not every node of this cluster has every row: use `store-manager cluster repair`")
-    with management.connect([management.Endpoint("127.0.0.1")]) as (node,):
-        for keyspace in (str(database.keyspace), *replication.SYSTEM_KEYSPACES):
-            list(node.repair(keyspace, options | {"primaryRange": "false"}))
+    return [str(database.keyspace), *replication.SYSTEM_KEYSPACES]
+
+
+def find_endpoint(settings: Settings) -> management.Endpoint:
+    """Return the management interface of this machine's node."""
+    local = [host for host in settings.cassandra_jmx_hosts if host.partition(":")[0] == LOCAL]
+    return management.Endpoint.parse(local[0] if local else LOCAL)
+
+
+def run(settings: Settings, keyspaces: list[str], options: dict[str, str], report: Report = lambda _done: None) -> None:
+    """Repair all ranges of this machine's node. The progress is that of the first keyspace. Raises ManagementError."""
+    with management.connect([find_endpoint(settings)]) as (node,):
+        for keyspace in keyspaces:
+            for message in node.repair(keyspace, options | {"primaryRange": "false"}):
+                if keyspace == keyspaces[0] and message.total:
+                    report(min(message.done / message.total, 1))

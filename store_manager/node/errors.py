@@ -52,6 +52,22 @@ class DataDamaged(NodeError):
     code = "DATA_DAMAGED"
 
 
+class MachineAlone(NodeError):
+    """This machine reaches no other machine of its shop, so it has no quorum."""
+
+    code = "MACHINE_ALONE"
+
+
+class MachineStopped(NodeError):
+    """This machine's node can't run, or must not. The shop's other machines may go on."""
+
+    code = "MACHINE_STOPPED"
+
+
+class StartAgain(NodeError):
+    """The node has to start with another address or without its data. That is no fault."""
+
+
 def damage_error(finding: str) -> DataDamaged:
     """Return the error for a finding such as "FILE is missing", with what to do."""
     return DataDamaged(

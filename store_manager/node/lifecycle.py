@@ -82,8 +82,10 @@ def wait_until_up(
     silent = {node.address for node in started}
     joining: set[str] = set()
     timeout_s = JOIN_TIMEOUT_S if any(node.joining or node.stream_from for node in started) else UP_TIMEOUT_S
+    timeout_s += sum(node.streaming_timeout_s for node in started)
     others = set(responsive_addresses(cluster)) - silent
-    with closing(ClusterMonitor(sorted(silent | others), cluster[0].cql_port)) as monitor, ExitStack() as stack:
+    monitor = ClusterMonitor(sorted(silent | others), cluster[0].cql_port, cluster[0].make_tls())
+    with closing(monitor), ExitStack() as stack:
         stack.callback(_set_background_priority, cluster, silent | others, idle=False)
         while problems := _poll(monitor, started):
             elapsed_s = time.monotonic() - started_s

@@ -19,6 +19,7 @@ from store_manager.node.nodes import CQL_PORT
 from store_manager.tokens import state_letter
 
 if TYPE_CHECKING:
+    import ssl
     from collections.abc import Callable, Iterable, Mapping
 
 ANSWER_TIMEOUT_S = 2.0
@@ -64,9 +65,9 @@ class OperationCounts:
 class NodeClient:
     """A CQL connection to one node and no other."""
 
-    def __init__(self, address: str, port: int) -> None:
+    def __init__(self, address: str, port: int, tls: ssl.SSLContext | None = None) -> None:
         """Prepare a client; it connects when it is first used."""
-        self.address, self.port = address, port
+        self.address, self.port, self._tls = address, port, tls
         self._cluster: Cluster | None = None
         self._session: Session | None = None
 
@@ -98,6 +99,7 @@ class NodeClient:
         self._cluster = Cluster(
             [self.address],
             port=self.port,
+            ssl_context=self._tls,
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},
             protocol_version=PROTOCOL_VERSION,
             connect_timeout=ANSWER_TIMEOUT_S,
@@ -115,6 +117,8 @@ class NodeClient:
         gossip = session.execute(
             "SELECT address, generation, heartbeat, status_with_port FROM system_views.gossip_info"
         )
+        # An address that another node had before is listed twice.
+        gossip = sorted(gossip, key=lambda row: row.generation or 0)
         tokens = {self.address: local.tokens} | {row.peer: row.tokens for row in peers if row.tokens}
         return ClusterView(
             schema_version=str(local.schema_version),
@@ -133,10 +137,10 @@ class NodeClient:
 class ClusterMonitor:
     """Polls nodes for their views; from the second poll on, a heartbeat that grows shows which nodes are alive."""
 
-    def __init__(self, addresses: Iterable[str], port: int = CQL_PORT) -> None:
+    def __init__(self, addresses: Iterable[str], port: int = CQL_PORT, tls: ssl.SSLContext | None = None) -> None:
         """Prepare a client for each address."""
         self.views: dict[str, ClusterView | None] = {}
-        self._clients = [NodeClient(address, port) for address in addresses]
+        self._clients = [NodeClient(address, port, tls) for address in addresses]
         self._first_heartbeats: dict[tuple[str, str, int], int] = {}
         self._alive: set[tuple[str, str, int]] = set()
 

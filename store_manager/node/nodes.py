@@ -16,6 +16,7 @@ from store_manager.node.errors import NodeError
 from store_manager.tokens import FIRST_TOKEN, RING_SIZE
 
 if TYPE_CHECKING:
+    import ssl
     from pathlib import Path
 
 JAVA_AGENT_PREFIX = "jamm-"
@@ -180,6 +181,15 @@ class Node:
     def process_marker(self) -> str:
         """The argument by which its process is recognized."""
         return f"-Dcassandra.storagedir={self.directory}"
+
+    @property
+    def streaming_timeout_s(self) -> float:
+        """How much longer its start may take, because its data come over a real network."""
+        return 0
+
+    def make_tls(self) -> ssl.SSLContext | None:
+        """Return what a client needs to reach it. On loopback, it needs nothing."""
+        return None
 
     def write_files(self) -> None:
         """Write its configuration files, and create the directories that Cassandra expects."""

@@ -61,7 +61,7 @@ def mend(directory: Path, expected: ClusterRecord) -> None:
     network = None
     with suppress(OSError):
         settings = (first / "conf" / "cassandra.yaml").read_text("latin-1")
-        network = re.search(r'"listen_address": "([\d.]+)\.1",\s*"rpc_address": "\1\.1"', settings)
+        network = re.search(r'"listen_address": "(127\.0\.\d+)\.1",\s*"rpc_address": "\1\.1"', settings)
     with suppress(NodeError):
         found = ClusterRecord.read(path)
         is_same_network = not network or found.network == network[1]

@@ -84,7 +84,7 @@ def _replace_simple_strategy(
     keyspace: str, strategy: Any, factors: Mapping[str, int], topology: ClusterTopology
 ) -> Step:
     what = f"replicate keyspace {keyspace} by NetworkTopologyStrategy"
-    cql = _write_replication(keyspace, factors)
+    cql = write_replication(keyspace, factors)
     if topology.keeps_replicas(strategy, NetworkTopologyStrategy(dict(factors))):
         return Step(what, cql, "SimpleStrategy ignores data centres and racks; each row stays where it is")
     return Step(
@@ -123,7 +123,7 @@ def _change_by_one(keyspace: str, factors: Mapping[str, int], data_centre: str, 
         follow_up += "; then `store-manager cluster replicate-system`, for Cassandra's own keyspaces"
     return Step(
         f"keep {following} replicas of keyspace {keyspace} in {data_centre}",
-        _write_replication(keyspace, factors),
+        write_replication(keyspace, factors),
         f"there are {present}, CASSANDRA_REPLICATION_FACTOR is {wanted}; {_ONE_AT_A_TIME}; {effect}",
         Safety.SLOW,
         _name_to_allow(keyspace),
@@ -135,7 +135,7 @@ def _add_data_centre(keyspace: str, factors: Mapping[str, int], data_centre: str
     source = f" -- {others[0]}" if others else ""
     return Step(
         f"replicate keyspace {keyspace} in {data_centre} too",
-        _write_replication(keyspace, factors),
+        write_replication(keyspace, factors),
         f"{data_centre} (CASSANDRA_DATACENTER) has no replicas, and reads there find nothing until the rebuild",
         Safety.SLOW,
         _name_to_allow(keyspace),
@@ -196,7 +196,8 @@ def _remark_on_other_data_centres(
     ]
 
 
-def _write_replication(keyspace: str, factors: Mapping[str, int]) -> str:
+def write_replication(keyspace: str, factors: Mapping[str, int]) -> str:
+    """Return the statement that gives a keyspace these numbers of replicas, by data centre."""
     exported = NetworkTopologyStrategy(dict(factors)).export_for_schema()
     return f"ALTER KEYSPACE {keyspace} WITH replication = {exported}"
 

@@ -18,6 +18,14 @@ from store_manager.settings.values import format_value
 if TYPE_CHECKING:
     from store_manager.settings.declarations import Setting
 
+CONNECTION_FILE = "connection.env"
+"""On a machine that shares its shop, `run` writes there how the nodes are reached now. That overrules `.env`."""
+
+
+def find_machines_folder(directory: Path | None = None) -> Path:
+    """Return the folder in which a machine keeps what it knows of its shop's machines."""
+    return (directory or Path.cwd()) / (os.environ.get("LAB_HOME") or ".lab") / "machines"
+
 
 def load(directory: Path | None = None, **defaults: str) -> Settings:
     """Return the settings of the environment, else of `.env` in `directory`, else `defaults`, else the declared ones.
@@ -28,6 +36,8 @@ def load(directory: Path | None = None, **defaults: str) -> Settings:
     file = EnvFile((directory or Path.cwd()) / ".env")
     for warning in (*file.warnings, *names.describe_unknown(os.environ, file.data)):
         sys.stderr.write(f"Warning: {warning}\n")
+    if not os.environ.get("CASSANDRA_HOSTS"):
+        file.data |= EnvFile(find_machines_folder(directory) / CONNECTION_FILE).data
     config = Config(file)
     texts = {one: _read(one, config) or defaults.get(one.attribute, "") for one in SETTINGS}
     return Settings(**{one.attribute: one.parse(text) for one, text in texts.items()})

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+from contextlib import suppress
 from ipaddress import IPv4Interface, IPv4Network
 
 import psutil
@@ -29,7 +30,16 @@ def list_addresses() -> list[str]:
     return [address for network in list_networks() for address in network]
 
 
+def find_routed_address() -> str | None:
+    """Return the address by which this machine reaches its router, if it has one. It sends nothing."""
+    with suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as probe:
+        probe.connect(("224.0.0.251", 5353))
+        return str(probe.getsockname()[0])
+    return None
+
+
 def find_subnet(address: str) -> IPv4Network:
     """Return the network in which this machine has an address."""
     masks = {one.address: one.netmask for addresses in psutil.net_if_addrs().values() for one in addresses}
-    return IPv4Network(f"{address}/{masks.get(address) or 32}", strict=False)
+    mask = masks.get(address) or (8 if IPv4Interface(address).is_loopback else 32)
+    return IPv4Network(f"{address}/{mask}", strict=False)

@@ -9,7 +9,7 @@ import socket
 import threading
 from contextlib import contextmanager
 from pathlib import Path
-from socketserver import TCPServer, ThreadingMixIn
+from socketserver import BaseRequestHandler, TCPServer, ThreadingMixIn
 from typing import TYPE_CHECKING, Any
 from wsgiref.simple_server import WSGIRequestHandler, WSGIServer
 
@@ -51,7 +51,8 @@ def create_app(store_url: str, root_pem: str) -> Flask:
 @contextmanager
 def serving(settings: Settings, root: Identity) -> Iterator[None]:
     """Serve in the background, at the port after HTTP_PORT. Raises AddressError."""
-    with _Server(find_address(settings.http_host, settings.first_page_port), settings.first_page_port) as server:
+    port = settings.first_page_port
+    with BoundedServer(find_address(settings.http_host, port), port, _Handler) as server:
         server.set_app(create_app(settings.store_url, root.certificate_pem))
         threading.Thread(target=server.serve_forever, args=(POLL_S,), name="plain-http", daemon=True).start()
         try:
@@ -67,26 +68,29 @@ class _Handler(WSGIRequestHandler):
         """Log nothing: a browser that tries HTTPS first would fill the log."""
 
 
-class _Server(ThreadingMixIn, WSGIServer):
+class BoundedServer(ThreadingMixIn, WSGIServer):
     """Has a thread for each connection, up to `MAX_CONNECTIONS`."""
 
     daemon_threads = True
     request_queue_size = MAX_CONNECTIONS
 
-    def __init__(self, address: str, port: int) -> None:
+    def __init__(self, address: str, port: int, handler: type[BaseRequestHandler]) -> None:
         self.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
         self._free = threading.Semaphore(MAX_CONNECTIONS)
-        super().__init__((address, port), _Handler)
+        super().__init__((address, port), handler)
 
     def server_bind(self) -> None:
-        TCPServer.server_bind(self)  # the inherited method asks DNS for the machine's name, which may take long
+        """Listen. The inherited method asks DNS for the machine's name, which may take long."""
+        TCPServer.server_bind(self)
         self.server_name, self.server_port = str(self.server_address[0]), self.server_address[1]
         self.setup_environ()
 
     def verify_request(self, *_: Any) -> bool:
+        """Take a connection if there is room."""
         return self._free.acquire(blocking=False)
 
     def finish_request(self, request: Any, client_address: Any) -> None:
+        """Answer, and free the room."""
         try:
             super().finish_request(request, client_address)
         except OSError:  # the client was silent, or has left

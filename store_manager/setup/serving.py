@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import http.client
+import json
 import socket
 import ssl
 import threading
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import clocks
+from store_manager import clocks, logs
 from store_manager.errors import SettingError, StoreError
 from store_manager.services.common import alarms
 from store_manager.setup import certificates, names, networks
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.settings import Settings
+    from store_manager.setup.announcements import Sharing
 
 CHECK_EVERY_S = 30.0
 """How often the certificate is checked. The clock may be corrected at any time after a boot."""
@@ -40,7 +42,7 @@ def require_no_other_https(settings: Settings) -> None:
 
 
 @contextmanager
-def on_network(settings: Settings) -> Iterator[Settings]:
+def on_network(settings: Settings, sharing: Sharing | None = None) -> Iterator[Settings]:
     """Serve the first page, announce the name and keep the certificate valid; yield the settings that use it.
 
     Without STORE_ADDRESS it does nothing. Raises SettingError, DeploymentInvalid and AddressError.
@@ -65,7 +67,7 @@ def on_network(settings: Settings) -> Iterator[Settings]:
             err=True,
         )
     certificates.renew(settings)
-    with plain_http.serving(settings, root), announcements.announcing(settings), _renewing(settings):
+    with plain_http.serving(settings, root), announcements.announcing(settings, sharing), _renewing(settings):
         yield replace(settings, http_tls_cert=str(certificates.server_file_of(settings)))
 
 
@@ -93,25 +95,42 @@ def _renewing(settings: Settings) -> Iterator[None]:
 
 def is_ready(settings: Settings) -> bool:
     """Tell whether this shop's store is ready, with a certificate that its devices accept."""
-    return _responds(settings, "/readyz")
+    return responds(settings, "/readyz")
 
 
 def find_served_outage(settings: Settings) -> alarms.Alarm | None:
     """Return why this shop's store runs without its node, if it does."""
     outage = alarms.find_outage(settings)
-    return outage if outage and _responds(settings, "/livez") else None
+    return outage if outage and responds(settings, "/livez") else None
 
 
-def _responds(settings: Settings, path: str) -> bool:
+def find_host(settings: Settings) -> str:
+    """Return the address at which this machine reaches its own store."""
+    return networks.LOOPBACK if settings.http_host == networks.EVERY_ADDRESS else settings.http_host
+
+
+def find_writes(settings: Settings) -> str | None:
+    """Return which part of the rows this machine's server can write, or None if it does not answer."""
+    with suppress(ValueError, TypeError):
+        return str(json.loads(_get(settings, "/readyz")[1]).get("writes"))
+    return None
+
+
+def responds(settings: Settings, path: str) -> bool:
+    """Tell whether this machine's server answers a GET with success."""
+    return _get(settings, path)[0] == http.client.OK
+
+
+def _get(settings: Settings, path: str) -> tuple[int, bytes]:
     if not certificates.has_root(settings):
-        return False
-    host = networks.LOOPBACK if settings.http_host == networks.EVERY_ADDRESS else settings.http_host
+        return 0, b""
     try:
         context = ssl.create_default_context(cafile=certificates.folder_of(settings) / "root.crt")
         with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
-            plain = socket.create_connection((host, settings.http_port), PROBE_TIMEOUT_S)
+            plain = socket.create_connection((find_host(settings), settings.http_port), PROBE_TIMEOUT_S)
             connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)
-            connection.request("GET", path)
-            return connection.getresponse().status == http.client.OK
+            connection.request("GET", path, headers={logs.WATCH_HEADER: "1"})
+            response = connection.getresponse()
+            return response.status, response.read()
     except (OSError, http.client.HTTPException):
-        return False
+        return 0, b""

@@ -15,6 +15,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -27,10 +28,12 @@ HERE = Path()
 
 WORK = Path(".upgrade")
 NEXT, BEFORE, PAUSE, UNFINISHED = WORK / "next", WORK / "before", WORK / "pause", WORK / "switch.py"
+UPGRADING = WORK / "upgrading"
 NEXT_COMMIT, COMMIT_BEFORE = "refs/next-upgrade", "refs/before-upgrade"
 VENV = Path(".venv")
 DOWNLOADED = (VENV, Path("store_manager/web/static/vendor"))
 POLL_S = 0.5
+STOP_TIMEOUT_S = 300
 
 restart_variables: dict[str, str] = {}
 """What a store adds to its environment when it starts again after a pause."""
@@ -59,6 +62,19 @@ def _is_locked(path: Path, mode: int) -> bool:
 def is_store_running() -> bool:
     """Tell whether a store of this folder starts, runs or stops. A paused one does not count."""
     return _is_locked(HERE, fcntl.LOCK_EX)
+
+
+def is_upgrading() -> bool:
+    """Tell whether an upgrade runs in this folder."""
+    return UPGRADING.exists() and _is_locked(UPGRADING, fcntl.LOCK_SH)
+
+
+def await_pause() -> bool:
+    """Wait until the store has stopped, and tell whether it has. Hold `PAUSE` meanwhile."""
+    deadline_s = time.monotonic() + STOP_TIMEOUT_S
+    while is_store_running() and time.monotonic() < deadline_s:
+        time.sleep(POLL_S)
+    return not is_store_running()
 
 
 def _is_paused() -> bool:
@@ -91,7 +107,7 @@ def pausing_for_upgrades() -> Iterator[None]:
                 if is_asked.is_set():
                     restart()
             return
-    sys.stderr.write("The store waits for `make upgrade`, and then starts by itself.\n")
+    sys.stderr.write("The store waits for `make upgrade` or for an invitation, and then starts by itself.\n")
     with locking(PAUSE, fcntl.LOCK_SH):
         is_unfinished = UNFINISHED.exists()
     if is_unfinished and subprocess.call([os.path.realpath(sys.executable), "-I", UNFINISHED]):  # noqa: S603
@@ -118,6 +134,14 @@ def switch() -> None:
     draft.rename(UNFINISHED)
     os.sync()
     _finish()
+
+
+def switch_back() -> None:
+    """Undo a switch, by a switch to what it has moved to `BEFORE`. Hold `PAUSE` meanwhile."""
+    remove(NEXT)
+    BEFORE.rename(NEXT)
+    _run("git", "update-ref", NEXT_COMMIT, COMMIT_BEFORE)
+    switch()
 
 
 def _finish() -> None:

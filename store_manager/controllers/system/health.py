@@ -14,14 +14,14 @@ from store_manager.builds import describe_build
 from store_manager.database.health import Availability, Coverage
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, StoreError
 from store_manager.http.contexts import store
-from store_manager.http.fields import FlagField, NumberField, TextField, TimeField
+from store_manager.http.fields import FlagField, NestedOrNull, NumberField, TextField, TimeField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.models import MODELS
 from store_manager.services.access.roles import MONITOR, NO_KEY
 from store_manager.services.common import alarms
 from store_manager.services.events import watermark
-from store_manager.services.upkeep import backup_records, disks, repair_alarms
+from store_manager.services.upkeep import backup_records, disks, machine_states, repair_alarms
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -63,6 +63,7 @@ class Condition:
     disk_nearly_full: bool = False
     events_lag_s: float | None = None
     alarms: tuple[Alarm, ...] = ()
+    machines: machine_states.Machines | None = None
 
     @property
     def build(self) -> str:
@@ -128,6 +129,36 @@ ALARM = Representation(
         "detail": TextField(description="More for a technician; may be empty", required=True),
     },
 )
+MACHINE = Representation(
+    "Machine",
+    {
+        "number": WholeField(description="Its number, which `machines invite --replace` takes", required=True),
+        "name": TextField(description="Its host name", required=True, example="office"),
+        "address": TextField(description="Its last known address", required=True, example="192.168.1.21"),
+        "up": FlagField(description="Whether it sells, or waits for its data without a fault", required=True),
+    },
+)
+MACHINES = Representation(
+    "Machines",
+    {
+        "count": WholeField(description="How many machines the shop has", required=True, example=3),
+        "up": WholeField(description="How many of them are up", required=True, example=3),
+        "may_fail": WholeField(
+            description="How many may fail now; 1 only if three are up, and the last repair has copied all data",
+            required=True,
+            limits={"enum": [0, 1]},
+        ),
+        "step": TextField(
+            description="`waiting` for three machines, `copying` the data between them, or `ready`",
+            required=True,
+            limits={"enum": [machine_states.WAITING, machine_states.COPYING, machine_states.READY]},
+        ),
+        "percent": WholeField(description="How far the copying is", required=True, example=100),
+        "members": restx.List(
+            restx.Nested(MACHINE.model), required=True, description="The machines; empty before the first invitation"
+        ),
+    },
+)
 LIFE = Representation("Life", {"status": TextField(description="Always `alive`", required=True, example="alive")})
 READINESS = Representation("Readiness", {"status": _STATUS, "reads": _READS, "writes": _WRITES, "reasons": _REASONS})
 SUMMARY = Representation(
@@ -175,6 +206,9 @@ SUMMARY = Representation(
             nullable=True,
             example=35.0,
         ),
+        "machines": NestedOrNull(
+            MACHINES.model, required=True, description="The machines of a shop of `setup`; null for any other store"
+        ),
         "nodes": restx.List(restx.Nested(NODE.model), required=True, description="The nodes of the cluster"),
     },
 )
@@ -204,7 +238,15 @@ def _examine_with_upkeep() -> Condition:
     """Return the condition with the nodes' settings, the repairs and the backup. Probes come too often for these."""
     condition, context = _examine(), store()
     room = disks.measure(context.settings.disk_alarm_path, context.settings.disk_alarm_mb)
-    condition = replace(condition, alarms=tuple(alarms.list_open(context.settings)))
+    own, machines = alarms.list_open(context.settings), machine_states.find(context.settings)
+    told = {code: alarms.Alarm(code, detail) for code, detail in (machines.alarms if machines else {}).items()}
+    told |= {alarm.code: alarm for alarm in own}
+    answering = sum(node.clock_skew_s is not None for node in condition.nodes)
+    condition = replace(
+        condition,
+        alarms=tuple(told[code] for code in alarms.list_codes() if code in told),
+        machines=machines and replace(machines, answering_nodes=answering),
+    )
     reasons = [f"{alarm.message} {alarm.detail}".strip() for alarm in condition.alarms]
     reasons += [*condition.reasons, *filter(None, [room.warning])]
     condition = replace(condition, reasons=reasons, disk_free_mb=room.free_mb, disk_nearly_full=room.is_nearly_full)

@@ -21,7 +21,10 @@ import structlog
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
-OUTAGES = ("DATA_DAMAGED", "DISK_FULL", "TOO_LITTLE_MEMORY", "PORT_TAKEN", "DATABASE_STOPPED")
+OUTAGES = (
+    *("DATA_DAMAGED", "DISK_FULL", "TOO_LITTLE_MEMORY", "PORT_TAKEN", "DATABASE_STOPPED"),
+    *("MACHINE_ALONE", "MACHINE_STOPPED"),
+)
 """The alarms that say why the database does not run. No key can be checked then, so every caller learns their code."""
 
 _UNWRITTEN = "LAB_ALARM_"

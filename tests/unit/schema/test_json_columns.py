@@ -53,7 +53,7 @@ COLUMNS = """
 """
 """`before` and `after` of a batch only copy columns. So do the sealed records of tills."""
 STORED_DUMPS = "handovers journal order_money column_choices records records records tallies pending"
-OTHER_DUMPS = "copies copies copies runs http_sender promotions backup_downloads"
+OTHER_DUMPS = "machine_states copies copies copies runs http_sender promotions backup_downloads"
 """The module of each call of `dumps` below the controllers. The other calls make digests, sizes and messages."""
 
 

@@ -35,6 +35,20 @@ export function judgeNodes({ nodes }) {
   return { kind: "good", text: "nodes_up", values: { count: nodes.length } };
 }
 
+/** Say whether a machine may fail now. @param {NonNullable<Schema<"Health">["machines"]>} machines @returns {Finding} */
+export function judgeMachines({ count, up, may_fail: mayFail, step, percent }) {
+  if (mayFail) {
+    return { kind: "good", text: "machines_safe" };
+  }
+  if (up < count || step === "ready") {
+    return { kind: "bad", text: "machines_down" };
+  }
+  if (step === "copying") {
+    return { kind: "warn", text: "machines_copying", values: { percent } };
+  }
+  return { kind: "warn", text: "machines_waiting" };
+}
+
 /** @param {Schema<"Health">} health @returns {Finding} */
 export function judgeBackup({ backup_age_s: ageS, backup_downloaded_at: downloadedAt }) {
   if (ageS === null && downloadedAt) {

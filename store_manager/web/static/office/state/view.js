@@ -11,7 +11,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, Section } from "../section.js";
 import { Backup } from "./backup.js";
-import { describeAlarms, judgeDisk, judgeNodes, judgeSelling } from "./findings.js";
+import { describeAlarms, judgeDisk, judgeMachines, judgeNodes, judgeSelling } from "./findings.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Finding } from "./findings.js" */
@@ -45,22 +45,31 @@ export function View() {
   ];
 }
 
+/** @param {boolean} isUp */
+const mark = (isUp) => h("span", { class: `mark ${isUp ? "good" : "bad"}` }, t(isUp ? "up" : "down"));
+
+/** A shop that has invited machines shows those, and any other its nodes. @param {Schema<"Health">} health */
+function describeMachines(health) {
+  const { machines, nodes } = health;
+  if (!machines?.members.length) {
+    const entries = nodes.map(({ address, clock_skew_s: skew }) => h(Entry, { name: address }, mark(skew !== null)));
+    return [notice(judgeNodes(health)), entryList(entries)];
+  }
+  const entries = machines.members.map(({ number, name, address, up }) =>
+    h(Entry, { name: t("machine", { number }), note: `${name} · ${address}` }, mark(up)),
+  );
+  return [notice(judgeMachines(machines)), entryList(entries)];
+}
+
 /** @param {Schema<"Health">} health @param {() => unknown} reload */
 function describe(health, reload) {
-  const nodes = health.nodes.map(({ address, clock_skew_s: skew }) =>
-    h(
-      Entry,
-      { name: address },
-      h("span", { class: `mark ${skew === null ? "bad" : "good"}` }, t(skew === null ? "down" : "up")),
-    ),
-  );
   const reasons = health.reasons.map((reason) => h("li", null, reason));
   return [
     describeAlarms(health).map((text) => h(Notice, { kind: "bad" }, text)),
     notice(judgeSelling(health)),
     judgeDisk(health).map(notice),
     h(Backup, { health, onDownload: reload }),
-    h(Section, { title: t("nodes") }, notice(judgeNodes(health)), entryList(nodes)),
+    h(Section, { title: t("nodes") }, describeMachines(health)),
     reasons.length > 0 &&
       h(
         Section,
