@@ -38,13 +38,13 @@ class Inbox:
 
 
 @contextmanager
-def mail_server(tls="none", certificate=None, password=None):
+def mail_server(tls="none", certificate=None, password=None, host="127.0.0.1"):
     """Yield the `Inbox` of a new server. `certificate` is a file of `make_certificate`."""
     with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
+        probe.bind((host, 0))
         port = probe.getsockname()[1]
     inbox, options = Inbox(), {}
-    inbox.settings = {"smtp_host": "127.0.0.1", "smtp_port": port, "smtp_tls": tls, "smtp_from": SENDER}
+    inbox.settings = {"smtp_host": host, "smtp_port": port, "smtp_tls": tls, "smtp_from": SENDER}
     if certificate:
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         context.load_cert_chain(certificate)
@@ -57,7 +57,7 @@ def mail_server(tls="none", certificate=None, password=None):
         options["authenticator"] = lambda *given: AuthResult(
             success=tuple(given[-1]) == (b"shop", password.encode()), handled=False
         )
-    controller = Controller(inbox, "127.0.0.1", port, server_hostname="mail.test", ready_timeout=30, **options)
+    controller = Controller(inbox, host, port, server_hostname="mail.test", ready_timeout=30, **options)
     controller.start()
     try:
         yield inbox

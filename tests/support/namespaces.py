@@ -62,6 +62,22 @@ class Machine:
         kept = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR") if name in os.environ}
         self._options = {"cwd": folder, "env": kept | {"PYTHONPATH": str(ROOT)}, "text": True}
 
+    @property
+    def prefix(self):
+        """What runs a command on this machine."""
+        return self._command[:-1]
+
+    def cut(self):
+        """Drop its packets at the switch, so that nobody is told."""
+        _ip(f"link set {self._name} nomaster")
+
+    def plug(self):
+        _ip(f"link set {self._name} master switch")
+
+    def move(self, address):
+        _ip("address flush dev eth0", f"address add {address}/24 dev eth0", options=("-n", self._name))
+        self.address = address
+
     def type(self, *arguments):
         """Return what a command prints."""
         done = subprocess.run([*self._command, *arguments], input="", capture_output=True, check=False, **self._options)

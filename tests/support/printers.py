@@ -14,8 +14,8 @@ _STYLE = re.compile(rb"\x1b@|\x1c\.|\x1b[EMat].|\x1d[!V].", re.DOTALL)
 
 
 class Printer:
-    def __init__(self):
-        self._server = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, host="127.0.0.1"):
+        self._server = socket.create_server((host, 0))
         self._server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)  # a printer has little memory
         self.address = PrinterAddress(*self._server.getsockname())
         self.jobs = []

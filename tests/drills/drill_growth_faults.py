@@ -1,0 +1,138 @@
+"""The first machine and a joining one are killed at each step of the growth, while the shop sells.
+
+The tests continue each other. The machines are on loopback.
+"""
+
+import shutil
+from contextlib import ExitStack
+
+import pytest
+
+from store_manager.members.rosters import FACTOR_2, FACTOR_3, JOINING, STREAMING, SURVIVORS, WAITING
+from tests.support.members import Computer, opened
+
+pytestmark = pytest.mark.timeout(1800)
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("growth")
+    machines = [Computer(folder / f"machine{one}", f"127.0.{83 + one}.1") for one in (1, 2, 3, 4)]
+    with opened(machines[0]) as shop, ExitStack() as shop.till:
+        shop.first, shop.lost, shop.third, shop.second = machines
+        shop.set_up()
+        shop.create_key(shop.first)
+        shop.till.enter_context(shop.selling())
+        shop.doomed = shop.call("POST", "/users", {"name": "Ada", "email": "ada@example.com"})
+        yield shop
+
+
+def await_step(shop, step, computer=None):
+    shop.wait(lambda: (computer or shop.first).step == step, f"the step {step}")
+
+
+def read_log(computer):
+    log = computer.folder / ".lab/store-1/node1/logs/system.log"
+    return log.read_text() if log.exists() else ""
+
+
+def await_copying(shop):
+    await_step(shop, FACTOR_2)
+    shop.wait(lambda: "Performing streaming repair" in read_log(shop.first)[-20_000:], "rows are copied")
+
+
+def restart(computer):
+    computer.kill()
+    computer.start()
+
+
+def test_the_loss_of_a_waiting_machine_harms_nothing(shop):
+    shop.join(shop.lost, shop.invite(shop.first))
+    shop.wait(lambda: shop.summarize(shop.first) == (2, 2, 0), "the second machine waits")
+    restart(shop.first)
+    shop.await_store(shop.first)
+    shop.await_sales()
+    with shop.without_failure():
+        shop.lost.kill()
+        shop.wait(lambda: shop.summarize(shop.first) == (2, 1, 0), "the loss is seen")
+        shop.first.type("backup", shop.first.folder / "while-waiting")
+        shop.join(shop.second, shop.invite(shop.first, "--replace", "2"))
+        shop.join(shop.third, shop.invite(shop.first))
+
+
+def test_a_machine_dies_while_it_joins(shop):
+    with shop.without_failure():
+        shop.wait(lambda: "JOINING: sleeping" in read_log(shop.second), "it joins")
+        shop.second.kill()
+        await_step(shop, WAITING)
+    shop.second.start()
+
+
+def test_the_first_machine_dies_while_the_others_join(shop):
+    await_step(shop, JOINING)
+    shop.wait(
+        lambda: shop.second.membership["node_serial"] == shop.second.membership["roster"]["members"][1]["serial"],
+        "one has joined",
+    )
+    restart(shop.first)
+    await_step(shop, WAITING)
+    shop.await_sales()
+
+
+def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop):
+    await_copying(shop)
+    shop.second.kill()
+    await_step(shop, WAITING)
+    shop.await_sales()
+    shop.call("DELETE", f"/users/{shop.doomed['user_id']}")
+    shop.wait(lambda: shop.first.type("cluster", "status").count("dc1/rack1") == 1, "the other nodes are removed")
+    with shop.without_failure():
+        shop.first.type("backup", shop.first.folder / "after-going-back")
+    shop.second.start()
+
+
+def test_the_first_machine_dies_at_factor_2(shop):
+    await_copying(shop)
+    restart(shop.first)
+    await_step(shop, WAITING)
+    shop.await_sales()
+
+
+def test_the_first_machine_dies_as_soon_as_it_has_recorded_factor_3(shop):
+    await_step(shop, FACTOR_3)
+    restart(shop.first)
+    shop.await_store(shop.first)
+    shop.await_sales()
+    assert shop.first.step != WAITING
+
+
+def test_a_machine_dies_at_factor_3_and_the_shop_sells_on(shop):
+    assert shop.first.step == FACTOR_3
+    with shop.without_failure():
+        shop.second.kill()
+        shop.wait(lambda: shop.summarize(shop.first) == (3, 2, 0), "the loss is seen")
+    shop.second.start()
+    shop.await_protection(shop.first, shop.second, shop.third)
+    assert shop.get(shop.second, f"/users/{shop.doomed['user_id']}")["status"] == 404
+
+
+def test_an_emptied_machine_does_not_start_and_is_replaced_despite_crashes(shop):
+    shop.third.kill()
+    shutil.rmtree(shop.third.folder / ".lab/store-1")
+    shop.third.start()
+    shop.wait(lambda: "--replace 3" in shop.third.log.read_text(), "it asks for its replacement")
+    shop.third.stop()
+    shop.join(shop.third, shop.invite(shop.second, "--replace", "3"))
+    await_step(shop, SURVIVORS)
+    await_step(shop, STREAMING)
+    shop.wait(lambda: "JOINING: sleeping" in read_log(shop.third), "it is about to stream")
+    restart(shop.third)
+    shop.await_protection(shop.first, shop.second, shop.third)
+
+
+def test_the_two_others_have_every_acknowledged_order(shop):
+    shop.target = shop.second
+    shop.await_sales()
+    shop.first.kill()
+    shop.till.close()
+    shop.require_clean_audit(shop.third)
