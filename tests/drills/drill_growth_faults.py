@@ -17,7 +17,7 @@ pytestmark = pytest.mark.timeout(1800)
 @pytest.fixture(scope="module")
 def shop(tmp_path_factory):
     folder = tmp_path_factory.mktemp("growth")
-    machines = [Computer(folder / f"machine{one}", f"127.0.{83 + one}.1") for one in (1, 2, 3, 4)]
+    machines = [Computer(folder / f"machine{one}", f"127.0.{103 + one}.1") for one in (1, 2, 3, 4)]
     with opened(machines[0]) as shop, ExitStack() as shop.till:
         shop.first, shop.lost, shop.third, shop.second = machines
         shop.set_up()

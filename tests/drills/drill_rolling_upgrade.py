@@ -35,7 +35,7 @@ class Clone(Computer):
     def __init__(self, origin, number):
         type_in(origin.parent, f"git clone -q origin machine{number}; make -C machine{number} install")
         folder = origin.with_name(f"machine{number}")
-        super().__init__(folder, f"127.0.{90 + number}.1", source=folder)
+        super().__init__(folder, f"127.0.{110 + number}.1", source=folder)
 
     def command(self, *arguments):
         return [str(self.folder / ".venv/bin/store-manager"), *map(str, arguments)]

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.timeout(1800)
 
 
 def test_a_selling_shop_grows_to_three_machines_and_then_does_without_the_first(tmp_path):
-    first, second, third = (Computer(tmp_path / f"machine{one}", f"127.0.{80 + one}.1") for one in (1, 2, 3))
+    first, second, third = (Computer(tmp_path / f"machine{one}", f"127.0.{100 + one}.1") for one in (1, 2, 3))
     with opened(first) as shop:
         shop.set_up()
         assert "no access key" in first.type("machines", "invite", status=1)

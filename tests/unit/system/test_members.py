@@ -176,17 +176,17 @@ def invitation(folder, monkeypatch):
         file.write(
             f"SMTP_PASSWORD=a # b\nSMTP_USERNAME=lea\nSTORE_CERTIFICATES={Path('.lab/certificates').absolute()}\n"
         )
-    monkeypatch.setenv("HTTP_HOST", "127.0.88.1")
-    memberships.found("127.0.88.1")
+    monkeypatch.setenv("HTTP_HOST", "127.0.108.1")
+    memberships.found("127.0.108.1")
     keeper = keepers.Keeper(load(), memberships.find(), None)
     describe = keeper.describe
     keeper.describe = lambda: replace(describe(), factor=1)
     monkeypatch.setattr(memberships.Membership, "save", _saving_only_at(folder / "new"))
     door = admissions.Admissions(keeper, folder)
-    with channels.serving("127.0.88.1", door.answer), _listening("127.0.88.1", 7000, 9042):
-        code = channels.call("127.0.88.1", channels.make_context(), {"call": "invite", "replace": None})["code"]
+    with channels.serving("127.0.108.1", door.answer), _listening("127.0.108.1", 7000, 9042):
+        code = channels.call("127.0.108.1", channels.make_context(), {"call": "invite", "replace": None})["code"]
         monkeypatch.chdir(folder / "new")
-        monkeypatch.setenv("HTTP_HOST", "127.0.89.1")
+        monkeypatch.setenv("HTTP_HOST", "127.0.109.1")
         yield SimpleNamespace(code=code, keeper=keeper)
 
 
@@ -227,9 +227,9 @@ def spoil(what, patch):
         case "on the disk":
             patch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=2**20))
         case "can't reach the new machine":
-            patch.setattr(channels, "accepts", lambda address, _: address != "127.0.89.1")
+            patch.setattr(channels, "accepts", lambda address, _: address != "127.0.109.1")
         case "can't reach the shop's":
-            patch.setattr(channels, "accepts", lambda address, port: (address, port) != ("127.0.88.1", 9042))
+            patch.setattr(channels, "accepts", lambda address, port: (address, port) != ("127.0.108.1", 9042))
         case "multicast DNS":
             patch.setattr(announcements, "is_found", lambda _: False)
         case "has a shop already":
@@ -255,4 +255,4 @@ def test_a_machine_that_does_not_fit_is_refused_before_anything_changes(invitati
 def test_without_a_certificate_nobody_is_invited_or_told_a_status():
     for request in ({"call": "invite", "replace": None}, {"call": "exchange", "status": {}}):
         with pytest.raises(DeploymentInvalid, match="Only the shop's machines"):
-            channels.call("127.0.88.1", channels.make_guest_context(None), request)
+            channels.call("127.0.108.1", channels.make_guest_context(None), request)
