@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import os
 import time
 from contextlib import closing, suppress
@@ -78,22 +77,17 @@ def _go_on_network(settings: Settings) -> None:
     click.echo(
         "The store restarts once now, so that other machines can reach its database. Tills sell offline meanwhile."
     )
-    switches.WORK.mkdir(exist_ok=True)
-    switches.PAUSE.touch()
     try:
-        with switches.locking(switches.WORK, fcntl.LOCK_EX | fcntl.LOCK_NB), switches.locking(switches.PAUSE):
+        with switches.working_alone(), switches.locking(switches.PAUSE):
             if not switches.await_pause():
                 raise click.ClickException("The store did not stop, so nothing was changed. Invite again.")
             if not memberships.exists():
                 memberships.found(address)
     except BlockingIOError:
         raise click.ClickException("An upgrade or another invitation runs in this folder. Wait for it.") from None
-    deadline_s = time.monotonic() + starts.START_TIMEOUT_S
     with showing_steps("Starting the store"):
-        while not serving.is_ready(settings):
-            if serving.find_served_outage(settings) or time.monotonic() > deadline_s:
-                raise click.ClickException("The store did not start. Its log says why.")
-            time.sleep(starts.POLL_S)
+        if not starts.comes_back(settings):
+            raise click.ClickException("The store did not start. Its log says why.")
 
 
 def join(typed: str, before: Settings, *, is_running: bool) -> None:

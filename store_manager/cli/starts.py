@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import readiness
 from store_manager.cli import own_nodes
 from store_manager.cli.progress import console, showing_steps
 from store_manager.machines.errors import DeploymentInvalid
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
-START_TIMEOUT_S = 1200.0
+START_TIMEOUT_S, RESTART_TIMEOUT_S = 1200.0, 30.0
 POLL_S = 0.5
 
 
@@ -123,6 +124,18 @@ def _awaits_data(settings: Settings) -> bool:
     """Tell whether the store runs on a machine that has joined, and does not have the shop's data yet."""
     membership = memberships.find()
     return bool(membership and not membership.has_node and channels.accepts(serving.find_host(settings), channels.PORT))
+
+
+def comes_back(settings: Settings, timeout_s: float = START_TIMEOUT_S) -> bool:
+    """Wait until the store is ready after a pause, and tell whether it is."""
+    started_s = seen_s = time.monotonic()
+    while not readiness.is_ready(settings):
+        seen_s = time.monotonic() if switches.is_store_running() else seen_s
+        is_late = time.monotonic() > min(started_s + timeout_s, seen_s + RESTART_TIMEOUT_S)
+        if is_late or serving.find_served_outage(settings):
+            return False
+        time.sleep(POLL_S)
+    return True
 
 
 @contextmanager

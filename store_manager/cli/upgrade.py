@@ -8,13 +8,11 @@ After the switch, the files of this process are those of another version. So it 
 
 from __future__ import annotations
 
-import fcntl
 import os
 import shutil
 import socket
 import subprocess
 import sys
-import time
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -22,7 +20,7 @@ from typing import TYPE_CHECKING
 import click
 
 from store_manager import logs, readiness
-from store_manager.cli import own_nodes, signals, upgrade_copies
+from store_manager.cli import own_nodes, signals, starts, upgrade_copies
 from store_manager.database import connections
 from store_manager.members import memberships
 from store_manager.members.rosters import WAITING
@@ -30,7 +28,7 @@ from store_manager.services.common import leases
 from store_manager.services.upkeep import machine_states
 from store_manager.settings import Settings, load
 from store_manager.setup import serving, switches
-from store_manager.setup.switches import NEXT, NEXT_COMMIT, PAUSE, POLL_S, UNFINISHED, UPGRADING, VENV, WORK
+from store_manager.setup.switches import NEXT, NEXT_COMMIT, PAUSE, UNFINISHED, UPGRADING, VENV
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -41,7 +39,6 @@ PAGES = ("/counter", "/office")
 SPARE_BYTES = 2 * 2**30
 """Room for the new packages, and for what the check writes."""
 
-RESTART_TIMEOUT_S = 10
 CHECK_TIMEOUT_S = 1200
 """The time for a check or a start. Each GB of data adds as much again."""
 
@@ -58,9 +55,7 @@ def upgrade() -> None:
     """
     _require_shop_in_checkout()
     try:
-        WORK.mkdir(exist_ok=True)
-        PAUSE.touch()
-        with switches.locking(WORK, fcntl.LOCK_EX | fcntl.LOCK_NB), ExitStack() as stack:
+        with switches.working_alone(), ExitStack() as stack:
             if UNFINISHED.exists():
                 raise click.ClickException("An upgrade was interrupted. `make upgrade` finishes it.")
             _clean_up()
@@ -97,7 +92,7 @@ def _upgrade_to(commit: str) -> None:
     click.echo(f"The check has passed, and the shop has version {commit}. Its former data are in {kept}.")
     click.echo("The store starts again." if was_running else "The store was stopped before. Start it as usual.")
     if was_running and was_ready:
-        if not _starts(settings, timeout_s):
+        if not starts.comes_back(settings, timeout_s):
             raise click.ClickException(f"The store did not start, and its log says why. To roll back, see {MANUAL}.")
         click.echo("The store is ready.")
 
@@ -117,7 +112,7 @@ def _upgrade_one_of_several(commit: str) -> None:
             _require_no_changes()
             switches.switch()
         if was_ready and not (
-            _starts(settings, CHECK_TIMEOUT_S) and all(serving.responds(settings, one) for one in PAGES)
+            starts.comes_back(settings, CHECK_TIMEOUT_S) and all(serving.responds(settings, one) for one in PAGES)
         ):
             with switches.locking(PAUSE):
                 _await_pause()
@@ -253,18 +248,6 @@ def _try_on_copy(version: Path, timeout_s: float) -> set[str] | None:
     if subprocess.call(_step_of(version, "check"), env=environment, close_fds=False, timeout=timeout_s):  # noqa: S603
         return None
     return set((trial / "findings").read_text(encoding="utf-8").splitlines())
-
-
-def _starts(settings: Settings, timeout_s: float) -> bool:
-    """Wait until the store is ready, and tell whether it is."""
-    started_s = seen_s = time.monotonic()
-    while not readiness.is_ready(settings):
-        seen_s = time.monotonic() if switches.is_store_running() else seen_s
-        is_late = time.monotonic() > min(started_s + timeout_s, seen_s + RESTART_TIMEOUT_S)
-        if is_late or serving.find_served_outage(settings):
-            return False
-        time.sleep(POLL_S)
-    return True
 
 
 def _clean_up() -> None:

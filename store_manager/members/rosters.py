@@ -12,14 +12,15 @@ from __future__ import annotations
 from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from store_manager.services.upkeep import machine_states
 from store_manager.tokens import FIRST_TOKEN
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-WAITING, JOINING, FACTOR_2, FACTOR_3, READY = "waiting", "joining", "factor-2", "factor-3", "ready"
-SURVIVORS, STREAMING = "survivors", "streaming"
-FIRST, COUNT = 1, 3
+WAITING, READY = machine_states.WAITING, machine_states.READY
+JOINING, FACTOR_2, FACTOR_3, SURVIVORS, STREAMING = "joining", "factor-2", "factor-3", "survivors", "streaming"
+FIRST, COUNT = 1, machine_states.ALL
 
 NODE_PORTS = range(7000, 7009)
 """Cassandra knows a node by its address and port. With a port of its own, a node may get another one's address."""

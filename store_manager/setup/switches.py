@@ -51,6 +51,15 @@ def locking(path: Path, mode: int = fcntl.LOCK_EX) -> Iterator[None]:
         os.close(descriptor)
 
 
+@contextmanager
+def working_alone() -> Iterator[None]:
+    """Keep other upgrades and invitations out of this folder. Raises BlockingIOError if one is there."""
+    WORK.mkdir(exist_ok=True)
+    PAUSE.touch()
+    with locking(WORK, fcntl.LOCK_EX | fcntl.LOCK_NB):
+        yield
+
+
 def _is_locked(path: Path, mode: int) -> bool:
     try:
         with locking(path, mode | fcntl.LOCK_NB):
