@@ -65,7 +65,7 @@ def measure(settings: Settings, count: int) -> None:
     """Fill the keyspace, and print what both commands cost."""
     logs.configure("ERROR", "console")
     with closing(connect(settings)):
-        _seed(count)
+        seed(count)
     time.sleep(MARGIN_S)  # otherwise the last orders would count as sold during the backup
     with tempfile.TemporaryDirectory() as folder:
         file = str(Path(folder) / "store.backup")
@@ -74,7 +74,8 @@ def measure(settings: Settings, count: int) -> None:
         _run(restored, "restore", file, "--yes", expected="Audit: 0 wrong")
 
 
-def _seed(count: int) -> None:
+def seed(count: int) -> None:
+    """Write this many orders into the connected store."""
     first, *others = (
         products.create({"name": "Mouse", "sku": f"M-{number}", "price": Decimal(10)}, "CAD").product_id
         for number in range(PRODUCTS + 1)

@@ -10,8 +10,7 @@ import shutil
 import socket
 import subprocess
 import sys
-import time
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, suppress
 from types import SimpleNamespace
 
 import pytest
@@ -22,7 +21,7 @@ from store_manager.node import jars
 from tests.support.browsers import start_chrome
 from tests.support.clerks import open_counter, pay, scan, wait_until_installed
 from tests.support.mail_servers import SENDER, mail_server
-from tests.support.members import NAME, PORT, Computer, Server, opened
+from tests.support.members import NAME, PORT, Computer, Server, opened, timed
 from tests.support.namespaces import HERE, Machine, shop_network
 from tests.support.operators import ROOT
 from tests.support.printers import Printer
@@ -52,13 +51,6 @@ for port in ports:
         except OSError as error:
             print(port, type(error).__name__, error)
 """
-
-
-@contextmanager
-def timed(what):
-    began_s = time.monotonic()
-    yield
-    print(f"{time.strftime('%X')} {what}: {time.monotonic() - began_s:.0f} s")  # noqa: T201
 
 
 def resolve():

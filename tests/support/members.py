@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
 import threading
@@ -233,7 +232,9 @@ class Shop:
         assert not (failures := self.server.failures[before:]), failures
 
     def require_clean_audit(self, computer):
-        assert " 0 wrong" in f" {computer.type('audit')}".replace("\n", " ")
+        printed = computer.type("audit")
+        assert " 0 wrong" in f" {printed}".replace("\n", " ")
+        return printed
 
 
 @contextmanager
@@ -254,7 +255,8 @@ def opened(first):
                 print(computer.folder.name, *lines[-15:], sep="\n  ")  # noqa: T201 - shown if the test fails
 
 
-def is_open(address, port):
-    with socket.socket() as probe:
-        probe.settimeout(3)
-        return probe.connect_ex((address, port)) == 0
+@contextmanager
+def timed(what):
+    began_s = time.monotonic()
+    yield
+    print(f"{time.strftime('%X')} {what}: {time.monotonic() - began_s:.0f} s")  # noqa: T201
