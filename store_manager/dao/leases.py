@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 _LEASE = Lease.objects.filter(name=param())
 _ACQUIRE = prepare(_LEASE.ttl(param()).iff(holder=NULL).update(holder=param()))
 _EXTEND = prepare(_LEASE.ttl(param()).iff(holder=param()).update(holder=param()))
+_TAKE = prepare(_LEASE.ttl(param()).if_exists().update(holder=param()))
 _RELEASE = prepare(_LEASE.iff(holder=param()).delete())
 
 
@@ -30,6 +31,14 @@ def extend(name: str, holder: UUID, term_s: int) -> bool:
     Consistency: LWT. Safe to send again. Partition: (name).
     """
     return _EXTEND.run(name=name, holder=holder, if_holder=holder, ttl=term_s)
+
+
+def take(name: str, holder: UUID, term_s: int) -> bool:
+    """Take a lease from whoever holds it; return whether somebody did.
+
+    Consistency: LWT. Safe to send again. Partition: (name).
+    """
+    return _TAKE.run(name=name, holder=holder, ttl=term_s)
 
 
 def release(name: str, holder: UUID) -> None:

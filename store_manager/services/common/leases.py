@@ -50,6 +50,13 @@ def claim(name: str, term_s: int) -> bool:
     return leases.acquire(name, uuid4(), term_s)
 
 
+def take_over(name: str, holder: UUID, term_s: int) -> bool:
+    """Claim a name for this holder, and return whether another one had it. Like `claim`, it needs the database."""
+    if leases.extend(name, holder, term_s) or leases.acquire(name, holder, term_s):
+        return False
+    return leases.take(name, holder, term_s)
+
+
 def _acquire(name: str, holder: UUID) -> bool:
     try:
         return leases.acquire(name, holder, TERM_S)

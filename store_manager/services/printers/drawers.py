@@ -1,7 +1,8 @@
 """Lists each opening of a drawer that no cash explains.
 
 A clerk can send the pulse without the till's page. So the server does not ask why a drawer opened: each recent booking
-of cash explains one pulse, and every other pulse is listed among the changes.
+of cash explains one pulse, and every other pulse is listed among the changes. So is the first pulse for a drawer that
+another till has opened last, because a clerk may choose any printer.
 
 The pulse of a slow or offline sale comes before its booking. It is listed at once, and leaves the list when the sale
 arrives. Invariant: a booking explains at most one pulse, because it must be claimed first.
@@ -45,6 +46,9 @@ MAX_DELAY = timedelta(days=3)
 CLAIM_S = 4 * 24 * 3600
 """A claim outlasts `MAX_DELAY`, so that a sale that is sent again explains no second pulse."""
 
+DRAWER_KEPT_S = 60 * 24 * 3600
+"""For how long a drawer is known as that of the till that has opened it last."""
+
 RECEIPTS_EXAMINED = PULSES_EXAMINED = 10
 
 
@@ -60,10 +64,13 @@ def record_opening(till: str, at: datetime | None = None) -> None:
     change_log.add(_describe_opening(till, opening_id, at))
 
 
-def account_for_pulse(till: str) -> None:
+def account_for_pulse(till: str, printer: str) -> None:
     """List a pulse that was sent, unless cash explains it. Without the database, only the log tells of it."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        if not _claim_recent_cash(till):
+        if printer != till and leases.take_over(f"printer {printer}", _key_of_pulses(till), DRAWER_KEPT_S):
+            record_opening(till)
+            _claim_recent_cash(till)
+        elif not _claim_recent_cash(till):
             pulse = _describe_opening(till, _key_of_pulses(till), clocks.now())
             change_log.add(pulse)
             if _claim_recent_cash(till):  # a sale that has arrived meanwhile did not see the pulse

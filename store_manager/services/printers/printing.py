@@ -42,9 +42,9 @@ def print_job(settings: Settings, till: str, printer: str, job: bytes) -> None:
     try:
         _send(settings, printer, job, lambda: _log_pulse(till))
     except PrinterSilent:  # the drawer may be open
-        drawers.account_for_pulse(till)
+        drawers.account_for_pulse(till, printer)
         raise
-    drawers.account_for_pulse(till)
+    drawers.account_for_pulse(till, printer)
 
 
 def open_drawer(settings: Settings, till: str, printer: str) -> None:

@@ -68,6 +68,15 @@ def test_the_cash_of_one_till_does_not_explain_a_pulse_for_the_printer_of_anothe
     assert (len(openers(api, till)), len(openers(api, other))) == (0, 1)
 
 
+def test_a_pulse_is_listed_despite_its_cash_if_another_till_was_the_last_to_open_that_drawer(app, till):
+    other, name = f"x{till[:9]}", f"printer-{till[:9]}"
+    with configured_shop(tills=[{"till": till}, {"till": other}]), printer_of(app, name):
+        for code in (other, other, till, till):
+            (api := TillClient(app, code)).sell_units()
+            assert send(app, code, PULSE, printer=name) == 204
+    assert (len(openers(api, till)), len(openers(api, other))) == (1, 0)
+
+
 @pytest.mark.usefixtures("printer")
 def test_a_sale_that_arrives_after_its_pulse_explains_that_pulse_and_no_other(app, till, monkeypatch, travel):
     api = TillClient(app, till)
