@@ -1,6 +1,7 @@
 // Fails if the pages or their libraries use what Safari on iPadOS 15 lacks, by MDN's data. `make lint-pages` runs it.
 //
-// TypeScript tells to which interface each member belongs. A member of a value without a type is not checked.
+// TypeScript tells to which interface each member belongs. A method of a value without a type fails
+// if every interface with such a method lacks it.
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -15,6 +16,7 @@ const FOLDER = process.argv[2] ?? "store_manager/web/static";
 const OPTIONAL = new Set([
   ...["OffscreenCanvas", "OffscreenCanvas.getContext", "OffscreenCanvasRenderingContext2D"], // the camera's library tests for these
   ...["Symbol.dispose", "VideoFrame"],
+  ...["moveBefore", "grow"], // Preact tests for the first; the second is WebAssembly's, which it has
   ...["@page", "size"], // the print dialog asks for the paper instead
   ...["cursor", "forced-color-adjust", "overflow-anchor", "overflow: clip", "overscroll-behavior"], // only looks
   ...["scrollbar-color", "scrollbar-width", "text-wrap"],
@@ -39,12 +41,16 @@ function check(place, name, feature) {
   }
 }
 
+const OWNERS = [api, javascript.builtins, javascript.builtins.Intl].flatMap((group) => [
+  group,
+  ...Object.values(group).filter((owner) => !isLacking(owner)),
+]);
+
 /** Only these names are looked up, because it takes long to find the type of a value. */
 const SUSPECTS = new Set(
-  [api, javascript.builtins, javascript.builtins.Intl]
-    .flatMap((group) => [group, ...Object.values(group).filter((owner) => !isLacking(owner))])
-    .flatMap((owner) => Object.keys(owner).filter((name) => isLacking(owner[name])))
-    .map((name) => name.replace(/_static$/, "")),
+  OWNERS.flatMap((owner) => Object.keys(owner).filter((name) => isLacking(owner[name]))).map((name) =>
+    name.replace(/_static$/, ""),
+  ),
 );
 
 function checkScripts(paths) {
@@ -55,6 +61,10 @@ function checkScripts(paths) {
 
   function checkName(place, node) {
     const declaration = checker.getSymbolAtLocation(node)?.declarations?.[0];
+    if (!declaration && node.parent.name === node && node.parent.parent.expression === node.parent) {
+      const features = OWNERS.map((owner) => owner[node.text]).filter(Boolean);
+      check(place, node.text, ts.isCallExpression(node.parent.parent) && features.every(isLacking) && features[0]);
+    }
     if (!declaration || !program.isSourceFileDefaultLibrary(declaration.getSourceFile())) {
       return;
     }

@@ -110,7 +110,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
   // An answer fills in the form, so it is sent as if people had entered it there.
   useEffect(() => {
     if (answers > 0) {
-      top.current?.querySelector("form")?.requestSubmit();
+      top.current?.querySelector("form")?.dispatchEvent(new Event("submit", { cancelable: true }));
     }
   }, [answers]);
 
