@@ -30,6 +30,12 @@ def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site,
         take_back(page, booked(site, tea))
         request.addfinalizer(lambda: metadata.record(restores.RESTORED, ""))
         restores.record()
+        as_safari = {"source": "navigator.standalone = false"}  # the sales of an iPad may be in its installed app
+        script = page.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", as_safari)
+        open_counter(page)
+        page.driver.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", script)
+        until(lambda: site.get("/restore/report")["waiting"], "the upload")
+        assert not site.get("/restore/report")["tills"][0]["uploaded_at"]
         open_counter(page)
         until(lambda: site.get("/restore/report")["tills"][0]["uploaded_at"], "the upload")
         page.open("/office")

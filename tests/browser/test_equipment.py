@@ -117,6 +117,17 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
         page.see(SOLD, "The drawer may not have opened. The store can")
 
 
+def test_a_till_does_not_take_the_printer_of_another_unasked(page, site, till):
+    other = unique_word()
+    with configured_shop(tills=[{"till": till}, {"till": other}]), printer_of(site.app, other):
+        page.open("/office")
+        page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", till)
+        choose_network_printer(page)
+        page.see("Choose the printer")
+        page.click("Print a test page")
+        page.see("The store knows no network printer")
+
+
 def choose_network_printer(page):
     open_counter(page)
     go(page, "equipment")

@@ -8,6 +8,7 @@ import { money } from "../ui/formats.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
+import { Select } from "../ui/select.js";
 import { may, shop } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { addressOfCustomer, MailButton, mayMail } from "./mail.js";
@@ -162,9 +163,7 @@ function InvoiceDialog({ order_id, onClose }) {
     }
   }
 
-  /** @param {Event} event */
-  const onChange = (event) => language.set({ lang: /** @type {HTMLSelectElement} */ (event.target).value });
-  const languages = ["en", "fr"].map((value) => h("option", { value }, texts("mails")(`language_${value}`)));
+  const options = ["en", "fr"].map((value) => [value, texts("mails")(`language_${value}`)]);
   const { lang } = language.values;
   return h(
     Dialog,
@@ -195,7 +194,7 @@ function InvoiceDialog({ order_id, onClose }) {
           open.map(({ number }) =>
             h(Action, { key: number, run: () => issue({ entry: number }) }, t("issue_credit_note", { number })),
           ),
-        h("label", { class: "field" }, t("print_language"), h("select", { value: lang, onChange }, languages)),
+        h(Select, { label: t("print_language"), value: lang, options, onChange: (one) => language.set({ lang: one }) }),
         h("div", { class: "buttons" }, h("button", { type: "button", onClick: onClose }, t("done"))),
       );
     }),

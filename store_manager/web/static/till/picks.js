@@ -77,6 +77,7 @@ export function Picks({ till, cart = till.cart }) {
   if (hasAllProducts && catalogue.size === 0) {
     const link =
       till.may("create_product") &&
+      till.isOnline &&
       h("a", { class: "button", href: `${pageUrl("/office")}#/products/new` }, t("add_products"));
     return h("div", { class: "picks" }, h(Empty, { title: t("no_products") }, link));
   }

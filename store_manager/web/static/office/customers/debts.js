@@ -38,9 +38,11 @@ async function loadPages(on) {
   return pages;
 }
 
+export const maySeeDebts = () => may("report_debts") && worksAt(ALL);
+
 /** Return the customers whose accounts are not settled, if the caller may see them. */
 export async function readDebtors() {
-  if (!may("report_debts") || !worksAt(ALL)) {
+  if (!maySeeDebts()) {
     return [];
   }
   // The report reads every card, also those with points. A shop without debts is spared that.

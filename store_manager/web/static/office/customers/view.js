@@ -13,7 +13,7 @@ import { may } from "../../ui/session.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Customer } from "./customer.js";
-import { Debts, readDebtors } from "./debts.js";
+import { Debts, maySeeDebts, readDebtors } from "./debts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Route } from "../../ui/routes.js" */
@@ -57,8 +57,7 @@ function Customers({ search, setSearch }) {
     h(
       Heading,
       { title: t("title") },
-      Boolean(debts.size || debtors.error) &&
-        h("a", { class: "button quiet", href: href("customers", "debts") }, accounts("debts")),
+      maySeeDebts() && h("a", { class: "button quiet", href: href("customers", "debts") }, accounts("debts")),
       h(Action, { class: "quiet", run: () => download("/users", {}, `${t("title")}.csv`) }, t("export")),
       may("create_user") && h("button", { type: "button", onClick: () => setAdding(true) }, t("add")),
     ),

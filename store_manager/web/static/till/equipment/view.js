@@ -12,6 +12,7 @@ import { Action, Notice, notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { Select } from "../../ui/select.js";
+import { shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { figure } from "../last-sale.js";
 
@@ -112,11 +113,11 @@ export function EquipmentView({ till }) {
   ];
 }
 
-/** A shop's only printer needs no choice. @param {{onChange: (name: string) => void}} props */
+/** A shop's only printer needs no choice, unless it has a till's name. @param {{onChange: (name: string) => void}} props */
 function NetworkPrinter({ onChange }) {
   const load = useLoad(async () => {
     const { printers } = await call("GET", "/tills/{till}/printers", { path: { till: requireTill() } });
-    if (printers.length === 1) {
+    if (printers.length === 1 && !shop()?.tills.some(({ till }) => till === printers[0].printer)) {
       onChange(printers[0].printer);
     }
     return printers.map(({ printer }) => printer);

@@ -43,7 +43,8 @@ export function keepRecords(name, onDiskFailure) {
   };
   return async (findTill) => {
     if (shop() && may("upload_till_records")) {
-      await records.sync(findTill()).catch(() => {});
+      // A tab of an iPad's Safari can't know what the installed app has sold, so it never reports its till as complete.
+      await records.sync("standalone" in navigator && !navigator.standalone ? undefined : findTill()).catch(() => {});
     }
   };
 }

@@ -30,7 +30,9 @@ export function ShiftView({ till, path: [number] }) {
     .filter((one) => one.till === code || till.choices.includes(one))
     .map((one) => [one.till, tillLabel(one)]);
   const toSettings =
-    may("change_shop") && h("a", { class: "button", href: pageUrl("/office") + href("settings") }, t("to_settings"));
+    may("change_shop") &&
+    till.isOnline &&
+    h("a", { class: "button", href: pageUrl("/office") + href("settings") }, t("to_settings"));
   const choice = {
     label: t("this_till"),
     value: code ?? "",
