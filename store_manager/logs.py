@@ -57,7 +57,7 @@ def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
             processors=[structlog.stdlib.ProcessorFormatter.remove_processors_meta, *render],
         )
     )
-    handler.addFilter(_is_not_batch_warning)
+    handler.addFilter(_is_not_needless_advice)
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(max(logging.WARNING, logging.getLevelNamesMapping()[level]))
@@ -101,9 +101,9 @@ def _console_renderer() -> Any:
     return structlog.dev.ConsoleRenderer(colors=sys.stderr.isatty(), exception_formatter=structlog.dev.plain_traceback)
 
 
-def _is_not_batch_warning(record: logging.LogRecord) -> bool:
-    """Leave out the nodes' advice against a batch of many partitions: indexes, sums and restores use it by design."""
-    meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\])"
+def _is_not_needless_advice(record: logging.LogRecord) -> bool:
+    """Leave out the nodes' advice against wide batches, which are by design, and for a repair, which follows anyway."""
+    meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\]|When increasing replication)"
     return not re.match(meant, record.getMessage())
 
 

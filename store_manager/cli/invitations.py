@@ -98,8 +98,6 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
     refusal = click.ClickException("This folder has a shop already. Join from a new clone, on another machine.")
     if former is None and own_nodes.list_shops():
         raise refusal
-    if is_running and not units.is_active_for(Path.cwd()):
-        raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then join again.")
     is_own_host = os.environ.get("HTTP_HOST") or not is_loopback(before.http_host)
     own = {
         "HTTP_HOST": before.http_host if is_own_host else networks.EVERY_ADDRESS,
@@ -113,8 +111,11 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
         raise refusal
     if former and not (former.retirement or former.machine_id == guest.replaced):
         raise click.ClickException(
-            "This folder has a shop already. If its data may go, run `store-manager reset`, then join again."
+            "This folder has a shop already. Run the command on the new machine. Only if this machine's data may go, "
+            "run `store-manager reset`, then join again."
         )
+    if is_running and not units.is_active_for(Path.cwd()):
+        raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then join again.")
     units.stop(Path.cwd())
     guest.check(settings, own_nodes.find_home().resolve())
     if former:

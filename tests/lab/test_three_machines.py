@@ -26,6 +26,7 @@ def test_a_selling_shop_grows_to_three_machines_and_then_does_without_the_first(
                 (Code(real.address, bytes(14), real.secret), "did not make this code"),
             ):
                 assert reason in second.type("setup", "--join", wrong, "--yes", status=1)
+            assert "on the new machine" in first.type("setup", "--join", code, "--yes", status=1)
             assert second.list_files() == [".lab"]
             shop.join(second, code.lower())
             shop.wait(lambda: shop.summarize(first) == (2, 2, 0), "the second machine waits")

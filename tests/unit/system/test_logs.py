@@ -50,6 +50,7 @@ def test_a_node_s_warnings_are_logged_except_its_advice_on_batches_that_are_mean
     large = "Batch for [shop.{}] is of size 5685, exceeding specified threshold of 5120 by 565."
     shown = ("Read 1 live rows and 2000 tombstone cells", large.format("orders"))
     hidden = ("Unlogged batch covering 11 partitions detected", large.format("location_sums"))
+    hidden += ("When increasing replication factor you need to run a full (-full) repair",)
     events = events_of(
         f"for text in {hidden + shown}:\n"
         "    logging.getLogger('cassandra.protocol').warning('Server warning: %s', text)"
