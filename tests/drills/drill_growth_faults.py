@@ -84,7 +84,7 @@ def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop)
     shop.second.kill()
     await_step(shop, WAITING)
     shop.await_sales()
-    shop.call("DELETE", f"/users/{shop.doomed['user_id']}")
+    assert shop.server.send("DELETE", f"/users/{shop.doomed['user_id']}").status == 204
     shop.wait(lambda: shop.first.type("cluster", "status").count("dc1/rack1") == 1, "the other nodes are removed")
     with shop.without_failure():
         shop.first.type("backup", shop.first.folder / "after-going-back")

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from benchmarks import backups
+from store_manager import logs
 from store_manager.database.connections import connect
 from tests.support.members import Computer, opened, timed
 from tests.support.places import Place, settings_for
@@ -20,6 +21,7 @@ def test_it_grows_without_a_failed_request_and_the_new_machines_have_every_order
         shop.set_up()
         shop.create_key(first)
         settings = replace(settings_for(Place((first.address,)), replicas=1), cassandra_keyspace="store_manager")
+        logs.configure("ERROR", "console")
         with timed("writing the orders"), closing(connect(settings)):
             backups.seed(ORDERS)
         with shop.selling():
