@@ -175,13 +175,13 @@ class Leader:
 
     def _replicate(self, factor: int) -> None:
         if (node := self._keeper.node) and self._keeper.view().own.factor != factor:
+            if self._read_ring().factor == factor:
+                return
+            with closing(node.copy()) as own:  # a change takes long, and must not delay the keeper's questions
+                keyspace = self._keeper.settings.cassandra_keyspace
+                refusal = own.change_schema(write_replication(keyspace, {DATA_CENTER: factor}))
             if self._read_ring().factor != factor:
-                with closing(node.copy()) as own:  # a change takes long, and must not delay the keeper's questions
-                    own.change_schema(
-                        write_replication(self._keeper.settings.cassandra_keyspace, {DATA_CENTER: factor})
-                    )
-            if self._read_ring().factor != factor:
-                raise _Disturbed(f"This machine's node did not take replication factor {factor}.")
+                raise _Disturbed(f"This machine's node did not take replication factor {factor}. {refusal}".strip())
 
     def _drain(self, factor: int) -> None:
         self._wait(lambda now: [one.factor for one in now.statuses.values()] == [factor] * COUNT, "agree")

@@ -8,6 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from cassandra.protocol import ErrorMessage
+
 from store_manager.node import resources
 from store_manager.node.clusters import LocalCluster
 from store_manager.node.errors import NodeError
@@ -34,6 +36,9 @@ OWNS_NO_ROW_FLAGS = (
     "-Dcassandra.skip_paxos_repair_on_topology_change=true",
 )
 """Such a node still bootstraps, so that it has the schema before clients find it."""
+
+CHANGES_FACTOR_ALONE = "-Dcassandra.allow_alter_rf_during_range_movement=true"
+"""Else a node keeps its factor while another has shut down, or has not been heard since its own start."""
 
 
 @dataclass(frozen=True)
@@ -98,7 +103,8 @@ class MemberNode(Node):
     def _cassandra_flags(self) -> list[str]:
         replaced = self.place.replaces
         kind = (f"-Dcassandra.replace_address_first_boot={replaced}",) if replaced else OWNS_NO_ROW_FLAGS
-        return [*super()._cassandra_flags(), *((*FIRST_START_FLAGS, *kind) if self.joining else ())]
+        first_start = (*FIRST_START_FLAGS, *kind) if self.joining else ()
+        return [*super()._cassandra_flags(), CHANGES_FACTOR_ALONE, *first_start]
 
     def _settings(self) -> dict[str, object]:
         encryption = {
@@ -173,11 +179,15 @@ class MemberClient(NodeClient):
         with self._lock:
             return None if self._has_ended else self._ask(read)
 
-    def change_schema(self, cql: str) -> None:
-        """Send a change. Only a later read tells whether it was made."""
+    def change_schema(self, cql: str) -> str:
+        """Send a change, and return the reason if the node refuses it. Only a later read tells whether it was made."""
 
-        def change(session: Session) -> None:
+        def change(session: Session) -> str:
             session.cluster.max_schema_agreement_wait = 0  # the other nodes may be dead
-            session.execute(cql, timeout=CHANGE_TIMEOUT_S)
+            try:
+                session.execute(cql, timeout=CHANGE_TIMEOUT_S)
+            except ErrorMessage as error:
+                return str(error.message)
+            return ""
 
-        self._ask(change)
+        return self._ask(change) or ""
