@@ -11,7 +11,7 @@ IS_SUPPORTED := import sys; assert "%d.%d" % sys.version_info[:2] in "$(PYTHONS)
 PYTHON ?= $(shell for python in python3 $(PYTHONS:%=python%) $(BIN)/python; do \
   $$python -c '$(IS_SUPPORTED); import ensurepip' 2>/dev/null && echo $$python && exit; done; echo python3)
 NODES ?= 1
-DRILLS ?= backup increments sample clients crashes faults histories cassandra5 arm late_columns repair restore join five_nodes releases upgrade firefox camera invoices lost_store damage unattended alarms clock labs datacenters growth machines three_machines growth_faults large_growth rolling_upgrade stateful testcontainers
+DRILLS ?= backup increments sample clients crashes faults histories cassandra5 arm late_columns repair restore join five_nodes releases upgrade firefox camera invoices lost_store damage unattended alarms clock labs datacenters growth machines three_machines growth_faults replacement_faults large_growth rolling_upgrade stateful testcontainers
 VENV := .venv
 BIN := $(VENV)/bin
 RUNNABLE := $(VENV)/.installed-run

@@ -112,6 +112,8 @@ def running(keeper: Keeper, settings: Settings) -> Iterator[Settings]:
             raise MachineStopped(f"The data on this disk are damaged. {advise_replacement(view.me)}") from error
         raise MachineStopped(error.message) from error
     finally:
+        if keeper.membership.node_serial != view.me.serial:
+            keeper.failed_serial = view.me.serial
         client, keeper.node = keeper.node, None
         if client:
             client.end()
@@ -146,12 +148,11 @@ def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
     is_new, folder = view.own.node_serial != me.serial, local.node(1).directory
     if local.process(local.node(1)):
         raise AlreadyRunning(f"The node in {folder} is already running; nothing was changed.")
-    if is_new:  # the guard must not read an earlier failure
+    if is_new:
         with suppress(OSError):
             local.node(1).log_path.replace(folder.with_name("former-node.log"))
-    if is_new and not roster.is_shared:  # the node of an earlier attempt would bring deleted rows back
-        switches.remove(folder)
-    elif not is_new and view.needs_partner and not any(folder.glob("data/*/orders-*")):
+        switches.remove(folder)  # the node of an earlier attempt would bring deleted rows back
+    elif view.needs_partner and not any(folder.glob("data/*/orders-*")):
         raise DataDamaged(f"{folder} is empty")
     elif not view.needs_partner:
         own_nodes.require_same_shop(keeper.settings, 1)
@@ -161,6 +162,8 @@ def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
         raise StartAgain("The first machine does not answer.")
     own_address = keeper.address or local.node(1).address  # the only machine sells without a network, too
     _save_connection([own_address, *(address for address, _ in others)], certifies=True)
+    if is_new:
+        keeper.change(tried_serial=me.serial)
     place = Place(
         address=own_address,
         port=me.port,
@@ -169,6 +172,7 @@ def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
         authority=memberships.path_of(memberships.AUTHORITY),
         key=memberships.path_of(memberships.NODE_KEY),
         is_new=is_new,
+        gets_rows=is_new and roster.is_shared,
         replaces=roster.replaced if is_new else "",
     )
     return MemberCluster(**vars(local), place=place)

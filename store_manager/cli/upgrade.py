@@ -22,8 +22,9 @@ import click
 from store_manager import logs, readiness
 from store_manager.cli import own_nodes, signals, starts, upgrade_copies
 from store_manager.database import connections
+from store_manager.errors import DatabaseUnavailable
 from store_manager.members import memberships
-from store_manager.members.rosters import WAITING
+from store_manager.members.rosters import COUNT, WAITING
 from store_manager.services.common import leases
 from store_manager.services.upkeep import machine_states
 from store_manager.settings import Settings, load
@@ -105,7 +106,7 @@ def _upgrade_one_of_several(commit: str) -> None:
     _download()
     was_ready = readiness.is_ready(settings)
     UPGRADING.touch()
-    with switches.locking(UPGRADING), _taking_turn(settings) if was_ready else nullcontext():
+    with switches.locking(UPGRADING), _taking_turn(settings) if memberships.is_shared() else nullcontext():
         click.echo("This machine restarts with the new version. The other machines sell meanwhile.")
         with switches.locking(PAUSE):
             _await_pause()
@@ -128,10 +129,20 @@ def _upgrade_one_of_several(commit: str) -> None:
 def _taking_turn(settings: Settings) -> Iterator[None]:
     """Keep the other machines from upgrading. Raises ClickException unless the shop can do without this one."""
     logs.configure("CRITICAL", "console")
-    with closing(connections.connect(settings)), leases.hold("upgrade of a machine") as is_mine:
+    refusal = click.ClickException(
+        "The two other machines must sell while this one is upgraded. Start or replace them."
+    )
+    try:
+        database = connections.connect(settings)
+    except DatabaseUnavailable as error:
+        raise refusal from error
+    with closing(database), leases.hold("upgrade of a machine") as is_mine:
         if not is_mine:
             raise click.ClickException("Another machine of the shop is being upgraded. Wait for it.")
-        if not ((state := machine_states.find(settings)) and state.may_fail):
+        if not _has_running_node():
+            if sum(one.schema_version is not None for one in database.health().nodes) < COUNT - 1:
+                raise refusal
+        elif not ((state := machine_states.find(settings)) and state.may_fail):
             raise click.ClickException(f"{state.describe() if state else ''} Upgrade when one machine may fail.")
         yield
 

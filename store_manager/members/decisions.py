@@ -125,12 +125,11 @@ class View:
     @property
     def needs_node(self) -> bool:
         """Whether it is this machine's turn to run a node."""
-        if not self.roster.is_shared:
-            # One joins after the other, or the third could ask the first for a range that the second has just taken.
-            is_next = all(map(self.has_node, self.roster.members[: self.me.number - 1]))
-            is_joining = self.roster.step == JOINING and is_next and self.own.failed_serial != self.me.serial
-            return self.me.number == FIRST or is_joining or self.own.node_serial == self.me.serial
-        return self.own.node_serial == self.me.serial or self.roster.step == STREAMING
+        if self.own.node_serial == self.me.serial or not self.needs_partner:
+            return True
+        # One joins after the other, or the third could ask the first for a range that the second has just taken.
+        is_next = self.roster.step == JOINING and all(map(self.has_node, self.roster.members[: self.me.number - 1]))
+        return (is_next or self.roster.step == STREAMING) and self.is_joining(self.me)
 
     @property
     def needs_partner(self) -> bool:

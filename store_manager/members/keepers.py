@@ -15,6 +15,7 @@ import click
 from store_manager import clocks
 from store_manager.builds import describe_build
 from store_manager.clock_records import read_clocks
+from store_manager.machines.errors import DeploymentInvalid
 from store_manager.members import channels, shared_settings
 from store_manager.members.decisions import MAX_SKEW_S, Status, View
 from store_manager.members.rosters import COUNT, FACTOR_2, FIRST, JOINING, WAITING, Roster
@@ -51,7 +52,7 @@ class Keeper:
         self._watch = watch
         self.settings, self.membership, self.stopping = settings, membership, threading.Event()
         self.has_name, self.repaired = False, 0.0
-        self.failed_serial: int | None = None
+        self.failed_serial = None if membership.tried_serial == membership.node_serial else membership.tried_serial
         self.node: MemberClient | None = None
         """The connection to this machine's node, while that runs."""
         self.ring: set[str] = set()
@@ -92,7 +93,10 @@ class Keeper:
         with self._lock:
             if (changed := replace(self.membership, **changes)) != self.membership:
                 changed.save()
-                self.membership, self._me = changed, changed.member or self._me
+                self._take(changed)
+
+    def _take(self, membership: Membership) -> None:
+        self.membership, self._me = membership, membership.member or self._me
 
     def advance(self, before: Roster, after: Roster) -> bool:
         """Take the next roster, unless another one has come meanwhile. Return whether it was taken."""
@@ -174,7 +178,9 @@ class Keeper:
     def _adopt(self, roster: Roster) -> None:
         with self._lock:
             if roster.rank > self.membership.roster.rank:
-                self.change(roster=roster)
+                self._take(replace(self.membership, roster=roster))
+                with suppress(DeploymentInvalid):  # the disk is full, and its sender will tell it again after a restart
+                    self.membership.save()
 
     def _call(self, number: int) -> None:
         member = next((one for one in self.membership.roster.members if one.number == number), None)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from store_manager.machines.repairs import FULL_INTERVAL
 from store_manager.members import keepers, upkeep
 from store_manager.members.decisions import MAX_SKEW_S
 from store_manager.members.rosters import COUNT, FACTOR_2, FACTOR_3, JOINING, READY, STREAMING, SURVIVORS, WAITING
@@ -53,7 +54,7 @@ class Leader:
 
     def __init__(self, keeper: keepers.Keeper) -> None:
         self._keeper, self._roster = keeper, keeper.membership.roster
-        self._failures, self._retry_s, self._maintain_s, self._calm_s = 0, 0.0, 0.0, 0.0
+        self._failures, self._retry_s, self._maintain_s, self._pair_s, self._calm_s = 0, 0.0, 0.0, 0.0, 0.0
         self._maintained: object = None
         self._absent_s: dict[str, float] = {}
 
@@ -125,6 +126,18 @@ class Leader:
             self._run(upkeep.repair_all)
             self._advance(view.roster.at(READY, *(replace(one, absent_since_s=0) for one in view.roster.members)))
             self._succeed()
+        else:
+            self._repair_pair(view)
+
+    def _repair_pair(self, view: View) -> None:
+        """While a machine stays away, repair the other two. Else one could keep rows that the other has deleted."""
+        present = [one for one in view.roster.members if view.has_node(one)]
+        has_returned = any(one.absent_since_s for one in present)
+        is_due = any(one.absent_since_s for one in view.roster.members) and time.monotonic() >= self._pair_s
+        if len(present) == COUNT - 1 and view.own.can_sell and (has_returned or is_due):
+            self._run(upkeep.repair_survivors)
+            self._pair_s = time.monotonic() + FULL_INTERVAL.total_seconds()
+            self._advance(view.roster.at(FACTOR_3, *(replace(one, absent_since_s=0) for one in present)))
 
     def _repair_survivors(self, view: View) -> None:
         """Give both survivors all rows, because a replacement streams each row from only one of them."""
@@ -133,13 +146,19 @@ class Leader:
         if all(view.has_node(one) and view.statuses[one.number].roster == view.roster for one in survivors):
             self._pause(FENCE_S)
             self._run(upkeep.repair_survivors)
-            if (replaced := self._read_ring().owners.get(newcomer.token)) is None:
-                raise _Disturbed(f"The ring has no node that {newcomer} could replace.")
-            self._advance(replace(view.roster.at(STREAMING), replaced=replaced))
+            old_node = self._read_ring().owners.get(newcomer.token, "")
+            is_replaced = old_node.endswith(f":{newcomer.port}")
+            if old_node and not is_replaced:
+                self._run(upkeep.remove_nodes, [old_node])
+            self._advance(replace(view.roster.at(STREAMING), replaced=old_node if is_replaced else ""))
 
     def _await_newcomer(self, view: View) -> None:
+        one = view.roster.newest
         if view.is_complete:
             self._advance(replace(view.roster.at(FACTOR_3), replaced=""))
+        elif (status := view.statuses.get(one.number)) and status.failed_serial == one.serial != status.node_serial:
+            self._advance(view.roster.with_new_node(SURVIVORS, one.number, one.machine_id, one.name))
+            raise _Disturbed(f"The node of {one} did not join.")
 
     def _maintain(self, view: View) -> None:
         """Repair when that is due, and finish an upgrade as soon as all machines have passed it."""

@@ -51,6 +51,8 @@ class Membership:
     addresses: dict[str, str] = field(default_factory=dict)
     node_serial: int | None = None
     """The serial of the last node that has joined from this machine."""
+    tried_serial: int | None = None
+    """The serial of the last node that has begun to join. Each node gets one attempt."""
 
     @property
     def member(self) -> Member | None:

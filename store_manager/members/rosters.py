@@ -3,6 +3,7 @@
     growth       WAITING -> JOINING -> FACTOR_2 -> FACTOR_3 -> READY
                     ^----------'----------'        (any fault before FACTOR_3 leads back)
     replacement  SURVIVORS -> STREAMING -> FACTOR_3 -> READY
+                    ^------------'                 (a node that fails to join leads back)
 
 Invariant: before FACTOR_3, the first machine has every acknowledged write. From then on, any two machines have.
 """
@@ -99,11 +100,11 @@ class Roster:
     def with_new_node(self, step: str, number: int, machine_id: str, name: str) -> Roster:
         """Return the next roster, in which this machine will start an empty node.
 
-        Cassandra replaces a node only by one at the same port. But it ignores a removed node's port for a minute.
+        Cassandra replaces a node only by one at the same port, and can't always do so after an attempt that failed.
+        Then, as in the growth, the old node is removed. Cassandra ignores its port for a minute, so the port changes.
         """
         serial, ports = self.newest.serial + 1, {one.number: one.port for one in self.members}
         free = [port for port in NODE_PORTS if port not in ports.values()]
-        port = (
-            ports[number] if self.is_shared else min(free, key=lambda one: (one - self.newest.port) % len(NODE_PORTS))
-        )
+        next_free = min(free, key=lambda one: (one - self.newest.port) % len(NODE_PORTS))
+        port = ports[number] if self.step in (FACTOR_3, READY) else next_free
         return self.at(step, Member(number, machine_id, name, serial, port))

@@ -42,7 +42,7 @@ def run(task: Callable[..., None], settings: Settings, leader: Connection, *argu
 
 
 def remove_nodes(settings: Settings, _report: Report, endpoints: list[str]) -> None:
-    """Remove nodes that own no row from the ring."""
+    """Remove nodes from the ring. The nodes that stay must have all their rows."""
     with management.connect([repairs.find_endpoint(settings)]) as (node,):
         for endpoint in endpoints:
             node.assassinate(endpoint)

@@ -52,6 +52,7 @@ class Place:
     authority: Path
     key: Path
     is_new: bool = False
+    gets_rows: bool = False
     replaces: str = ""
 
 
@@ -82,7 +83,7 @@ class MemberNode(Node):
     @property
     def streaming_timeout_s(self) -> float:
         """How much longer its start may take."""
-        return 3600 if self.place.replaces else 0
+        return 3600 if self.place.gets_rows else 0
 
     def has_failed_to_stream(self) -> bool:
         """Tell whether its first start has stalled. Cassandra then neither ends nor tries again."""
@@ -101,10 +102,13 @@ class MemberNode(Node):
         return not self.place.others
 
     def _cassandra_flags(self) -> list[str]:
-        replaced = self.place.replaces
-        kind = (f"-Dcassandra.replace_address_first_boot={replaced}",) if replaced else OWNS_NO_ROW_FLAGS
-        first_start = (*FIRST_START_FLAGS, *kind) if self.joining else ()
-        return [*super()._cassandra_flags(), CHANGES_FACTOR_ALONE, *first_start]
+        return [
+            *super()._cassandra_flags(),
+            CHANGES_FACTOR_ALONE,
+            *(FIRST_START_FLAGS if self.joining else ()),
+            *(OWNS_NO_ROW_FLAGS if self.joining and not self.place.gets_rows else ()),
+            *((f"-Dcassandra.replace_address_first_boot={self.place.replaces}",) if self.place.replaces else ()),
+        ]
 
     def _settings(self) -> dict[str, object]:
         encryption = {

@@ -3,12 +3,11 @@
 The tests continue each other. The machines are on loopback.
 """
 
-import shutil
 from contextlib import ExitStack
 
 import pytest
 
-from store_manager.members.rosters import FACTOR_2, FACTOR_3, JOINING, STREAMING, SURVIVORS, WAITING
+from store_manager.members.rosters import FACTOR_2, FACTOR_3, JOINING, WAITING
 from tests.support.members import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)
@@ -27,18 +26,9 @@ def shop(tmp_path_factory):
         yield shop
 
 
-def await_step(shop, step, computer=None):
-    shop.wait(lambda: (computer or shop.first).step == step, f"the step {step}")
-
-
-def read_log(computer):
-    log = computer.folder / ".lab/store-1/node1/logs/system.log"
-    return log.read_text() if log.exists() else ""
-
-
 def await_copying(shop):
-    await_step(shop, FACTOR_2)
-    shop.wait(lambda: "Performing streaming repair" in read_log(shop.first)[-20_000:], "rows are copied")
+    shop.await_step(FACTOR_2)
+    shop.wait(lambda: "Performing streaming repair" in shop.first.read_node_log()[-20_000:], "rows are copied")
 
 
 def restart(computer):
@@ -62,27 +52,27 @@ def test_the_loss_of_a_waiting_machine_harms_nothing(shop):
 
 def test_a_machine_dies_while_it_joins(shop):
     with shop.without_failure():
-        shop.wait(lambda: "JOINING: sleeping" in read_log(shop.second), "it joins")
+        shop.wait(lambda: "JOINING: sleeping" in shop.second.read_node_log(), "it joins")
         shop.second.kill()
-        await_step(shop, WAITING)
+        shop.await_step(WAITING)
     shop.second.start()
 
 
 def test_the_first_machine_dies_while_the_others_join(shop):
-    await_step(shop, JOINING)
+    shop.await_step(JOINING)
     shop.wait(
         lambda: shop.second.membership["node_serial"] == shop.second.membership["roster"]["members"][1]["serial"],
         "one has joined",
     )
     restart(shop.first)
-    await_step(shop, WAITING)
+    shop.await_step(WAITING)
     shop.await_sales()
 
 
 def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop):
     await_copying(shop)
     shop.second.kill()
-    await_step(shop, WAITING)
+    shop.await_step(WAITING)
     shop.await_sales()
     assert shop.server.send("DELETE", f"/users/{shop.doomed['user_id']}").status == 204
     shop.wait(lambda: shop.first.type("cluster", "status").count("dc1/rack1") == 1, "the other nodes are removed")
@@ -94,12 +84,12 @@ def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop)
 def test_the_first_machine_dies_at_factor_2(shop):
     await_copying(shop)
     restart(shop.first)
-    await_step(shop, WAITING)
+    shop.await_step(WAITING)
     shop.await_sales()
 
 
 def test_the_first_machine_dies_as_soon_as_it_has_recorded_factor_3(shop):
-    await_step(shop, FACTOR_3)
+    shop.await_step(FACTOR_3)
     restart(shop.first)
     shop.await_store(shop.first)
     shop.await_sales()
@@ -114,20 +104,6 @@ def test_a_machine_dies_at_factor_3_and_the_shop_sells_on(shop):
     shop.second.start()
     shop.await_protection(shop.first, shop.second, shop.third)
     assert shop.get(shop.second, f"/users/{shop.doomed['user_id']}")["status"] == 404
-
-
-def test_an_emptied_machine_does_not_start_and_is_replaced_despite_crashes(shop):
-    shop.third.kill()
-    shutil.rmtree(shop.third.folder / ".lab/store-1")
-    shop.third.start()
-    shop.wait(lambda: "--replace 3" in shop.third.log.read_text(), "it asks for its replacement")
-    shop.third.stop()
-    shop.join(shop.third, shop.invite(shop.second, "--replace", "3"))
-    await_step(shop, SURVIVORS)
-    await_step(shop, STREAMING)
-    shop.wait(lambda: "JOINING: sleeping" in read_log(shop.third), "it is about to stream")
-    restart(shop.third)
-    shop.await_protection(shop.first, shop.second, shop.third)
 
 
 def test_the_two_others_have_every_acknowledged_order(shop):

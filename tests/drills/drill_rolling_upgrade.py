@@ -101,6 +101,9 @@ def test_no_machine_is_upgraded_while_another_is_down(shop):
     shop.commit = publish(shop.origin)
     second.stop()
     assert "Upgrade when one machine may fail" in first.upgrade(status=2)
+    first.stop()
+    assert "The two other machines must sell" in first.upgrade(status=2)
+    first.start()
     second.start()
     shop.await_protection(*shop.computers)
 

@@ -88,6 +88,11 @@ class Computer:
     def step(self):
         return self.membership["roster"]["step"]
 
+    def read_node_log(self):
+        with suppress(FileNotFoundError):
+            return (self.folder / ".lab/store-1/node1/logs/system.log").read_text()
+        return ""
+
     def list_files(self):
         return sorted(str(one.relative_to(self.folder)) for one in self.folder.rglob("*") if one.name != "jars")
 
@@ -159,6 +164,9 @@ class Shop:
         found = eventually(condition, PATIENCE_S)
         assert found, f"waited in vain until {what}"
         return found
+
+    def await_step(self, step):
+        self.wait(lambda: self.computers[0].step == step, f"the step {step}")
 
     def await_store(self, computer):
         def is_ready():

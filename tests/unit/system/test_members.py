@@ -1,5 +1,6 @@
 """What a shop's machines conclude, and what they refuse before anything changes. No node runs."""
 
+import errno
 import shutil
 import socket
 from contextlib import contextmanager
@@ -13,13 +14,13 @@ from click.testing import CliRunner
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager import clocks
+from store_manager import clocks, durable_files
 from store_manager.cli import main
 from store_manager.machines.errors import DeploymentInvalid
 from store_manager.members import admissions, channels, guests, keepers, memberships
 from store_manager.members.codes import Code
 from store_manager.members.decisions import MAX_ABSENCE_S, Status, View
-from store_manager.members.rosters import FACTOR_2, FACTOR_3, READY, SURVIVORS, WAITING, Member, Roster
+from store_manager.members.rosters import FACTOR_2, FACTOR_3, READY, STREAMING, SURVIVORS, WAITING, Member, Roster
 from store_manager.settings import load
 from store_manager.settings.names import NAMES
 from store_manager.setup import announcements
@@ -73,6 +74,10 @@ def test_a_new_node_never_has_the_port_of_a_present_one_and_outranks_the_former(
 
 def test_a_replacement_has_the_port_of_the_node_that_it_replaces():
     assert THREE.with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7001
+
+
+def test_after_an_unfinished_replacement_the_next_node_has_another_port():
+    assert THREE.at(STREAMING).with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7003
 
 
 def test_no_roster_from_before_factor_3_outranks_a_later_one():
@@ -166,6 +171,27 @@ def test_a_shop_that_can_not_grow_is_told_why(arguments, shops, setting, reason)
     refused = type_command("machines", "invite")
     assert (refused.exit_code, reason in refused.output) == (1, True), refused.output
     assert not memberships.exists()
+
+
+@pytest.mark.usefixtures("folder")
+def test_a_node_whose_first_start_was_interrupted_is_not_started_again():
+    set_up("--name", "Léa")
+    memberships.found("127.0.108.1")
+    waiting = memberships.Membership("id3", THREE.at(STREAMING), "127.0.108.1")
+    assert keepers.Keeper(load(), waiting, None).view().needs_node
+    assert not keepers.Keeper(load(), replace(waiting, tried_serial=2), None).view().needs_node
+
+
+@pytest.mark.usefixtures("folder")
+def test_a_machine_with_a_full_disk_still_answers_the_others(monkeypatch):
+    def refuse(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    set_up("--name", "Léa")
+    memberships.found("127.0.108.1")
+    keeper = keepers.Keeper(load(), memberships.Membership("id3", THREE, "127.0.108.1", node_serial=2), None)
+    monkeypatch.setattr(durable_files, "write", refuse)
+    assert keeper.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
 
 
 @pytest.fixture
