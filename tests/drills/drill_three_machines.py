@@ -89,6 +89,9 @@ class Scene:
             "the tablet's sales are booked",
         )
 
+    def read_alarm_mails(self):
+        return "".join(mail.get_body(("plain",)).get_content() for mail in self.inbox.of(SENDER))
+
     def leave(self, lost):
         """Keep the one client at a machine that stays."""
         self.shop.target = next(one for one in self.machines if one is not lost)
@@ -219,9 +222,8 @@ def test_each_machine_is_cut_off_in_turn(scene):
 def test_the_first_machine_is_destroyed_and_all_work_goes_on(scene):
     shop, first = scene.shop, scene.machines[0]
     sale = {"items": [{"product_id": scene.tea["product_id"], "quantity": 1}], "payments": [{"method": "CARD"}]}
-    sale["till"] = "main"
     scene.leave(first)
-    mails, scene.tablet_sales = len(scene.inbox.of(SENDER)), scene.tablet_sales + 1
+    scene.tablet_sales += 1
     survivor, shop.target = shop.target, first
     order_id = shop.call("POST", "/sales", sale)["order_id"]
     invoice = shop.call("POST", f"/orders/{order_id}/invoices", {"buyer": {"name": "Garage Roy", **ADDRESS}})
@@ -234,12 +236,16 @@ def test_the_first_machine_is_destroyed_and_all_work_goes_on(scene):
         scene.see_name_move(first)
         assert [one["number"] for one in shop.call("GET", "/invoices")["invoices"]] == [invoice["number"]]
         assert shop.call("GET", f"/products/{scene.tea['product_id']}")["description"] == "Green"
-        assert shop.server.send("POST", "/tills/main/drawer-openings").status == 204
-        assert scene.printer.pulses == 1
+        shop.call("PATCH", "/shop", {"tills": [{"till": "main"}]})
+        assert shop.server.send("POST", "/tills/main/drawer-openings", {"pulse": True}).status == 204
+        shop.call("PATCH", "/shop", {"tills": []})
+        shop.wait(lambda: scene.printer.pulses == 1, "the drawer opens")
+        assert shop.server.send("POST", f"/invoices/{invoice['number']}/mails", {"to": "roy@example.ca"}).status == 202
+        shop.wait(lambda: scene.inbox.of("roy@example.ca"), "the buyer has the invoice")
         assert "encrypted, verified" in scene.machines[2].type("backup", "--new-disk")
         for one in scene.machines[1:]:
             shop.wait(lambda one=one: "MACHINE_DOWN" in shop.list_alarms(one), "each machine shows the alarm")
-        shop.wait(lambda: len(scene.inbox.of(SENDER)) > mails, "the owner has a mail")
+        shop.wait(lambda: "MACHINE_DOWN Machine 1" in scene.read_alarm_mails(), "the owner has a mail")
 
 
 def test_it_is_replaced_and_refuses_to_come_back(scene):
