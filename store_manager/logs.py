@@ -11,6 +11,7 @@ import os
 import re
 import sys
 from contextvars import ContextVar
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import orjson
@@ -58,6 +59,7 @@ def configure(level: str, log_format: str, *, is_final: bool = False) -> None:
         )
     )
     handler.addFilter(_is_not_needless_advice)
+    handler.addFilter(partial(_is_not_repeated_failure, {}))
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(max(logging.WARNING, logging.getLevelNamesMapping()[level]))
@@ -105,6 +107,18 @@ def _is_not_needless_advice(record: logging.LogRecord) -> bool:
     """Leave out the nodes' advice against wide batches, which are by design, and for a repair, which follows anyway."""
     meant = r"Server warning: (Unlogged batch covering|Batch for \[\w+\.location_sums\]|When increasing replication)"
     return not re.match(meant, record.getMessage())
+
+
+def _is_not_repeated_failure(reasons: dict[str, str], record: logging.LogRecord) -> bool:
+    """Leave out the driver's attempts to reach a node again, every two seconds, while they fail for the same reason."""
+    found = re.match(
+        r"Error attempting to reconnect to (\S+), scheduling retry in \S+ seconds: (.*)", record.getMessage()
+    )
+    if not found:
+        return True
+    node, reason = found.groups()
+    is_new, reasons[node] = reasons.get(node) != reason, reason
+    return is_new
 
 
 def _drop_driver_traceback(_: Any, __: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:

@@ -18,6 +18,7 @@ from store_manager import logs
 from store_manager.audit import runs as audits
 from store_manager.audit.findings import Code, Finding, GracePeriod, Severity
 from store_manager.audit.verdicts import Verdict
+from store_manager.backups.saving import with_long_timeouts
 from store_manager.cli import checking
 from store_manager.database import connections
 from store_manager.services.common import upgrades
@@ -107,7 +108,7 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
     Exit status 3 means that it could not be checked, for example because the database does not respond.
     """
     logs.configure("WARNING", "console")
-    with checking(), closing(connections.connect(settings := load())) as database:
+    with checking(), closing(connections.connect(settings := with_long_timeouts(load()))) as database:
         summary = _AuditSummary()
         if accept and not settings.store_address:
             raise click.UsageError("--accept ends an alarm, and only a shop of `setup` has alarms.")

@@ -22,6 +22,7 @@ import requests
 from store_manager import logs, readiness
 from store_manager.audit import runs as audits
 from store_manager.audit.findings import Finding, GracePeriod, Severity
+from store_manager.backups.saving import with_long_timeouts
 from store_manager.cli import own_backups, own_nodes, run
 from store_manager.cli.upgrade import CHECKOUT
 from store_manager.database import connections
@@ -60,7 +61,7 @@ def check() -> None:
         with own_nodes.running(settings, nodes) as own:
             own_backups.save_before_upgrade(own)  # into the copy
             run._prepare(own)  # noqa: SLF001 - as the next start will
-            with closing(connections.connect(own)) as database:
+            with closing(connections.connect(with_long_timeouts(own))) as database:
                 database.prepare()
                 for event in audits.run(audits.plan(GracePeriod(timedelta(0)))):  # no request is in flight
                     if isinstance(event, Finding) and event.severity is not Severity.NOTE:

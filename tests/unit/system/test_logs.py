@@ -59,6 +59,14 @@ def test_a_node_s_warnings_are_logged_except_its_advice_on_batches_that_are_mean
     assert [event["event"] for event in events] == [f"Server warning: {text}" for text in shown]
 
 
+def test_a_node_that_stays_down_is_logged_once_for_each_reason():
+    failures = [("a:1", 1.7, "refused"), ("a:1", 2.0, "refused"), ("b:1", 2.0, "refused"), ("a:1", 1.9, "timed out")]
+    text = "Error attempting to reconnect to %s, scheduling retry in %s seconds: %s"
+    events = events_of(f"for one in {failures}:\n    logging.getLogger('cassandra.pool').warning({text!r}, *one)")
+
+    assert [event["event"] for event in events] == [text % failures[place] for place in (0, 2, 3)]
+
+
 def test_events_below_the_level_are_left_out() -> None:
     events = events_of(
         "import os\n"
