@@ -18,12 +18,17 @@ pytestmark = pytest.mark.timeout(3600)
 def test_it_grows_without_a_failed_request_and_the_new_machines_have_every_order(tmp_path):
     first, second, third = (Computer(tmp_path / f"machine{one}", f"127.0.{114 + one}.1") for one in (1, 2, 3))
     with opened(first) as shop:
+        first.environment["RECOVERY_INTERVAL_S"] = "0"  # a sum made meanwhile would miss the backdated orders
         shop.set_up()
         shop.create_key(first)
         settings = replace(settings_for(Place((first.address,)), replicas=1), cassandra_keyspace="store_manager")
         logs.configure("ERROR", "console")
         with timed("writing the orders"), closing(connect(settings)):
             backups.seed(ORDERS)
+        first.stop()
+        del first.environment["RECOVERY_INTERVAL_S"]
+        first.start()
+        shop.await_store(first)
         with shop.selling():
             with timed("the first invitation"):
                 code = shop.invite(first)
