@@ -5,6 +5,7 @@ It needs the history of the repository.
 
 import json
 import os
+import shutil
 import socket
 import subprocess
 import sys
@@ -16,14 +17,17 @@ from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 
+from benchmarks import checkouts
 from store_manager import readiness
 from store_manager.app import create_app
+from store_manager.backups import generations
 from store_manager.database.connections import connect
 from store_manager.models import Product
 from store_manager.services.common import upgrades
 from tests.support.audits import find_wrong
 from tests.support.increments import SECRET, Chain
 from tests.support.keyspaces import forget_buckets
+from tests.support.members import Computer, opened
 from tests.support.places import Place, lab_cluster, settings_for
 from tests.support.stateful import books
 from tests.support.waiting import until
@@ -245,6 +249,51 @@ def test_increments_follow_version_1_1_which_takes_none_for_a_full_backup(cassan
     restore = (tmp_path, settings, COMMAND, "restore", "--key", "key", "--yes")
     assert "needs a later release" in run_python(*restore, chain.saved.address, status=1)
     assert upgrades.TO_1_2.migration in run_python(*restore, str(folder), status=1)
+
+
+@pytest.mark.timeout(1800)
+def test_a_shop_that_version_1_2_set_up_is_upgraded_and_its_increments_are_restored(cassandra, tmp_path):
+    machine, backups = Computer(tmp_path / "shop", "127.0.67.1", source=checkouts.find("0146a8d1")), tmp_path / "disk"
+    (machine.folder / ".env").write_text(f"CASSANDRA_HOSTS={machine.address}\nBACKUP_INCREMENTS=always\n")
+    backups.mkdir()
+
+    def sell():
+        sale = shop.call("POST", "/sales", {"items": [tea | {"quantity": 1}], "payments": [{"method": "CASH"}]})
+        return f"/orders/{sale['order_id']}"
+
+    def save_increment():
+        return generations.number_of(Path(machine.type("backup").partition(": ")[0]).name) > 0
+
+    with opened(machine) as shop:
+        shop.set_up("--backup-to", backups)
+        sheet = (machine.folder / "restore-sheet.txt").rename(tmp_path / "sheet.txt")
+        shop.create_key(machine)
+        tea = {"product_id": shop.call("POST", "/products", {"sku": "TEA", "name": "Tea", "price": 2})["product_id"]}
+        shop.call("POST", "/stocks", tea | {"quantity": 9})
+        paths = [f"/stocks/{tea['product_id']}", sell()]
+        save_increment()  # the first one after a start may be a full backup
+        paths.append(sell())
+        assert save_increment()
+        shop.call("POST", f"{paths[1]}/returns", {"items": [tea | {"quantity": 1}]})
+        assert save_increment()
+        shown = {path: shop.call("GET", path) for path in paths}
+        machine.stop()
+        shutil.copytree(backups, tmp_path / "old")
+
+        machine.source = ROOT
+        machine.start()
+        shop.await_store(machine)
+        assert {path: narrowed(shop.call("GET", path), before) for path, before in shown.items()} == shown
+        sell()
+        assert not save_increment()
+        shop.require_clean_audit(machine)
+
+    settings = settings_for(cassandra, replicas=1)
+    run_python(ROOT, settings, COMMAND, "restore", str(tmp_path / "old"), "--key", str(sheet), "--keep-keys", "--yes")
+    with new_server(settings) as client:
+        headers = {"Authorization": f"Bearer {shop.key}"}
+        assert {path: narrowed(client.get(path, headers=headers).json, old) for path, old in shown.items()} == shown
+        assert find_wrong() == []
 
 
 @pytest.mark.timeout(1800)
