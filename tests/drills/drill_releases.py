@@ -271,7 +271,7 @@ def test_a_shop_that_version_1_2_set_up_is_upgraded_and_its_increments_are_resto
         tea = {"product_id": shop.call("POST", "/products", {"sku": "TEA", "name": "Tea", "price": 2})["product_id"]}
         shop.call("POST", "/stocks", tea | {"quantity": 9})
         paths = [f"/stocks/{tea['product_id']}", sell()]
-        save_increment()  # the first one after a start may be a full backup
+        shop.wait(save_increment, "the feed has a position, which an increment needs")
         paths.append(sell())
         assert save_increment()
         shop.call("POST", f"{paths[1]}/returns", {"items": [tea | {"quantity": 1}]})
