@@ -26,7 +26,8 @@ def add_late_freight(machine, number):
 @document_action(1, has_arrived_from_supplier)
 def correct_a_cost(machine, number):
     product_id = machine.some_of_document(number)["items"][0]["product_id"]
-    items = [{"product_id": product_id, "unit_cost": machine.pick("0.3333", "17.00")}]
+    fraction = 3334 + len(machine.keyed_requests)  # always a new cost, because the present one makes no step
+    items = [{"product_id": product_id, "unit_cost": f"{machine.pick(0, 17)}.{fraction}"}]
     machine.make_step(number, "costs", {"items": items}, "correct_costs")
 
 
