@@ -48,7 +48,8 @@ def test_every_locked_package_has_a_wheel(tmp_path, system, machine, python):
 @pytest.mark.skipif(not (shutil.which("qemu-aarch64") and ARM_LIBRARIES.exists()), reason="needs qemu for ARM")
 def test_the_java_for_arm_opens_the_data_of_x86_and_sells(tmp_path):
     patient = {f"CASSANDRA_{kind}_TIMEOUT_S": "10" for kind in ("READ", "WRITE", "CONDITIONAL", "SHORTAGE", "PROBE")}
-    shop = Shop(tmp_path / "shop", "127.0.59", patient | {"REQUEST_TIMEOUT_S": "25"})
+    patient |= {"REQUEST_TIMEOUT_S": "25", "CASSANDRA_CONNECT_TIMEOUT_S": "60"}  # connecting reads the whole schema
+    shop = Shop(tmp_path / "shop", "127.0.59", patient)
     with shop.running():
         before = until(lambda: shop.sell("on-x86"))
 
