@@ -111,7 +111,7 @@ drill: $(INSTALLED) $(AXE)/node_modules  ## Practise what takes long, before a r
 	@# A process has one connection to the database, so each drill gets its own process.
 	@trap 'exit 130' INT; failed=''; mkdir -p build/drills; for drill in $(DRILLS); do passed=build/drills/$$drill-$$($(SOURCE)); \
 	  if test -e $$passed -a -z "$(AGAIN)"; then echo "$$drill has passed on this source (AGAIN=1 repeats it)"; continue; fi; \
-	  rm -f $$passed; $(BIN)/python -m pytest $(ARGS) tests/drills/drill_$$drill.py && touch $$passed || failed+=" $$drill"; done; \
+	  rm -f $$passed; $(BIN)/python -m pytest --fail-on-skip $(ARGS) tests/drills/drill_$$drill.py && touch $$passed || failed+=" $$drill"; done; \
 	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }
 
 .PHONY: containers

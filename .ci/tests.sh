@@ -21,7 +21,7 @@ job_drills() {
     { command -v avahi-daemon && command -v certutil && command -v ip && command -v age && grep mdns /etc/nsswitch.conf; } >/dev/null \
         || install_packages avahi-daemon libnss-mdns libnss3-tools iproute2 age
     compgen -G '/usr/lib/*/faketime' >/dev/null || install_packages libfaketime
-    interruptible make --no-print-directory drill ARGS=--fail-on-skip
+    interruptible make --no-print-directory drill
 }
 
 archive_classes() { # nodes start sooner with this archive
