@@ -3,6 +3,7 @@
 import shutil
 import ssl
 
+from store_manager.backups.schedules import CHECK_EVERY_S
 from tests.support.three_machines import DRILL_SETTINGS, MACHINES, MARKS, SHOP, START_S, UP, empty_machines, install
 from tests.support.waiting import eventually, until
 
@@ -44,7 +45,8 @@ def test_clients_keep_their_address_certificate_key_and_orders(tmp_path):
         shop.on_each(lambda host: host.compose(UP))
         shop.wait_until_whole()
 
-        assert eventually(lambda: all(any(host.folder.glob("backups/store*.backup")) for host in shop.hosts), START_S)
+        wait_s = START_S + 2 * CHECK_EVERY_S  # the machines take turns, so the last one may be refused twice
+        assert eventually(lambda: all(any(host.folder.glob("backups/store*.backup")) for host in shop.hosts), wait_s)
         old.power_off()
         with shop.selling("without the old machine"):
             before.check(shop.client)
