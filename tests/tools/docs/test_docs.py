@@ -46,6 +46,7 @@ TWINS = [
     ("docs/fr/back-office.md", "docs/how-to/back-office.md"),
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
     ("docs/fr/deploy.md", "docs/how-to/deploy.md"),
+    ("docs/fr/grow-to-three-machines.md", "docs/how-to/grow-to-three-machines.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
     ("docs/fr/trade-customers.md", "docs/how-to/trade-customers.md"),
@@ -59,7 +60,7 @@ IN_CODE = re.compile(r"`([^`\n]+)`")
 FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|(?!\d+/)[\w.-]+(?:/[\w.-]+)+/?")
 CURL = re.compile(r"curl -s (?:-w \S+ )?(?:-X (\w+) )?\"?[$]store(/[\w$/.-]+)([^\n]*)")
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
-LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env"}
+LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env", ".lab/jars", ".lab/before-upgrade"}
 """Files that are named, and that a fresh checkout does not have."""
 
 
