@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING
 import click
 
 from store_manager.cli import signals
-from store_manager.errors import DatabaseUnavailable
 from store_manager.node.errors import AlreadyRunning, DataDamaged, MachineAlone, NodeError, StartAgain
+from store_manager.schema.errors import TRANSIENT_ERRORS
 from store_manager.server import main as server
 from store_manager.services.common import alarms
 
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from multiprocessing.process import BaseProcess
 
+    from store_manager.errors import StoreError
     from store_manager.settings import Settings
 
 FIRST_PAUSE_S, MAX_PAUSE_S = 5.0, 300.0
@@ -60,7 +61,7 @@ class StandIn:
         self._pause_s = FIRST_PAUSE_S
         alarms.end(self._settings, *alarms.OUTAGES)
 
-    def _step_in(self, error: NodeError | DatabaseUnavailable) -> None:
+    def _step_in(self, error: StoreError) -> None:
         code = error.code if error.code in alarms.OUTAGES else "DATABASE_STOPPED"
         alarms.begin(self._settings, code, error.message)
         alarms.end(self._settings, *set(alarms.OUTAGES) - {code})
@@ -76,7 +77,7 @@ class StandIn:
             self._process.join()
 
 
-def _attempt(run_store: Callable[[], None]) -> NodeError | DatabaseUnavailable | None:
+def _attempt(run_store: Callable[[], None]) -> StoreError | None:
     """Run the store, and return the failure of its node. The server's signal handlers do not outlive it."""
     on_interrupt = signal.getsignal(signal.SIGINT)
     try:
@@ -84,7 +85,7 @@ def _attempt(run_store: Callable[[], None]) -> NodeError | DatabaseUnavailable |
             run_store()
     except AlreadyRunning:
         raise
-    except (NodeError, DatabaseUnavailable) as error:
+    except (NodeError, *TRANSIENT_ERRORS) as error:
         return error
     finally:
         signal.signal(signal.SIGINT, on_interrupt)

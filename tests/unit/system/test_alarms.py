@@ -10,7 +10,8 @@ import pytest
 import zeroconf
 
 from store_manager.app import create_app
-from store_manager.cli import own_audits
+from store_manager.cli import outages, own_audits
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 from store_manager.services.common import alarms
 from store_manager.services.upkeep import alarm_mails
 from store_manager.settings import Settings
@@ -30,6 +31,16 @@ def shop(tmp_path, monkeypatch):
 def inbox():
     with mail_server() as inbox:
         yield inbox
+
+
+@pytest.mark.parametrize("error", [DatabaseUnavailable, OutcomeUnknown, SchemaBehind])
+def test_a_shop_says_why_and_starts_again_if_its_database_fails_during_the_start(shop, monkeypatch, error):
+    monkeypatch.setattr(outages, "FIRST_PAUSE_S", 0)
+    monkeypatch.setattr(outages, "multiprocessing", Mock())
+    run_store = Mock(side_effect=[error("No answer"), None])
+    outages.StandIn(shop).keep_trying(run_store)
+    assert run_store.call_count == 2
+    assert [(one.code, one.detail) for one in alarms.list_open(shop)] == [("DATABASE_STOPPED", "No answer")]
 
 
 def test_an_alarm_is_mailed_once_also_if_the_store_restarts_or_the_fault_flickers(shop, inbox, clock):
