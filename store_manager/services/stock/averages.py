@@ -39,13 +39,15 @@ def _find_own(head: Stock) -> Lot | None:
         return Lot(head.on_hand, head.value)
     movements = stocks.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
     ids, left = {one.movement_id for one in movements}, Lot()
-    added = Counter[int]()
+    added, taken_back = Counter[int](), set[int]()
     for one in movements:
         added.update({version: value for version, flow, _, value in one.late_costs if flow != Flow.REVALUATIONS})
+        # A replay takes an ALREADY_SOLD back, and gives the delivery's cost to the sales themselves.
+        taken_back.update(version for version, _, units, _ in one.late_costs if units)
         is_undo = one.flows and one.reason != ALREADY_SOLD
         if (
             undo_id_of(one.movement_id) in ids
-            or (is_undo and one.delta < 0)
+            or ((is_undo or one.sequence in taken_back) and one.delta < 0)
             or one.late_costs
             or not (one.delta or one.value_delta)
         ):

@@ -163,6 +163,22 @@ def test_a_product_that_was_sold_before_its_first_delivery_gets_that_cost(shop):
     assert books(shop, order) == {"purchases": 50, "cost_of_sales": -15, "closing": 35}
 
 
+@pytest.mark.parametrize(
+    ("came", "unit_cost", "freight", "average"), [(3, 4, 0, "4.00"), (5, 40, 0, "40.00"), (3, 10, 3, "11.00")]
+)
+def test_a_stock_that_was_sold_ahead_and_is_empty_remembers_its_deliverys_cost(shop, came, unit_cost, freight, average):
+    shop.buy(1, 10)
+    shop.sell(shop.units(1))
+    sell_ahead(shop, 3)
+    order = shop.buy(came, unit_cost)
+    if came > 3:
+        shop.sell(shop.units(came - 3))
+    if freight:
+        order.post("freight", freight=freight)
+    assert shop.count(1)["value"] == average
+    assert books(shop, order)["closing"] == Decimal(average)
+
+
 def test_two_deliveries_share_what_two_sales_took_ahead(shop):
     shop.buy(1, 4)
     shop.sell(shop.units(1))

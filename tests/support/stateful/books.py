@@ -30,6 +30,7 @@ def judge(get, product_id, *, sku=None):
         for one in get(f"/stocks/reports/write-offs?{since}&{only}")["write_offs"]
     }
     lines = {one["location"]: one for one in get(f"/stocks/reports/roll-forward/stocks?{since}&{only}")["stocks"]}
+    assert all(value >= 0 for value in held.values()), "a stock is worth less than nothing"
     total = Counter()
     for location in LOCATIONS:
         line = {name: cents(lines.get(location, {}).get(name, 0)) for name in ("opening", *CHANGES, "closing")}
