@@ -230,7 +230,7 @@ def _find_false_surplus(history: History) -> Iterator[str]:
     missing = 0
     for one in reversed(history.newest_first):
         parts = flows.split(one)
-        lost = -sum(parts[flow].units for flow in (*flows.MAY_TURN_UP, Flow.TURNED_UP) if flow in parts)
+        lost = -flows.total(parts, flows.ALL_MISSING).units
         if lost > 0 and upgrades.TO_1_2.was_unfinished_at(one.created_at):
             continue
         missing = max(missing + lost, 0)

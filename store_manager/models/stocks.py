@@ -127,7 +127,7 @@ class Stock(StockPartition):
     flows: columns.Map[str, tuple[int, Decimal]] = hidden(
         FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal()))
     )
-    """The units and value of the surpluses that no count has confirmed. The table has no room for another column."""
+    """The surpluses that no count has confirmed, and `services.stock.recounts`. The table has no room for a column."""
     lost_at = hidden(columns.DateTime())
     """When its newest movement that counts in the write-offs was made. Servers of 1.1.0 don't update it."""
     branch = hidden(columns.Text())

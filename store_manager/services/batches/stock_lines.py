@@ -241,9 +241,10 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         is_undo=True,
         happened_at=original.happened_at,
     )
-    if delta < 0:
-        return undoing.plan_return(stock, operation, original)
-    late_costs.require_within_bound(stock.place.product_id, original.created_at)
+    if delta > 0:
+        late_costs.require_within_bound(stock.place.product_id, original.created_at)
+    if delta < 0 or (upgrades.TO_1_3.is_finished() and original.moved_value is not None):
+        return undoing.plan_reversal(stock, operation, original)
     return undoing.plan(stock, operation)
 
 

@@ -121,7 +121,7 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
 
 def _set_against_losses(sums: dict[Flow, Valued]) -> None:
     """Take the units that turned up off the losses of the same days. What is left was missing before those days."""
-    turned_up = sums.pop(Flow.TURNED_UP)
+    turned_up = sum_valued([sums.pop(Flow.TURNED_UP), sums.pop(Flow.RECOUNTED_LOSSES)])
     for flow in flows.MAY_TURN_UP:
         if (units := min(sums[flow].units, -turned_up.units)) > 0:
             part = Lot(-turned_up.units, turned_up.value).part(units).value

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from store_manager.dao import stocks
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.shop import shop
-from store_manager.services.stock.flows import ALREADY_SOLD, Flow, undo_id_of
+from store_manager.services.stock import flows
+from store_manager.services.stock.flows import Flow, LateCost, Parts
 from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
-    from store_manager.models.stocks import Stock, StockPlace
+    from store_manager.models.stocks import MovementColumns, Stock, StockPlace
 
 MOVEMENTS_READ = 100
 
@@ -39,21 +40,24 @@ def _find_own(head: Stock) -> Lot | None:
         return Lot(head.on_hand, head.value)
     movements = stocks.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
     ids, left = {one.movement_id for one in movements}, Lot()
-    added, taken_back = Counter[int](), set[int]()
+    late = defaultdict[int, list[LateCost]](list)
     for one in movements:
-        added.update({version: value for version, flow, _, value in one.late_costs if flow != Flow.REVALUATIONS})
-        # A replay takes an ALREADY_SOLD back, and gives the delivery's cost to the sales themselves.
-        taken_back.update(version for version, _, units, _ in one.late_costs if units)
-        is_undo = one.flows and one.reason != ALREADY_SOLD
-        if (
-            undo_id_of(one.movement_id) in ids
-            or ((is_undo or one.sequence in taken_back) and one.delta < 0)
-            or one.late_costs
-            or not (one.delta or one.value_delta)
-        ):
+        for cost in map(LateCost._make, one.late_costs):
+            late[cost.version].append(cost)
+        if flows.undo_id_of(one.movement_id) in ids or one.late_costs or not (one.delta or one.value_delta):
             continue
-        if one.delta < 0 and one.moved_value is not None:
-            left = left.plus(Lot(-one.delta, one.moved_value - added[one.sequence]))
+        gone = _left_at_average(one, flows.sum_late_costs(late[one.sequence])) if one.delta < 0 else None
+        if gone is not None and gone.value is not None:
+            left = left.plus(gone)
         elif left.units:
             break
     return left if left.units else None
+
+
+def _left_at_average(one: MovementColumns, late: Parts) -> Lot:
+    """Return the units that a movement took at the average, with their `late` costs. A reversal has its own value."""
+    if one.flows and one.reason != flows.ALREADY_SOLD:
+        moved = flows.total(flows.add_parts(flows.split(one), late), flows.MAY_TURN_UP)
+    else:
+        moved = Lot(-one.delta, one.moved_value).negated().plus(flows.total(late, set(Flow) - {Flow.REVALUATIONS}))
+    return moved.negated() if moved.units < 0 else Lot()

@@ -45,15 +45,22 @@ class Flow(StrEnum):
     TURNED_UP = "turned_up"
     SURPLUSES = "surpluses"
     REVALUATIONS = "revaluations"
+    RECOUNTED_LOSSES = "recounted_losses"
+    RECOUNTED_SURPLUSES = "recounted_surpluses"
 
     @property
     def amount(self) -> str:
         """The name of its amount in a roll-forward."""
-        return "losses" if self in LOSSES else self.value
+        return "losses" if self in LOSSES else "surpluses" if self in ALL_SURPLUSES else self.value
 
 
 MAY_TURN_UP = (Flow.MISSING, Flow.LOST, Flow.CORRECTED)
-LOSSES = (Flow.DAMAGED, *MAY_TURN_UP, Flow.TURNED_UP)
+ALL_MISSING = (*MAY_TURN_UP, Flow.TURNED_UP, Flow.RECOUNTED_LOSSES)
+"""The flows that change how many units are missing."""
+LOSSES = (Flow.DAMAGED, *ALL_MISSING)
+ALL_SURPLUSES = (Flow.SURPLUSES, Flow.RECOUNTED_SURPLUSES)
+RECOUNTED = (Flow.RECOUNTED_LOSSES, Flow.RECOUNTED_SURPLUSES)
+"""What a count or a correction takes back of those just before it, with either sign. See `recounts`."""
 
 Parts: TypeAlias = dict[Flow, Lot]
 """Units and value by flow. What leaves is negative."""
@@ -174,9 +181,9 @@ def negate(parts: Parts) -> Parts:
     return {flow: part.negated() for flow, part in parts.items()}
 
 
-def total(parts: Parts) -> Lot:
-    """Return the sum of all flows."""
-    return reduce(Lot.plus, parts.values(), Lot())
+def total(parts: Parts, only: Container[Flow] = frozenset(Flow)) -> Lot:
+    """Return the sum of all flows, or of some."""
+    return reduce(Lot.plus, (part for flow, part in parts.items() if flow in only), Lot())
 
 
 def sum_late_costs(late_costs: Iterable[tuple[int, str, int, Decimal]]) -> Parts:

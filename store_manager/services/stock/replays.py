@@ -16,10 +16,10 @@ from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
 from store_manager.money import ZERO, round_amount
-from store_manager.services.stock import flows, values
+from store_manager.services.stock import flows, recounts, values
 from store_manager.services.stock.flows import Flow, LateCost, Parts, arrival_id_of
 from store_manager.services.stock.reservations import return_id_of
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.rules import Action, Balance
 from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
@@ -52,9 +52,16 @@ class Booked:
     """The right value of its units; None if it is unknown."""
 
     @property
+    def confirms_surplus(self) -> bool:
+        """Whether it is a count that agrees."""
+        return self.movement.reason == Action.COUNT and not self.movement.delta
+
+    @property
     def is_at_average(self) -> bool:
         """Whether its units came without a cost. Where no `flows` tell, a value that equals the average says so."""
         one = self.movement
+        if any(flow in one.flows for flow in flows.RECOUNTED):
+            return not flows.is_undo(one)
         if one.consignment_id or not self.before.units or (one.flows and Flow.TURNED_UP not in one.flows):
             return False
         return bool(one.flows) or one.moved_value == self.before.part(one.delta).value
@@ -76,6 +83,48 @@ class Window:
             for one in self.movements
             for flow, (units, value) in flows.add_parts(one.right, flows.negate(one.parts)).items()
         ]
+
+
+class _Changes:
+    """How much a replay has changed the value of units that were lost or found. Their reversal changes as much."""
+
+    def __init__(self, window: Window) -> None:
+        now, moved = Balance.of(window.stock), flows.add_parts(*(one.parts for one in window.movements))
+        missing_before = max(now.missing.units + flows.total(moved, flows.ALL_MISSING).units, 0)
+        found_before = max(now.found.units - flows.total(moved, flows.ALL_SURPLUSES).units, 0)
+        is_confirmed = any(one.confirms_surplus for one in window.movements)  # the stock has then forgotten how many
+        self._pools = defaultdict(Lot, {Flow.MISSING: Lot(-missing_before)})
+        self._pools[Flow.SURPLUSES] = Lot(0 if is_confirmed else found_before)
+        self._recounted = defaultdict[bool, recounts.Recounts](tuple)
+        """By whether they added units. A sale beyond the stock adds some between a count and its correction."""
+        self._by_undo = dict["UUID", Parts]()
+
+    def take_exact(self, one: Booked) -> Parts:
+        """Return the changes of the parts that take back particular movements: as their undo, or as a recount."""
+        if one.movement.flows and flows.is_undo(one.movement):
+            unchanged = {flow: Lot(part.units) for flow, part in one.standing.items()}
+            return unchanged | self._by_undo.get(one.movement.movement_id, {})
+        delta = flows.total(one.standing, flows.RECOUNTED).units
+        back, self._recounted[delta < 0] = recounts.take_back(self._recounted[delta < 0], delta)
+        return {flow: back.get(flow, Lot()) for flow in flows.RECOUNTED}
+
+    def find_share(self, flow: Flow, part: Lot) -> Lot:
+        """Return the change of a part that reverses some of all missing units, or of all found ones."""
+        pool = self._pools[_pool_of(flow)]
+        is_reversed = _is_reversal(flow, part) and pool.units * part.units < 0
+        return pool.part(min(part.units, -pool.units, key=abs)) if is_reversed else Lot()
+
+    def note(self, one: Booked, flow: Flow, change: Lot) -> None:
+        """Remember the change of one part."""
+        pool = self._pools[_pool_of(flow)].plus(change)
+        self._pools[_pool_of(flow)] = pool if pool.units and not _is_reversal(_pool_of(flow), pool) else Lot()
+        self._recounted[change.units > 0] = recounts.add(self._recounted[change.units > 0], {flow: change})
+        if change.units < 0 and not one.movement.order_id:
+            self._by_undo.setdefault(flows.undo_id_of(one.movement.movement_id), {})[flow] = change.negated()
+
+    def confirm_surplus(self) -> None:
+        """Forget the units that were found."""
+        self._pools[Flow.SURPLUSES] = Lot()
 
 
 def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
@@ -138,31 +187,36 @@ class Replay:
 
     def _run(self, window: Window) -> None:
         """Units that left before the stock had them wait for the next delivery."""
-        window.end, waiting, to_reverse = window.start, deque[Booked](), defaultdict[Flow, Lot](Lot)
+        window.end, waiting, changes = window.start, deque[Booked](), _Changes(window)
         for one in window.movements:
             if flows.total(one.standing).units < 0:
                 waiting.append(one)
             else:
-                self._apply(window, one, to_reverse)
+                self._apply(window, one, changes)
             while waiting and -flows.total(waiting[0].standing).units <= window.end.units:
-                self._apply(window, waiting.popleft(), to_reverse)
+                self._apply(window, waiting.popleft(), changes)
 
-    def _apply(self, window: Window, one: Booked, to_reverse: dict[Flow, Lot]) -> None:
-        """`to_reverse` has the units that were lost or found, and how much their value has changed."""
+    def _apply(self, window: Window, one: Booked, changes: _Changes) -> None:
         movement, before, right = one.movement, window.end.value or ZERO, dict[Flow, Lot]()
         if movement.reason == Action.REVALUE and one.before.units:
             after = (one.before.value or ZERO) + (movement.value_delta or ZERO)
             window.end = Lot(window.end.units, values.share_of(after, window.end.units, one.before.units))
         own = [(flow, part) for flow, part in one.standing.items() if flow is not Flow.REVALUATIONS]
-        for flow, part in sorted(own, key=lambda each: (each[1].units < 0, not _is_reversal(*each))):
-            kind = Flow.MISSING if flow in (*flows.MAY_TURN_UP, Flow.TURNED_UP) else flow
-            back = to_reverse[kind].part(min(abs(part.units), to_reverse[kind].units) * _is_reversal(flow, part))
-            valued = self._value(window.end, one, flow, part.plus(Lot(0, back.value).negated()))
+        own.sort(key=lambda each: (each[1].units < 0, each[0] not in flows.RECOUNTED, not _is_reversal(*each)))
+        exact = changes.take_exact(one)
+        for flow, part in own:
+            change = exact[flow] if flow in exact else changes.find_share(flow, part)
+            valued = self._value(window.end, one, flow, part.plus(Lot(0, change.value)))
+            if part.units < 0 <= movement.delta and Flow.TURNED_UP in right and valued.after is not None:
+                # A count has found that these units, which were sold ahead, are among those that turned up.
+                left = window.end.plus(right[Flow.TURNED_UP].part(part.units))
+                valued = values.Valuation(part.plus(change).negated().value, left.value)
             window.end = Lot(window.end.units + part.units, valued.after)
             one.moved = valued.moved if self._may_have_value(one, flow) else None
             right[flow] = Lot(part.units, (one.moved or ZERO) * (-1 if part.units < 0 else 1))
-            more = Lot(abs(part.units), right[flow].plus(part.negated()).value)
-            to_reverse[kind] = to_reverse[kind].plus(back.negated() if _is_reversal(flow, part) else more)
+            changes.note(one, flow, right[flow].plus(Lot(0, part.value).negated()))
+        if one.confirms_surplus:
+            changes.confirm_surplus()
         revalued = (window.end.value or ZERO) - before - (flows.total(right).value or ZERO)
         one.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})
 
@@ -183,7 +237,7 @@ class Replay:
             brought = self._find_brought(stock, one, flow, None if movement.value_delta is None else abs(own))
             return values.add(stock.value, stock.units, units, brought, None if brought is None else self.product)
         is_sold = movement.reason == flows.ALREADY_SOLD  # its sales are out of reach, and keep their cost
-        if flow is Flow.SURPLUSES and not is_sold:
+        if flow in (Flow.SURPLUSES, *flows.RECOUNTED) and not is_sold:
             return values.take_back(stock.value, stock.units, -units, abs(own))
         is_kept = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers
         if flow in (Flow.PURCHASES, Flow.SUPPLIER_RETURNS) or is_kept:
@@ -211,6 +265,10 @@ class Replay:
         is_bought = flow is Flow.PURCHASES and (stock.value is None or one.parts[flow].value != movement.moved_value)
         may_lack_cost = flow in (Flow.PURCHASES, Flow.SURPLUSES) and not is_bought
         return None if may_lack_cost and stock.units and one.is_at_average else own
+
+
+def _pool_of(flow: Flow) -> Flow:
+    return Flow.MISSING if flow in flows.ALL_MISSING else Flow.SURPLUSES if flow in flows.ALL_SURPLUSES else flow
 
 
 def _is_reversal(flow: Flow, part: Lot) -> bool:

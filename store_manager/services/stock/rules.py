@@ -14,7 +14,7 @@ from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.money import ZERO
 from store_manager.services.common.versions import is_expected
-from store_manager.services.stock import flows, values
+from store_manager.services.stock import flows, recounts, values
 from store_manager.services.stock.flows import Flow, LateCost, Parts
 from store_manager.services.stock.values import Lot
 
@@ -136,6 +136,7 @@ class Balance:
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
     `missing`, `sold_ahead` and what was `found` are those of `Stock`. While servers of 1.1.0 may run, the stock
     `is_plain`: those would neither update these, nor copy the `flows` and the `correction_value` of a movement.
+    While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that take it back.
     """
 
     on_hand: int = 0
@@ -147,6 +148,7 @@ class Balance:
     missing: Lot = field(default=NO_UNITS, compare=False)
     sold_ahead: Lot = field(default=NO_UNITS, compare=False)
     found: Lot = field(default=NO_UNITS, compare=False)
+    recounted: recounts.Recounts | None = field(default=(), compare=False)
     is_plain: bool = field(default=False, compare=False)
 
     @classmethod
@@ -155,14 +157,18 @@ class Balance:
         if head is None:
             return cls(is_plain=is_plain)
         lots = Lot(*head.missing or ()), Lot(*head.sold_ahead or ()), Lot(*head.flows.get(Flow.SURPLUSES, ()))
-        return cls(
-            head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained, *lots, is_plain
-        )
+        state = head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained
+        return cls(*state, *lots, recounts.from_stored(head.flows), is_plain)
 
     @property
     def available(self) -> int:
         """Units that can still be sold."""
         return self.on_hand - self.reserved
+
+    @property
+    def is_new(self) -> bool:
+        """Whether units that are found now would be its first ones, and no surplus."""
+        return not (self.on_hand or self.counted or self.recounted)
 
     def count_written_off(self, came_at: int | None) -> int:
         """Return how many units of a wrong arrival, at the version `came_at`, a later count may have written off.
@@ -320,10 +326,8 @@ def _with_value(before: Balance, decision: Decision) -> Decision:
     elif operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
         valued = values.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
         parts = flows.sum_late_costs(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
-    elif before.missing.units and _finds_units(decision):
-        valued, parts = _value_found(before, decision)
-    elif before.found.units and delta < 0 and _is_recount(operation):
-        valued, parts = _value_not_found(before, decision)
+    elif _finds_units(decision) or (delta < 0 and _is_recount(operation)):
+        valued, parts = _value_recount(before, decision)
     else:
         valued = _value_units(before, operation, delta)
         if delta > 0 and operation.unit_cost is not None and before.on_hand and not before.is_plain:
@@ -343,7 +347,8 @@ def _with_value(before: Balance, decision: Decision) -> Decision:
             opening_value=valued.opening,
             correction_value=correction or None,
         )
-    return _with_found(before, _with_lots(before, replace(decision, parts=parts) if parts else decision))
+    decision = _with_lots(before, replace(decision, parts=parts) if parts else decision)
+    return _with_recounted(before, _with_found(before, decision))
 
 
 def _tell_from_average(before: Balance, operation: Operation, came: Lot) -> Parts | None:
@@ -391,6 +396,28 @@ def _finds_units(decision: Decision) -> bool:
     return operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF
 
 
+def _value_recount(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts | None]:
+    """Value units that were found, or are not there. They first take back what the latest recounts have changed."""
+    stock, back = before, Parts()
+    for flow, (units, value) in sorted(recounts.take_back(before.recounted or (), decision.delta)[0].items()):
+        if units > 0:
+            valued = values.add(stock.value, stock.on_hand, units, value, None)
+        else:
+            valued = values.take_back(stock.value, stock.on_hand, -units, value and -value)
+        back[flow] = _signed(units, valued.moved)
+        stock = replace(stock, on_hand=stock.on_hand + units, value=valued.after)
+    stock = replace(stock, missing=_add_missing(stock.missing, back), found=_add_found(stock.found, back))
+    rest = replace(decision, delta=decision.delta - flows.total(back).units)
+    if decision.delta >= 0 and (back or stock.missing.units):
+        valued, parts = _value_found(stock, rest)
+    elif decision.delta < 0 and (back or stock.found.units):
+        valued, parts = _value_not_found(stock, rest)
+    else:
+        return _value_units(before, decision.operation, decision.delta), None
+    moved = flows.total(back).plus(_signed(rest.delta, valued.moved)).value
+    return valued._replace(moved=moved and abs(moved)), back | parts
+
+
 def _value_found(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts]:
     """Value units that were found. Missing ones come back at the value that left, and the others are a surplus.
 
@@ -406,8 +433,8 @@ def _value_found(before: Balance, decision: Decision) -> tuple[values.Valuation,
     parts = flows.add_parts({Flow.TURNED_UP: turned_up, Flow.SURPLUSES: surplus})
     if operation.action is Action.COUNT:
         rest = before.missing.plus(back.negated())
-        sold = min(before.sold_ahead.units, rest.units)
-        moved = {Flow.TURNED_UP: rest.part(sold), Flow.SURPLUSES: before.sold_ahead.part(sold).negated()}
+        sold = before.sold_ahead.part(min(before.sold_ahead.units, rest.units))
+        moved = {Flow.TURNED_UP: sold if rest.value is None else rest.part(sold.units), Flow.SURPLUSES: sold.negated()}
         parts = flows.add_parts(parts, moved)
     return valued, parts
 
@@ -436,21 +463,62 @@ def _with_found(before: Balance, decision: Decision) -> Decision:
     A count that agrees confirms the surplus. The first units of a stock are no surplus.
     """
     operation, found = decision.operation, before.found
-    if not (found.units or operation.action in BY_HAND):
+    if not (found.units or operation.action in BY_HAND or decision.parts):
         return decision
     own = {Flow.SURPLUSES: Lot(decision.delta, decision.value)} if decision.delta > 0 else {}
-    surplus = (decision.parts or own).get(Flow.SURPLUSES, NO_UNITS)
+    parts = decision.parts or own
     if operation.action is Action.COUNT and not decision.delta:
         found = NO_UNITS
     elif (
-        (_is_recount(operation) and (before.on_hand or before.counted))
+        (_is_recount(operation) and not before.is_new)
         or operation.is_undo
-        or (operation.action is Action.RECOST and not surplus.units)
+        or (operation.action is Action.RECOST and not flows.total(parts, flows.ALL_SURPLUSES).units)
     ):
-        found = found.plus(surplus)
-    if found.units <= 0 or (found.value or ZERO) < 0:
-        found = NO_UNITS
+        found = _add_found(found, parts)
+    elif operation.finds is Finds.COUNTED_OFF:
+        found = found.plus(parts.get(Flow.RECOUNTED_SURPLUSES, NO_UNITS))
     return replace(decision, after=replace(decision.after, found=found))
+
+
+def _add_found(found: Lot, parts: Parts) -> Lot:
+    found = found.plus(flows.total(parts, flows.ALL_SURPLUSES))
+    return NO_UNITS if found.units <= 0 or (found.value or ZERO) < 0 else found
+
+
+def _add_missing(missing: Lot, parts: Parts) -> Lot:
+    units, value = missing.plus(flows.total(parts, flows.ALL_MISSING).negated())
+    return Lot(units, value and max(value, value * 0)) if units > 0 else NO_UNITS
+
+
+def _split(decision: Decision) -> Parts:
+    """Return the parts of a decision that no document has caused, without empty ones."""
+    flow = flows.flow_of(decision.operation.reason or decision.operation.action, decision.delta)
+    return flows.add_parts(decision.parts or {flow: _signed(decision.delta, decision.value)})
+
+
+def _with_recounted(before: Balance, decision: Decision) -> Decision:
+    """Return a decision whose balance has the changes that the next recount may take back."""
+    operation, delta, recounted = decision.operation, decision.delta, before.recounted
+    if recounted is None or not (recounted or _is_recount(operation)):
+        return decision
+    parts = _split(decision)
+    if decision.after.value is None or before.is_new:
+        recounted = ()
+    elif (operation.action is Action.COUNT and not parts) or (operation.finds is Finds.SOLD_AHEAD and delta > 0):
+        recounted = tuple((flow, part) for flow, part in recounted if part.units < 0)  # these may still turn up
+    elif _is_recount(operation) or (operation.finds and set(parts) <= set(flows.RECOUNTED)):
+        is_reversible = all(part.value is not None and part.units * delta > 0 for part in parts.values())
+        recounted = recounts.add(recounts.take_back(recounted, delta)[1], parts) if is_reversible else ()
+    elif not _is_trade(decision):
+        recounted = ()
+    return replace(decision, after=replace(decision.after, recounted=recounted))
+
+
+def _is_trade(decision: Decision) -> bool:
+    """Tell whether a decision only reserves, sells, takes back, sends away or writes off goods."""
+    action, reason = decision.operation.action, decision.operation.reason
+    has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != "FOUND"
+    return (has_document or reason in ("DAMAGED", "LOST")) and not decision.parts
 
 
 def _with_lots(before: Balance, decision: Decision) -> Decision:
@@ -459,19 +527,13 @@ def _with_lots(before: Balance, decision: Decision) -> Decision:
     is_found = delta > 0 and operation.reason == "FOUND"
     if not (operation.action in BY_HAND or is_found or decision.parts):
         return decision
-    own, missing, sold_ahead = _signed(delta, decision.value), before.missing, before.sold_ahead
-    parts = decision.parts or {flows.flow_of(operation.reason or operation.action, delta): own}
-    for flow, part in parts.items():
-        if flow in (*flows.MAY_TURN_UP, Flow.TURNED_UP) and (part.units or part.value):
-            missing = missing.plus(part.negated())
-    if missing.units <= 0 or (before.is_plain and not before.missing.units):
-        missing = NO_UNITS
-    elif missing.value is not None and missing.value < 0:
-        missing = Lot(missing.units, missing.value * 0)
+    missing, sold_ahead = before.missing, before.sold_ahead
+    if missing.units or not before.is_plain:
+        missing = _add_missing(missing, _split(decision))
     if operation.action is Action.COUNT:
         sold_ahead = NO_UNITS
     elif is_found and operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
-        sold_ahead = sold_ahead.plus(own)
+        sold_ahead = sold_ahead.plus(Lot(delta, decision.value))
     return replace(decision, after=replace(decision.after, missing=missing, sold_ahead=sold_ahead))
 
 

@@ -48,9 +48,9 @@ def plan(stock: Stock, operation: Operation) -> Operation:
     return replace(operation, undo=Undo(parts, value), expected_version=stock.version)
 
 
-def plan_return(stock: Stock, operation: Operation, original: MovementColumns) -> Operation:
-    """Return an operation that puts units back. If they left as a mistaken surplus, they are a surplus again."""
-    if Flow.SURPLUSES not in original.flows:
+def plan_reversal(stock: Stock, operation: Operation, original: MovementColumns) -> Operation:
+    """Return an operation that takes back each flow of a recount, so that earlier losses and surpluses hold again."""
+    if not any(flow in original.flows for flow in (Flow.SURPLUSES, Flow.TURNED_UP, *flows.RECOUNTED)):
         return operation
     after = rules.decide(Balance.of(stock), operation, None).after
     return replace(operation, undo=Undo(flows.negate(flows.split(original)), after.value))

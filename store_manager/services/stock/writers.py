@@ -52,7 +52,7 @@ from store_manager.services.catalogue import low_stock
 from store_manager.services.common import outcomes, upgrades
 from store_manager.services.common.versions import ABSENT
 from store_manager.services.documents.intents import Intent
-from store_manager.services.stock import averages, flows, rules
+from store_manager.services.stock import averages, flows, recounts, rules
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS, Drains
@@ -300,6 +300,8 @@ def _plan(
 ) -> _Plan | None:
     """Decide the operations and build their rows. Return None if the stock must be read at SERIAL first."""
     stock_id, balance = place.stock_id, Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
+    if not upgrades.TO_1_3.is_finished():
+        balance = replace(balance, recounted=None)
     if not is_serial and balance.version in failed_versions:
         return None  # a replica is behind, or a reservation was not as assumed
     recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
@@ -416,6 +418,7 @@ def _read_reservations(
 def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
     """Return the first row of a stock with this balance."""
     is_main, keeps_surplus = place.location == MAIN, balance.found.units and upgrades.TO_1_3.is_finished()
+    surplus = {Flow.SURPLUSES.value: tuple(balance.found)} if keeps_surplus else {}
     return Stock(
         product_id=place.stock_id,
         kind=HEAD,
@@ -430,7 +433,7 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
         counted=balance.counted or None,
         missing=tuple(balance.missing) if balance.missing.units else None,
         sold_ahead=tuple(balance.sold_ahead) if balance.sold_ahead.units else None,
-        flows={Flow.SURPLUSES.value: tuple(balance.found)} if keeps_surplus else {},
+        flows=surplus | recounts.to_stored(balance.recounted or ()),
         branch=None if is_main else place.location,
         branch_product_id=None if is_main else place.product_id,
     )

@@ -96,7 +96,9 @@ class Keeper:
     def count_by_mistake(self):
         before, units = self.judge(), self.on_hand()
         done = self.count(0) and self.count(units)
-        assert not done or self.judge()["surpluses"] <= before["surpluses"], "missing units came back as a surplus"
+        after = self.judge()
+        assert not done or after["surpluses"] <= before["surpluses"], "missing units came back as a surplus"
+        assert not done or after["closing"] == before["closing"], "a corrected count has changed the stock's value"
         return done
 
     def write_off(self):
@@ -123,7 +125,6 @@ class Keeper:
 
     def sell_before_a_count(self):
         self.adjust(3, "RECEIVED", unit_cost="4.00")
-        self.count(self.on_hand())  # an unconfirmed surplus would leave at its value, and come back at the average
         before, sold_at, units = self.judge(), note_moment(), self.on_hand()
         done = units >= 3 and self.count(units - 3) and self.sell(3, sold_at=sold_at)
         assert self.judge()["surpluses"] == before["surpluses"], "a late sale is both a loss and a cost of sales"

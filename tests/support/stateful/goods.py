@@ -37,6 +37,9 @@ class Stock(Lot):
     changes: list = field(default_factory=list)  # those that were not undone
     missing: Lot = field(default_factory=Lot)  # written off, and may turn up
     found: Lot = field(default_factory=Lot)  # a surplus that no count has confirmed
+    recounts: list = field(
+        default_factory=list
+    )  # the latest changes of `missing` and `found`: the lot, sign and change
     sold_ahead: int = 0
     counts: int = 0
     moves: int = 0
@@ -56,11 +59,33 @@ class Stock(Lot):
         self.add(delta, value)
         return value
 
+    def take_recounts_back(self, delta):
+        """Reverse the latest recounts by up to `delta` units. Return the other units, and the value that moved."""
+        moved = 0
+        while self.recounts and self.recounts[-1][1] * delta < 0:
+            lot, sign, change = self.recounts[-1]
+            value = change.take(units := min(abs(delta), change.units))
+            self.is_value_predicted &= self.change(-sign * units, value) == value
+            added = sign if lot is self.missing else -sign
+            lot.add(added * units, added * value)
+            delta, moved = delta + sign * units, moved + value
+            if not change.units:
+                self.recounts.pop()
+        return delta, moved
+
+    def confirm_recounts(self):
+        self.recounts = [one for one in self.recounts if one[1] < 0]
+
+    def note_recount(self, sign, *changes):
+        self.recounts = [*self.recounts, *((lot, sign, Lot(*change)) for lot, *change in changes if change[0])][-6:]
+
     def correct(self, delta, *, is_recount=False):
         """Write units off, or find some: missing ones first, at the value that left. Return the value that moved.
 
-        A recount first takes back a surplus, at the value that came.
+        A recount first takes back the latest recounts, and then a surplus, at the value that came.
         """
+        is_surplus, agrees = is_recount and (self.units or self.counts or self.recounts), not delta
+        delta, moved = self.take_recounts_back(delta) if is_recount or delta > 0 else (delta, 0)
         if delta < 0:
             back = min(-delta, self.found.units) if is_recount else 0
             came = replace(self.found).take(back)
@@ -68,15 +93,23 @@ class Stock(Lot):
             self.found.add(-back, -left)
             self.is_value_predicted &= left == came
             self.missing.add(-delta - back, value := self.take(-delta - back))
-            return left + value
-        is_surplus, back = is_recount and (self.units or self.counts), min(delta, self.missing.units)
+            if is_recount:
+                self.note_recount(-1, (self.found, back, left), (self.missing, -delta - back, value))
+            return moved + left + value
+        back = min(delta, self.missing.units)
         value, surplus = self.change(back, self.missing.take(back)), self.change(delta - back)
         self.found.add(*((delta - back, surplus) if is_surplus else (0, 0)))
-        return value + surplus
+        self.note_recount(1, (self.missing, back, value), (self.found, delta - back, surplus))
+        if agrees:
+            self.confirm_recounts()
+        elif delta and not is_surplus:
+            self.recounts.clear()
+        return moved + value + surplus
 
     def deliver(self, units, value):
         """Add a delivery, less its units that were sold ahead."""
         self.add(units, value)
+        self.recounts.clear()
         if sold := min(self.sold_ahead, units):
             self.sold_ahead -= sold
             share = rounded(Fraction(value * sold, units))

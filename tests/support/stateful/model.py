@@ -223,8 +223,9 @@ class Shop:
             value = stock.correct(delta, is_recount=line.get("reason", "FOUND") in ("FOUND", "CORRECTION"))
         if kind == "counts":
             stock.found = stock.found if delta else Lot()
-            if delta > 0:  # what was sold ahead had been missing
-                stock.missing.take(min(stock.sold_ahead, stock.missing.units))
+            if delta > 0 and (sold := min(stock.sold_ahead, stock.missing.units)):  # these had been missing
+                stock.missing.take(sold)
+                stock.recounts.clear()
             stock.was_counted, stock.sold_ahead, stock.counts = True, 0, stock.counts + 1
         outcome, turned_up = "changed" if delta else "unchanged", max(missing - stock.missing.units, 0)
         stock.changes.append(
@@ -240,6 +241,7 @@ class Shop:
     def revalue(self, product_id, location, body):
         stock = self.stock(product_id, location)
         stock.add(0, self.products[product_id].value_at(body["unit_cost"], stock.units) - stock.value)
+        stock.recounts.clear()
 
     def set_sale_price(self, product_id, body):
         self.products[product_id].sale_price = body["sale_price"] and cents(body["sale_price"])
@@ -280,6 +282,7 @@ class Shop:
                 stock.is_value_predicted = False
             stock.change(-added, change.value)
             stock.changes.remove(change)
+            stock.recounts.clear()
         return "changed"
 
     # Transfers and purchases
@@ -475,6 +478,7 @@ class Shop:
                 elif (lacking := -self.available(product_id, order.location)) > 0:
                     stock.change(lacking)
                     stock.sold_ahead += lacking
+                    stock.confirm_recounts()
         self.require_stock()
         self.hand_over(order, {})
         self.print_receipt(body, money)
