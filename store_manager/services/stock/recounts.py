@@ -19,30 +19,48 @@ if TYPE_CHECKING:
 Recounts: TypeAlias = tuple[tuple[Flow, Lot], ...]
 """The changes, oldest first, each with the flow that takes it back."""
 
-MAX_CHANGES = 6
-"""Every sale writes them with the balance. A recount makes at most two. A stored position has one digit."""
+MAX_CHANGES = 10
+"""How many a stock keeps. Every sale writes them with the balance, and a stored position has one digit."""
 
 _TAKEN_BACK_AS = dict.fromkeys((Flow.MISSING, Flow.CORRECTED, Flow.TURNED_UP), Flow.RECOUNTED_LOSSES) | {
     Flow.SURPLUSES: Flow.RECOUNTED_SURPLUSES
 }
 
 
+def take_back(recounts: Recounts, delta: int) -> Parts:
+    """Return the parts by which a recount of `delta` units takes changes back. They may have fewer units."""
+    return _sum(_reverse(recounts, delta)[0])
+
+
 def add(recounts: Recounts, parts: Parts) -> Recounts:
-    """Append the parts of a movement that a recount can take back. They are in the order in which they were valued."""
+    """Return the changes after a movement with these parts, which are in the order in which they were valued.
+
+    What it has taken back is a change too, because that may have been the mistake.
+    """
+    back = {flow: part for flow, part in parts.items() if flow in flows.RECOUNTED and part.units}
+    reversals, left = _reverse(recounts, flows.total(back).units)
     new = ((_TAKEN_BACK_AS[flow], part) for flow, part in parts.items() if flow in _TAKEN_BACK_AS and part.units)
-    return (*recounts, *new)[-MAX_CHANGES:]
+    # A stock that was worth too little has given the units another value.
+    return (*left, *(reversals if _sum(reversals) == back else back.items()), *new)
 
 
-def take_back(recounts: Recounts, delta: int) -> tuple[Parts, Recounts]:
-    """Return the parts by which a recount of `delta` units takes changes back, and the changes that are left."""
-    parts, left = Parts(), list(recounts)
-    while left and left[-1][1].units * delta < 0:
-        flow, change = left.pop()
-        back = change.part(min(delta, -change.units, key=abs))
-        parts, delta = flows.add_parts(parts, {flow: back}), delta - back.units
+def _reverse(recounts: Recounts, delta: int) -> tuple[Recounts, Recounts]:
+    """Return the reversals of the newest changes with the other sign than `delta`, and the changes that are left."""
+    if not delta:
+        return (), recounts
+    reversals, left = [], []
+    for flow, change in reversed(recounts):
+        back = change.part(min(delta, -change.units, key=abs) if change.units * delta < 0 else 0)
+        delta -= back.units
+        if back.units:
+            reversals.append((flow, back))
         if (rest := change.plus(back)).units:
             left.append((flow, rest))
-    return parts, tuple(left)
+    return tuple(reversals), tuple(reversed(left))
+
+
+def _sum(changes: Recounts) -> Parts:
+    return flows.add_parts(*({flow: change} for flow, change in changes))
 
 
 def to_stored(recounts: Recounts) -> dict[str, tuple[int, Decimal | None]]:

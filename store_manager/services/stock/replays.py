@@ -95,17 +95,14 @@ class _Changes:
         is_confirmed = any(one.confirms_surplus for one in window.movements)  # the stock has then forgotten how many
         self._pools = defaultdict(Lot, {Flow.MISSING: Lot(-missing_before)})
         self._pools[Flow.SURPLUSES] = Lot(0 if is_confirmed else found_before)
-        self._recounted = defaultdict[bool, recounts.Recounts](tuple)
-        """By whether they added units. A sale beyond the stock adds some between a count and its correction."""
-        self._by_undo = dict["UUID", Parts]()
+        self._recounted, self._by_undo = recounts.Recounts(), dict["UUID", Parts]()
 
-    def take_exact(self, one: Booked) -> Parts:
+    def find_exact(self, one: Booked) -> Parts:
         """Return the changes of the parts that take back particular movements: as their undo, or as a recount."""
         if one.movement.flows and flows.is_undo(one.movement):
             unchanged = {flow: Lot(part.units) for flow, part in one.standing.items()}
             return unchanged | self._by_undo.get(one.movement.movement_id, {})
-        delta = flows.total(one.standing, flows.RECOUNTED).units
-        back, self._recounted[delta < 0] = recounts.take_back(self._recounted[delta < 0], delta)
+        back = recounts.take_back(self._recounted, flows.total(one.standing, flows.RECOUNTED).units)
         return {flow: back.get(flow, Lot()) for flow in flows.RECOUNTED}
 
     def find_share(self, flow: Flow, part: Lot) -> Lot:
@@ -114,17 +111,18 @@ class _Changes:
         is_reversed = _is_reversal(flow, part) and pool.units * part.units < 0
         return pool.part(min(part.units, -pool.units, key=abs)) if is_reversed else Lot()
 
-    def note(self, one: Booked, flow: Flow, change: Lot) -> None:
-        """Remember the change of one part."""
+    def note_part(self, flow: Flow, change: Lot) -> None:
+        """Add the change of one part to that of all missing units, or of all found ones."""
         pool = self._pools[_pool_of(flow)].plus(change)
         self._pools[_pool_of(flow)] = pool if pool.units and not _is_reversal(_pool_of(flow), pool) else Lot()
-        self._recounted[change.units > 0] = recounts.add(self._recounted[change.units > 0], {flow: change})
-        if change.units < 0 and not one.movement.order_id:
-            self._by_undo.setdefault(flows.undo_id_of(one.movement.movement_id), {})[flow] = change.negated()
 
-    def confirm_surplus(self) -> None:
-        """Forget the units that were found."""
-        self._pools[Flow.SURPLUSES] = Lot()
+    def note_movement(self, one: Booked, changed: Parts) -> None:
+        """Remember the changes of all parts of a movement, for a recount or an undo."""
+        self._recounted = recounts.add(self._recounted, changed)
+        if one.movement.delta < 0 and not one.movement.order_id:
+            self._by_undo[flows.undo_id_of(one.movement.movement_id)] = flows.negate(changed)
+        if one.confirms_surplus:
+            self._pools[Flow.SURPLUSES] = Lot()
 
 
 def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
@@ -203,7 +201,7 @@ class Replay:
             window.end = Lot(window.end.units, values.share_of(after, window.end.units, one.before.units))
         own = [(flow, part) for flow, part in one.standing.items() if flow is not Flow.REVALUATIONS]
         own.sort(key=lambda each: (each[1].units < 0, each[0] not in flows.RECOUNTED, not _is_reversal(*each)))
-        exact = changes.take_exact(one)
+        exact, changed = changes.find_exact(one), Parts()
         for flow, part in own:
             change = exact[flow] if flow in exact else changes.find_share(flow, part)
             valued = self._value(window.end, one, flow, part.plus(Lot(0, change.value)))
@@ -214,9 +212,9 @@ class Replay:
             window.end = Lot(window.end.units + part.units, valued.after)
             one.moved = valued.moved if self._may_have_value(one, flow) else None
             right[flow] = Lot(part.units, (one.moved or ZERO) * (-1 if part.units < 0 else 1))
-            changes.note(one, flow, right[flow].plus(Lot(0, part.value).negated()))
-        if one.confirms_surplus:
-            changes.confirm_surplus()
+            changed[flow] = right[flow].plus(Lot(0, part.value).negated())
+            changes.note_part(flow, changed[flow])
+        changes.note_movement(one, changed)
         revalued = (window.end.value or ZERO) - before - (flows.total(right).value or ZERO)
         one.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})
 

@@ -399,7 +399,7 @@ def _finds_units(decision: Decision) -> bool:
 def _value_recount(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts | None]:
     """Value units that were found, or are not there. They first take back what the latest recounts have changed."""
     stock, back = before, Parts()
-    for flow, (units, value) in sorted(recounts.take_back(before.recounted or (), decision.delta)[0].items()):
+    for flow, (units, value) in sorted(recounts.take_back(before.recounted or (), decision.delta).items()):
         if units > 0:
             valued = values.add(stock.value, stock.on_hand, units, value, None)
         else:
@@ -463,7 +463,7 @@ def _with_found(before: Balance, decision: Decision) -> Decision:
     A count that agrees confirms the surplus. The first units of a stock are no surplus.
     """
     operation, found = decision.operation, before.found
-    if not (found.units or operation.action in BY_HAND or decision.parts):
+    if not (found.units or operation.action in BY_HAND or operation.finds):
         return decision
     own = {Flow.SURPLUSES: Lot(decision.delta, decision.value)} if decision.delta > 0 else {}
     parts = decision.parts or own
@@ -471,12 +471,11 @@ def _with_found(before: Balance, decision: Decision) -> Decision:
         found = NO_UNITS
     elif (
         (_is_recount(operation) and not before.is_new)
+        or (operation.finds is Finds.COUNTED_OFF and before.recounted)  # it raises the latest count
         or operation.is_undo
         or (operation.action is Action.RECOST and not flows.total(parts, flows.ALL_SURPLUSES).units)
     ):
         found = _add_found(found, parts)
-    elif operation.finds is Finds.COUNTED_OFF:
-        found = found.plus(parts.get(Flow.RECOUNTED_SURPLUSES, NO_UNITS))
     return replace(decision, after=replace(decision.after, found=found))
 
 
@@ -506,19 +505,19 @@ def _with_recounted(before: Balance, decision: Decision) -> Decision:
         recounted = ()
     elif (operation.action is Action.COUNT and not parts) or (operation.finds is Finds.SOLD_AHEAD and delta > 0):
         recounted = tuple((flow, part) for flow, part in recounted if part.units < 0)  # these may still turn up
-    elif _is_recount(operation) or (operation.finds and set(parts) <= set(flows.RECOUNTED)):
+    elif _is_recount(operation) or operation.finds is Finds.COUNTED_OFF:
         is_reversible = all(part.value is not None and part.units * delta > 0 for part in parts.values())
-        recounted = recounts.add(recounts.take_back(recounted, delta)[1], parts) if is_reversible else ()
+        recounted = recounts.add(recounted, parts)[-recounts.MAX_CHANGES :] if is_reversible else ()
     elif not _is_trade(decision):
         recounted = ()
     return replace(decision, after=replace(decision.after, recounted=recounted))
 
 
 def _is_trade(decision: Decision) -> bool:
-    """Tell whether a decision only reserves, sells, takes back, sends away or writes off goods."""
+    """Tell whether a decision only reserves, sells, takes back or sends away goods, or writes off damaged ones."""
     action, reason = decision.operation.action, decision.operation.reason
     has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != "FOUND"
-    return (has_document or reason in ("DAMAGED", "LOST")) and not decision.parts
+    return (has_document or reason == "DAMAGED") and not decision.parts
 
 
 def _with_lots(before: Balance, decision: Decision) -> Decision:

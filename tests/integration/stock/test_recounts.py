@@ -84,6 +84,16 @@ def test_an_offline_sale_that_a_count_took_for_a_mistaken_surplus_has_the_averag
     assert stock(shop)["value"] == "3811.00"
 
 
+def test_an_offline_sale_from_before_a_mistyped_count_leaves_no_write_off(app):
+    stock_up(shop := Shop(app), 20)
+    sold_at = note_moment()
+    shop.count(300)
+    shop.sell(shop.units(1), sold_at=sold_at)
+    shop.count(29)
+    report = shop.get(f"/stocks/reports/roll-forward?from={sold_at[:10]}&product_id={shop.product_id}")
+    assert [report[name] for name in ("losses", "surpluses", "closing")] == ["0.00", "0.00", "3944.00"]
+
+
 def test_a_stock_that_a_count_has_emptied_remembers_its_average_without_the_surplus(app):
     stock_up(shop := Shop(app), 30)
     shop.count(0)
@@ -93,12 +103,12 @@ def test_a_stock_that_a_count_has_emptied_remembers_its_average_without_the_surp
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("counted", [30, 10])
-def test_corrected_recounts_and_a_late_cost_equal_the_right_ones(app, counted, seed):
+def test_after_many_recounts_a_corrected_one_and_a_late_cost_equal_the_right_ones(app, counted, seed):
     def story(shop, is_mistaken):
         order = stock_up(shop, counted, 400 if is_mistaken else 40)
-        for _ in range(3):
+        for has_typo in (True, True, is_mistaken):
             typed, right = shop.random.choice([0, 3, 18, 35, 90]), shop.random.choice([9, 20, 40, 45])
-            for quantity in (typed, right) if is_mistaken else (right,):
+            for quantity in (typed, right) if has_typo else (right,):
                 if seed % 2 and (delta := quantity - stock(shop)["quantity"]):
                     shop.adjust(shop.units(1), delta, reason="CORRECTION")
                 elif quantity != stock(shop)["quantity"]:

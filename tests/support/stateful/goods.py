@@ -62,29 +62,30 @@ class Stock(Lot):
     def take_recounts_back(self, delta):
         """Reverse the latest recounts by up to `delta` units. Return the other units, and the value that moved."""
         moved = 0
-        while self.recounts and self.recounts[-1][1] * delta < 0:
-            lot, sign, change = self.recounts[-1]
+        for lot, sign, change in self.recounts[::-1]:
+            if sign * delta >= 0:
+                continue
             value = change.take(units := min(abs(delta), change.units))
             self.is_value_predicted &= self.change(-sign * units, value) == value
             added = sign if lot is self.missing else -sign
             lot.add(added * units, added * value)
             delta, moved = delta + sign * units, moved + value
-            if not change.units:
-                self.recounts.pop()
+            self.recounts.append((lot, -sign, Lot(units, value)))
         return delta, moved
 
     def confirm_recounts(self):
         self.recounts = [one for one in self.recounts if one[1] < 0]
 
     def note_recount(self, sign, *changes):
-        self.recounts = [*self.recounts, *((lot, sign, Lot(*change)) for lot, *change in changes if change[0])][-6:]
+        self.recounts += [(lot, sign, Lot(*change)) for lot, *change in changes]
+        self.recounts = [one for one in self.recounts if one[2].units][-10:]
 
     def correct(self, delta, *, is_recount=False):
         """Write units off, or find some: missing ones first, at the value that left. Return the value that moved.
 
         A recount first takes back the latest recounts, and then a surplus, at the value that came.
         """
-        is_surplus, agrees = is_recount and (self.units or self.counts or self.recounts), not delta
+        is_surplus, agrees = bool(self.recounts) or (is_recount and (self.units or self.counts)), not delta
         delta, moved = self.take_recounts_back(delta) if is_recount or delta > 0 else (delta, 0)
         if delta < 0:
             back = min(-delta, self.found.units) if is_recount else 0
@@ -95,6 +96,8 @@ class Stock(Lot):
             self.missing.add(-delta - back, value := self.take(-delta - back))
             if is_recount:
                 self.note_recount(-1, (self.found, back, left), (self.missing, -delta - back, value))
+            else:
+                self.recounts.clear()
             return moved + left + value
         back = min(delta, self.missing.units)
         value, surplus = self.change(back, self.missing.take(back)), self.change(delta - back)

@@ -154,3 +154,19 @@ def test_the_parts_of_the_movements_add_up_to_the_stock(seed):
         assert (units, total) == (stock.on_hand, stock.value or 0)
         assert total >= 0
         assert stock.on_hand or not total
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_a_count_that_is_taken_back_at_once_leaves_the_value_after_any_history(seed):
+    dice, stock = random.Random(seed), apply(Balance(), Action.ADJUST, 20, unit_cost="4.00").after
+    for _ in range(200):
+        units, kind = dice.randint(1, 30), dice.choice(["count", "count", "sell", "sell", "return", "buy"])
+        if kind == "count":
+            stock = apply(stock, Action.COUNT, units).after
+        elif kind == "sell" and units < stock.on_hand:
+            stock = sell(stock, units).after
+        elif kind != "sell":
+            action = Action.RETURN if kind == "return" else Action.RECEIVE
+            stock = apply(stock, action, units, value=dice.choice(["1.00", "77.77", "4000.00"])).after
+        mistyped = apply(stock, Action.COUNT, dice.choice([0, 3, 25, 400])).after
+        assert apply(mistyped, Action.COUNT, stock.on_hand).after.value == stock.value
