@@ -134,8 +134,8 @@ def test_a_late_cost_follows_a_count_that_was_undone(app, counted, counts):
     assert compare(app, story) == {}
 
 
-@pytest.mark.parametrize(("first", "second", "last"), [(10, 0, 21), (30, 50, 41)])
-def test_a_late_cost_reaches_only_its_share_of_a_reversed_loss_or_surplus(app, travel, first, second, last):
+@pytest.mark.parametrize(("first", "second", "last", "value"), [(10, 0, 21, "324.00"), (30, 50, 41, "569.00")])
+def test_a_late_cost_reaches_only_its_share_of_a_reversed_loss_or_surplus(app, travel, first, second, last, value):
     shop = Shop(app)
     shop.buy(20, 4)
     shop.count(first)
@@ -144,8 +144,8 @@ def test_a_late_cost_reaches_only_its_share_of_a_reversed_loss_or_surplus(app, t
     shop.count(second)
     shop.buy(1, 4)
     shop.count(last)
-    order.post("costs", shop.cost(4))
-    assert stock(shop)["value"] == f"{4 * last}.00"
+    order.post("costs", shop.cost(40))
+    assert stock(shop)["value"] == value
 
 
 def test_a_late_cost_keeps_a_confirmed_surplus_apart_from_a_reversed_one(app):
