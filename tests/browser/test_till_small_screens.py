@@ -180,7 +180,7 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     page.click("Compter et")
     fits("closing", "Espèces comptées", "Comparer")
 
-    page.open("/counter", language="fr")
+    open_counter(page, language="fr")
     scan(page, teas[0]["barcode"])
     site.line.is_cut = True
     page.driver.execute_script("dispatchEvent(new Event('online'))")
