@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parent
 sys.path.insert(0, str(ROOT))
 
 from store_manager import vendor  # noqa: E402 - needs the path above
-from store_manager.builds import COMMIT_FILE, read_commit  # noqa: E402
+from store_manager.utils.build_id import COMMIT_FILE, read_commit  # noqa: E402
 
 
 def fetch_libraries() -> None:

@@ -27,9 +27,9 @@ from store_manager.models.batches import COUNTS, MAX_LINES, BatchLine
 from store_manager.models.changes import KEPT_DAYS, STOCK, Change
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import HEAD, NO_OPERATION, stock_id_of
-from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes import sales_sums as sums
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.shop import locations
 from store_manager.services.stock import stock_lists
 from store_manager.settings import load
@@ -92,8 +92,8 @@ def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) ->
     """Write the sums of a day. The same day has the same sales in each chain."""
     chance = random.Random(day.start.toordinal())  # noqa: S311
     lines = math.ceil(len(product_ids) * LINES_PER_PRODUCT / len(codes))
-    opening = (day.start - tallies.EPOCH) // periods.QUARTER_HOUR + 36
-    sold: dict[Dimension, dict[str, tallies.Tally]] = {one: {code: {} for code in codes} for one in Dimension}
+    opening = (day.start - sales_totals.EPOCH) // periods.QUARTER_HOUR + 36
+    sold: dict[Dimension, dict[str, sales_totals.Tally]] = {one: {code: {} for code in codes} for one in Dimension}
     for code in codes:
         numbers = Counter(chance.choices(range(len(product_ids)), k=lines))
         labels = [[f"SKU-{number:06}", f"Product {number:06}"] for number in numbers]
@@ -103,14 +103,16 @@ def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) ->
         _store(day, dimension, by_location)
 
 
-def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> tallies.Tally:
+def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> sales_totals.Tally:
     """Return a tally by way of its stored form, which all versions share."""
     counts = list(units.values())
     costs = [[key, str(PRICE * count), str(COST * count)] for key, count in units.items()]
-    return tallies.decode([json.dumps([list(units), counts, counts, [PRICE * one for one in counts], labels, *costs])])
+    return sales_totals.decode(
+        [json.dumps([list(units), counts, counts, [PRICE * one for one in counts], labels, *costs])]
+    )
 
 
-def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, tallies.Tally]) -> None:
+def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, sales_totals.Tally]) -> None:
     of_version: Any = sums
     if hasattr(of_version, "store"):
         of_version.store(day, dimension, by_location, summed_at=_now())
@@ -118,7 +120,7 @@ def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, tal
     whole = {  # version 1.1.0 has one sum for all locations
         key if code == MAIN else f"{code}/{key}": sold for code, one in by_location.items() for key, sold in one.items()
     }
-    rows = [(of_version._place_of(day, dimension), tallies.encode(whole))]  # noqa: SLF001
+    rows = [(of_version._place_of(day, dimension), sales_totals.encode(whole))]  # noqa: SLF001
     of_version.sales_sums.keep(rows, summed_at=_now())
 
 

@@ -19,9 +19,9 @@ from unittest.mock import patch
 import psutil
 
 from store_manager import clocks, logs
-from store_manager.audit import runs
-from store_manager.audit.findings import Check, Finding, GracePeriod
 from store_manager.database.connections import connect
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Check, Finding, GracePeriod
 from store_manager.settings import load
 
 if TYPE_CHECKING:

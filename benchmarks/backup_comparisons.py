@@ -8,7 +8,7 @@ from typing import Any
 import orjson
 
 from store_manager import clocks
-from store_manager.backups import files, tables
+from store_manager.maintenance.backups import files, tables
 
 NOT_COMPARED = tables.SUMS | {"store_facts"}
 """A restore has the sums made again, and each backup records itself among the facts."""

@@ -21,10 +21,10 @@ import click
 from benchmarks import checkouts, harness
 from benchmarks.command_costs import measure_command
 from store_manager import logs
-from store_manager.backups.saving import MARGIN_S
-from store_manager.dao import copies, journal
+from store_manager.dao import journal, table_copies
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
+from store_manager.maintenance.backups.saving import MARGIN_S
 from store_manager.models import JournalDocument, LedgerMovement, OrderRow, Stock
 from store_manager.models.orders import Order
 from store_manager.models.stocks import HEAD, LEDGER_SPAN, NO_OPERATION
@@ -86,7 +86,7 @@ def seed(count: int) -> None:
     for number, product_id in enumerate(others):
         parts = _sell(sale, product_id, len(range(number, count, PRODUCTS)))
         while batch := list(islice(parts, ROWS_PER_BATCH)):
-            copies.write(batch)
+            table_copies.write(batch)
 
 
 def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:

@@ -29,10 +29,10 @@ from store_manager.app import create_app
 from store_manager.dao import journal as journal_rows
 from store_manager.database import connections
 from store_manager.database.queries import prepare
+from store_manager.hosting.server import memory
 from store_manager.models.journal import Figure, Figures, JournalDocument
 from store_manager.models.order_money import LinePricing
 from store_manager.models.orders import FULFILLED, Order, OrderRow
-from store_manager.server import memory
 from store_manager.services.indexes import periods, sales_sums
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import accounting

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from benchmarks.strategies import Writers
-    from store_manager.services.stock.writers import CompletedOperation
+    from store_manager.services.stock.group_commit import CompletedOperation
 
 
 @dataclass

@@ -63,8 +63,8 @@ from benchmarks.histories.invoicers import Invoicers
 from benchmarks.histories.shoppers import Traffic, Workload, create_stocked_shop
 from benchmarks.histories.stockrooms import read_goods
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
-from store_manager.audit.findings import Code, Severity
 from store_manager.errors import StoreError
+from store_manager.maintenance.audit.findings import Code, Severity
 from store_manager.models.orders import PENDING
 
 if TYPE_CHECKING:
@@ -72,7 +72,7 @@ if TYPE_CHECKING:
 
     from benchmarks.histories.histories import FinalState, History
     from benchmarks.histories.shoppers import Shop
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 NETWORK, NODES, HEAP_MB = "127.0.6", 3, 384

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from benchmarks import backup_comparisons
 from benchmarks.server_processes import ChaosError, run_command
-from store_manager.backups import fetching, following, generations
+from store_manager.maintenance.backups import fetching, generations, incremental_copy
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 PAUSE_S = 10.0
 
-COMPARED = following.FOLLOWED - {"order_intents", "changes", "open_order_listing"}
+COMPARED = incremental_copy.FOLLOWED - {"order_intents", "changes", "open_order_listing"}
 """In these three, the row of a call that failed may be on one replica only, so any later read may find it."""
 
 

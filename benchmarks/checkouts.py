@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from benchmarks.harness import LAB
 from benchmarks.server_processes import CLI, ChaosError, run_command
-from store_manager.lab.clusters import Cluster
+from store_manager.hosting.lab.clusters import Cluster
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -24,7 +24,7 @@ BASELINE = "1b4ecfe"
 
 RUN_NODE = """
 from pathlib import Path
-from store_manager.lab.clusters import Cluster
+from store_manager.hosting.lab.clusters import Cluster
 cluster = Cluster(Path(sys.argv[1]), 1, name=sys.argv[2], network=sys.argv[3], owned=True)
 cluster.destroy()
 cluster.up()

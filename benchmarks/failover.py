@@ -64,8 +64,8 @@ from benchmarks.failover_reports import (
 from benchmarks.histories.clients import HttpServer
 from benchmarks.server_processes import SERVE, ChaosError, ServerProcess, run_command
 from store_manager.errors import StoreError
-from store_manager.lab import cuts
-from store_manager.node import scheduling
+from store_manager.hosting.lab import network_partitions
+from store_manager.hosting.node import scheduling
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -313,7 +313,7 @@ def main() -> None:
         stored = read_rows(options.markdown)
         print(describe_as_markdown(stored), describe_slowness(stored), sep="\n\n")  # noqa: T201 - to be redirected
         return
-    cut_problem = cuts.missing_requirement()
+    cut_problem = network_partitions.missing_requirement()
     faults = ["freeze", "kill"] if options.short else choose(options.faults, cut_problem=cut_problem)
     console.print(harness.format_run())
     if ALL in options.faults and cut_problem:

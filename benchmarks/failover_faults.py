@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING
 from benchmarks import harness
 from benchmarks.faults import UP_TIMEOUT_S, wait_until_up
 from benchmarks.server_processes import ChaosError
-from store_manager.lab.clusters import Cluster
-from store_manager.node import scheduling
-from store_manager.node.nodes import CQL_PORT
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node import scheduling
+from store_manager.hosting.node.nodes import CQL_PORT
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from concurrent.futures import Future
 
     from benchmarks.server_processes import ServerProcess
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
 
 FREEZE_S = (9.0, 14.0)
 """The range of a freeze: longer than the timeout of a request, and than a client waits for one server."""

@@ -20,8 +20,8 @@ from rich.table import Table
 
 from store_manager import logs
 from store_manager.database.connections import open_database
-from store_manager.lab.clusters import Cluster
-from store_manager.node.clusters import DEFAULT_HEAP_MB
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node.clusters import DEFAULT_HEAP_MB
 from store_manager.schema.syncs import sync
 from store_manager.settings import Settings
 
@@ -45,7 +45,7 @@ def new_cluster(
     production_jit: bool = False,
     on_progress: Callable[[str], None] = lambda _step: None,
 ) -> Iterator[Cluster]:
-    """Start an empty cluster, and delete it at the end; for `production_jit` see `store_manager.node.nodes.Node`.
+    """Start an empty cluster, and delete it at the end; for `production_jit` see `hosting.node.nodes.Node`.
 
     With BENCHMARK_CLUSTER in the environment, the cluster of that name is used instead, and left running: for short
     runs, most of whose time would go into starting nodes.

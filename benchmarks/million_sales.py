@@ -32,23 +32,23 @@ from benchmarks.buyers import Buyers, fulfilment_of
 from benchmarks.strategies import PLENTIFUL_UNITS, new_sale
 from benchmarks.thresholds import Threshold, quantile
 from store_manager import logs
-from store_manager.audit.findings import GracePeriod
-from store_manager.audit.stocks import StockCheck
 from store_manager.dao import stocks
 from store_manager.database import connections
+from store_manager.hosting.server import memory
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
-from store_manager.server import memory
+from store_manager.services.stock.group_commit import StockWriters, await_completion
 from store_manager.services.stock.rules import Action, Operation
-from store_manager.services.stock.writers import StockWriters, await_completion
 
 if TYPE_CHECKING:
     from collections.abc import Callable
     from uuid import UUID
 
     from benchmarks.partitions import Size, Touched
-    from store_manager.audit.findings import Finding
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
+    from store_manager.maintenance.audit.findings import Finding
 
 STAGES = 10
 PAGE_SIZE = 100

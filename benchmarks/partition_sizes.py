@@ -31,7 +31,7 @@ from store_manager.models.batches import MAX_LINES
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import LEDGER_SPAN, stock_id_of
-from store_manager.services.indexes import busy_days, periods, sales_sums, tallies
+from store_manager.services.indexes import busy_days, periods, sales_sums, sales_totals
 from store_manager.services.money import journal as journal_sums
 
 if TYPE_CHECKING:
@@ -113,8 +113,12 @@ BOUNDS = {
     ),
     "planned_changes": Bound(1, "one plan", 5_000),
     "busy_days": Bound(2 * KEPT_DAYS, "until they expire", 100),
-    "sales_sums": Bound(96 * len(tallies.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100),
-    "location_sums": Bound(96 * len(tallies.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100),
+    "sales_sums": Bound(
+        96 * len(sales_totals.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100
+    ),
+    "location_sums": Bound(
+        96 * len(sales_totals.Dimension), "a day of the largest small sums", sales.MAX_SMALL_BYTES + 100
+    ),
     "large_sales_sums": Bound(sales.PARTS_PER_GROUP, "a group"),
     "journal": Bound(2 * SALES_A_DAY // journal.SHARDS, "a day, two documents for each sale"),
     "journal_sums": Bound(366 * 97, "a year"),
@@ -170,10 +174,10 @@ def write_upkeep() -> None:
     large = type(figures)({name: amount * Decimal(SALES_A_DAY) for name, amount in figures.items()})
     journal_sums._store(dict.fromkeys(periods.containing(last_year)[1].split(), large), day.start)  # noqa: SLF001
     sold = {
-        uuid4().hex: tallies.Sold(1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8)  # noqa: S311
-        for number in range(2 * tallies.ENTRIES_PER_PART)
+        uuid4().hex: sales_totals.Sold(1_000, 2_000, 10**9, [f"SKU-{number:07}", random.choice(NAMES)], 10**9, 10**8)  # noqa: S311
+        for number in range(2 * sales_totals.ENTRIES_PER_PART)
     }
-    sales_sums.store(day, tallies.Dimension.PRODUCT, {MAIN: sold}, summed_at=day.start)
+    sales_sums.store(day, sales_totals.Dimension.PRODUCT, {MAIN: sold}, summed_at=day.start)
 
 
 def read_uncompressed_bytes(path: Path) -> int:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
 
 TRACE_TIMEOUT_S = 5.0
 TABLE = "stocks"

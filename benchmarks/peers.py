@@ -25,7 +25,7 @@ from flask_restx import Api, Resource, fields, marshal
 from granian import Granian
 from granian.constants import Interfaces
 
-from store_manager.server import main as server
+from store_manager.hosting.server import main as server
 from store_manager.settings import load
 
 if TYPE_CHECKING:

@@ -21,8 +21,8 @@ from granian.constants import Interfaces
 from store_manager import app, logs
 from store_manager.database.health import Availability, Coverage, Health, NodeHealth
 from store_manager.database.statements import STATEMENTS, Kind, Rows
+from store_manager.hosting.server import main as server
 from store_manager.http.contexts import EXTENSION
-from store_manager.server import main as server
 from store_manager.services.upkeep import jobs
 from store_manager.settings import load
 

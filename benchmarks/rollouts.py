@@ -35,7 +35,7 @@ from benchmarks.loads import create_plentiful_shop
 from benchmarks.server_processes import CLI, ServerProcess
 from benchmarks.thresholds import quantile
 from store_manager.database.connections import open_database
-from store_manager.node import processes
+from store_manager.hosting.node import processes
 from store_manager.settings import to_environment
 
 if TYPE_CHECKING:

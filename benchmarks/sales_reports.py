@@ -32,12 +32,12 @@ from store_manager import clocks
 from store_manager.dao import listings, orders
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
+from store_manager.hosting.server import memory
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import CONFIRMED, Order, OrderRow
-from store_manager.server import memory
-from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes import sales_sums as sums
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.orders import lifecycle as order_service
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
@@ -94,12 +94,12 @@ def write_sums(now: datetime, *, orders: int, customers: int, products: int) -> 
     first, today = (periods.containing(at)[1].start for at in (now - timedelta(days=DAYS - 1), now))
     for period in periods.cut(first, today):
         sold = orders * (period.end - period.start) // timedelta(days=DAYS)
-        start, end = ((at - tallies.EPOCH) // periods.QUARTER_HOUR for at in (period.start, period.end))
+        start, end = ((at - sales_totals.EPOCH) // periods.QUARTER_HOUR for at in (period.start, period.end))
         sold_by = {Dimension.TIME: range(start, end), Dimension.PRODUCT: list(names), Dimension.CUSTOMER: buyers}
         for dimension, some in sold_by.items():
             counted = Counter(chance.choices(some, k=sold))
             tally = {
-                key: tallies.Sold(number, 2 * number, 599_800 * number, names.get(str(key)))
+                key: sales_totals.Sold(number, 2 * number, 599_800 * number, names.get(str(key)))
                 for key, number in counted.items()
             }
             sums.store(period, dimension, {MAIN: tally}, summed_at=now)

@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from benchmarks.concurrent_syncs import SyncProcess
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.schema.runner import SyncProgress
 
 RUN_DIRECTORY = harness.LAB / "schema-drill"

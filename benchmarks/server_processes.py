@@ -14,7 +14,7 @@ import psutil
 
 from benchmarks.histories.clients import HttpServer, NoAnswerError
 from store_manager.errors import StoreError
-from store_manager.node import processes
+from store_manager.hosting.node import processes
 from store_manager.settings import to_environment
 
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@
   another one was faster;
 - lock: the same, but in each process only one caller at a time changes a product, and reuses the head that the last one
   wrote;
-- combining: the strategy of the store (`store_manager.services.stock.writers`).
+- combining: the strategy of the store (`store_manager.services.stock.group_commit`).
 
 All of them write the same rows by the same conditional batch.
 """
@@ -24,9 +24,9 @@ from store_manager.dao import conditional, stocks
 from store_manager.errors import Contended
 from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
-from store_manager.services.stock import writers as stock_writers
+from store_manager.services.stock import group_commit
+from store_manager.services.stock.group_commit import CompletedOperation, StockWriters
 from store_manager.services.stock.rules import Action, Balance, Operation, decide_all
-from store_manager.services.stock.writers import CompletedOperation, StockWriters
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -108,12 +108,12 @@ class Attempt:
 def try_once(product_id: UUID, operation: Operation, head: Stock | None) -> Attempt | None:
     """Carry one operation out by a conditional batch of its own; None if the head was not as expected."""
     balance = Balance() if head is None else Balance(head.on_hand, head.reserved, head.version)
-    known = stock_writers._read_reservations(stock_id_of(product_id), [operation], is_serial=False)
+    known = group_commit._read_reservations(stock_id_of(product_id), [operation], is_serial=False)
     [decision] = decide_all(balance, [operation], known)
     if not decision.changes:
         return Attempt(CompletedOperation(decision, None), head)
     at = clocks.now()
-    change = stock_writers.build_change(stock_id_of(product_id), decision, at, known)
+    change = group_commit.build_change(stock_id_of(product_id), decision, at, known)
     after = Stock(
         product_id=product_id,
         kind=HEAD,
@@ -157,6 +157,6 @@ def new_sale() -> Operation:
 
 def sell(writers: Writers, product_id: UUID) -> None:
     """Reserve one unit; raises StoreError if that fails."""
-    decision = stock_writers.await_completion(writers.submit(stock_id_of(product_id), new_sale())).decision
+    decision = group_commit.await_completion(writers.submit(stock_id_of(product_id), new_sale())).decision
     if decision.refusal is not None:
         raise Contended(f"The sale was refused: {decision.refusal}.")

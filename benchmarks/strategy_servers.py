@@ -14,7 +14,7 @@ from benchmarks.write_counters import WriteCounter
 from store_manager import app as composition
 from store_manager import settings
 from store_manager.database import connections
-from store_manager.server import main as server
+from store_manager.hosting.server import main as server
 from store_manager.services.stock import balances, reservations
 
 if TYPE_CHECKING:

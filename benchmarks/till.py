@@ -35,7 +35,7 @@ from store_manager.dao import photos
 from store_manager.database.connections import connect
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.shop import promotions
-from tests.support.browsers import IS_INSTALLED, start_chrome
+from tests.support.browser.browsers import IS_INSTALLED, start_chrome
 
 if TYPE_CHECKING:
     from selenium.webdriver import Chrome

@@ -22,9 +22,9 @@ from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
 from store_manager import clocks
-from tests.support import ring_page
-from tests.support.browsers import CHROMIUM, DRIVER, start_chrome
-from tests.support.visitors import Visitor
+from tests.support.browser import ring_page
+from tests.support.browser.browsers import CHROMIUM, DRIVER, start_chrome
+from tests.support.browser.page_driver import Visitor
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

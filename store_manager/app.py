@@ -10,14 +10,15 @@ from typing import TYPE_CHECKING, Any
 from flask import Flask
 
 from store_manager.controllers.access import devices, first_page, keys, pin_sessions, sign_in, staff
-from store_manager.controllers.batches import batches, spreadsheets
+from store_manager.controllers.batches import batches
 from store_manager.controllers.catalogue import copies, products, supplier_matches, suppliers
-from store_manager.controllers.consignments import purchase_orders, transfers
-from store_manager.controllers.customers import accounts, points, users
+from store_manager.controllers.customers import users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
-from store_manager.controllers.money import gift_cards, invoices, printers, receipts, till_records, tills
-from store_manager.controllers.orders import order_changes, sales
+from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
+from store_manager.controllers.orders import invoices, order_changes, sales
+from store_manager.controllers.printers import printers
+from store_manager.controllers.purchasing import purchase_orders, transfers
 from store_manager.controllers.reports import (
     breakdowns,
     changes,
@@ -25,28 +26,30 @@ from store_manager.controllers.reports import (
     margins,
     period_books,
     reordering,
-    reports,
     roll_forward,
+    sales_reports,
     stock_reports,
 )
 from store_manager.controllers.reports import promotions as promotion_report
-from store_manager.controllers.shop import counter, locations, office, promotions, shop
+from store_manager.controllers.ring import cluster, ring_page
+from store_manager.controllers.shop import locations, office_page, promotions, shop, till_page
+from store_manager.controllers.spreadsheets import spreadsheets
 from store_manager.controllers.stock import stocks
 from store_manager.controllers.system import backups, explanations, health
+from store_manager.controllers.till_records import till_records
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
 from store_manager.http import apis, hosts, middleware, rates
 from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.http.operations import NEEDS
-from store_manager.ring import cluster_api, page
 from store_manager.services.access import roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import logos
-from store_manager.services.common import identity, upgrades
 from store_manager.services.indexes import legacy_search
+from store_manager.services.system import backup_records, store_id, upgrades
 from store_manager.services.till_records import seals
-from store_manager.services.upkeep import backup_records, currency_changes, jobs
+from store_manager.services.upkeep import currency_changes, jobs
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -70,7 +73,7 @@ NAMESPACES = (
     shop.ns,
     locations.ns,
     promotions.ns,
-    reports.ns,
+    sales_reports.ns,
     breakdowns.ns,
     margins.ns,
     promotion_report.ns,
@@ -94,7 +97,7 @@ NAMESPACES = (
     changes.ns,
     events.ns,
     webhooks.ns,
-    cluster_api.ns,
+    cluster.ns,
     backups.ns,
     till_records.ns,
     health.ns,
@@ -137,11 +140,11 @@ def create_app(
     hosts.install(app, settings)
     rates.install(app, settings)
     apis.register(app, NAMESPACES)
-    page.register(app)
+    ring_page.register(app)
     first_page.register(app)
     sign_in.register(app)
-    counter.register(app)
-    office.register(app)
+    till_page.register(app)
+    office_page.register(app)
     spreadsheets.register(app)
     if connects:
         connector.start()
@@ -157,7 +160,7 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     legacy_search.read_state()
     upgrades.read()
     seals.read_key()
-    identity.read_id()
+    store_id.read_id()
     keys.read()
 
 

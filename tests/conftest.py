@@ -19,9 +19,16 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from store_manager.dao import listings
-from tests.support import containers, java_options, keyspaces
-from tests.support.folders import SHARE_NODES
-from tests.support.places import SHARED_NODE_HEAP_MB, LocalhostCluster, Place, lab_cluster, settings_for, store_keyspace
+from tests.support.database import containers, java_options, keyspaces
+from tests.support.database.cassandra_fixtures import (
+    SHARED_NODE_HEAP_MB,
+    LocalhostCluster,
+    Place,
+    lab_cluster,
+    settings_for,
+    store_keyspace,
+)
+from tests.support.plugins.folders import SHARE_NODES
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -30,17 +37,17 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 pytest_plugins = (
-    "tests.support.durations",
-    "tests.support.locations",
-    "tests.support.order_pages",
-    "tests.support.ordering",
-    "tests.support.pages",
+    "tests.support.plugins.durations",
+    "tests.support.shop.locations",
+    "tests.support.browser.order_pages",
+    "tests.support.plugins.ordering",
+    "tests.support.browser.page_fixtures",
     "tests.support.races",
-    "tests.support.skips",
-    "tests.support.tiers",
-    "tests.support.times",
+    "tests.support.plugins.skips",
+    "tests.support.plugins.tiers",
+    "tests.support.plugins.times",
     "tests.support.upgrades",
-    "tests.support.without_database",
+    "tests.support.database.without_database",
 )
 
 # Every run tries the same examples, and none fails because the machine is slow.

@@ -9,7 +9,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from store_manager.node import jars, nodes, runtimes
+from store_manager.hosting.node import jars, java, nodes
 
 RECIPE = Path(__file__).parent
 
@@ -20,7 +20,7 @@ def gather(jars_directory: Path, context: Path) -> None:
     (context / "jars").mkdir(parents=True)
     for jar in locked:
         shutil.copy2(jar, context / "jars")
-    shutil.copytree(runtimes.find_java().parents[1], context / "java", symlinks=True)
+    shutil.copytree(java.find_java().parents[1], context / "java", symlinks=True)
     for name in ("Dockerfile", "docker-entrypoint.sh", "logback.xml"):
         shutil.copy2(RECIPE / name, context)
     agent = next(jar.name for jar in locked if jar.name.startswith(nodes.JAVA_AGENT_PREFIX))
@@ -32,7 +32,7 @@ def options(agent: str) -> list[str]:
     return [
         f"-javaagent:/opt/cassandra/lib/{agent}",
         *nodes.SMALL_STACK,
-        *runtimes.list_flags(runtimes.find_java()),
+        *java.list_flags(java.find_java()),
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",  # as in the lab: these nodes end before the second compiler pays off
         "-XX:+ExitOnOutOfMemoryError",

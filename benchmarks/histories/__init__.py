@@ -17,6 +17,6 @@ It prints each breach, and exits with status 1 if there are any.
 - `clients`, `shoppers`, `cashiers`, `stockrooms` and `final_states` produce a history, `histories` writes and reads it;
 - `indexes` sorts it by product and by order, `checks`, `money_checks` and `goods_checks` hold it against the rules.
 
-`tests/tools/benchmarks/test_checks.py` and `tests/integration/audit/test_planted_bugs.py` plant errors, each of
+`tests/tools/benchmarks/test_checks.py` and `tests/integration/maintenance/test_planted_bugs.py` plant errors, each of
 which the checker must find.
 """

@@ -20,7 +20,7 @@ from urllib3.exceptions import HTTPError, NewConnectionError
 from benchmarks.histories.histories import Attempt, OperationKind, OrderState, Outcome, make_order_state
 from store_manager.http.operations import STALE
 from store_manager.http.requests import KEY_HEADER
-from store_manager.services.common.idempotency_keys import derive_id
+from store_manager.services.requests.idempotency_keys import derive_id
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from benchmarks.checkouts import ROOT
 from benchmarks.server_processes import POLL_S, START_TIMEOUT_S, ChaosError
 from benchmarks.shops.tills import Till
-from store_manager.node import processes
+from store_manager.hosting.node import processes
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -90,7 +90,7 @@ class Commands(click.Group):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         """Let `run` wait for an upgrade before it is imported, or it could mix the modules of two versions."""
         if args[0] == "run" and sys.platform != "win32":
-            from store_manager.setup.switches import pausing_for_upgrades  # noqa: PLC0415 - no other verb needs it
+            from store_manager.hosting.system.version_switch import pausing_for_upgrades  # noqa: PLC0415 - no other verb needs it
 
             ctx.with_resource(pausing_for_upgrades())
         return super().resolve_command(ctx, args)
@@ -102,7 +102,7 @@ class Commands(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the verb in a copy of the context, so that no context variable that it sets outlives it."""
-        from store_manager.server.memory import NEW_OBJECTS  # noqa: PLC0415 - the help needs no other module
+        from store_manager.hosting.server.memory import NEW_OBJECTS  # noqa: PLC0415 - the help needs no other module
 
         gc.set_threshold(NEW_OBJECTS)  # an import, an audit and a restore go through many rows
         try:

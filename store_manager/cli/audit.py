@@ -1,4 +1,4 @@
-"""`store-manager audit`: options and output. `store_manager.audit.runs` does the work."""
+"""`store-manager audit`: options and output. `store_manager.maintenance.audit.runs` does the work."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
 from rich.table import Table
 
 from store_manager import logs
-from store_manager.audit import runs as audits
-from store_manager.audit.findings import Code, Finding, GracePeriod, Severity
-from store_manager.audit.verdicts import Verdict
-from store_manager.backups.saving import with_long_timeouts
 from store_manager.cli import checking
 from store_manager.database import connections
-from store_manager.services.common import upgrades
+from store_manager.maintenance.audit import runs as audits
+from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod, Severity
+from store_manager.maintenance.audit.verdicts import Verdict
+from store_manager.maintenance.backups.saving import with_long_timeouts
+from store_manager.services.system import upgrades
 from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
 

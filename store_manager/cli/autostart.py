@@ -8,10 +8,10 @@ from pathlib import Path
 
 import click
 
-from store_manager.cli import own_nodes
-from store_manager.node.nodes import MAX_NODES
+from store_manager.hosting.node.nodes import MAX_NODES
+from store_manager.hosting.run import local_nodes
+from store_manager.hosting.system import systemd
 from store_manager.settings.names import NAMES
-from store_manager.setup import units
 
 
 @click.command()
@@ -19,20 +19,20 @@ from store_manager.setup import units
 @click.option(
     "--output",
     type=click.Path(dir_okay=False, path_type=Path),
-    default=units.UNITS / units.NAME,
+    default=systemd.UNITS / systemd.NAME,
     show_default=True,
     help="The unit's file.",
 )
 def autostart(nodes: int | None, output: Path) -> None:
     """Write a systemd unit that starts the shop of this folder at boot, as the user who owns its data."""
-    unit = units.describe(Path.cwd(), own_nodes.find_home().resolve(), own_nodes.choose_nodes(nodes))
+    unit = systemd.describe(Path.cwd(), local_nodes.find_home().resolve(), local_nodes.choose_nodes(nodes))
     try:
-        if output.exists() and not output.read_bytes().startswith(units.FIRST_LINE.encode()):
+        if output.exists() and not output.read_bytes().startswith(systemd.FIRST_LINE.encode()):
             raise click.ClickException(f"{output} was not written by this command. Remove it, or use --output")
         output.write_text(unit, encoding="utf-8")
     except OSError as error:
         raise click.ClickException(f"{output} can't be written ({error.strerror}). Use sudo, or --output") from error
-    name = shlex.quote(output.name if output.parent == units.UNITS else str(output.resolve()))
+    name = shlex.quote(output.name if output.parent == systemd.UNITS else str(output.resolve()))
     click.echo(f"Wrote {output}. Stop the store if it runs. Then start it, now and at every boot:\n")
     click.echo(f"    sudo systemctl daemon-reload && sudo systemctl enable --now {name}")
     if exported := sorted(name for name in NAMES if os.environ.get(name)):

@@ -1,4 +1,4 @@
-"""`store-manager backup` and `backup-key`: options and output. `store_manager.backups` does the work."""
+"""`store-manager backup` and `backup-key`: options and output. `store_manager.maintenance.backups` does the work."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from pathlib import Path
 import click
 
 from store_manager import logs
-from store_manager.backups import encryption, marks, places, saving
-from store_manager.backups.generations import Retention
-from store_manager.backups.schedules import CHECK_EVERY_S, Schedule
-from store_manager.backups.targets import Target
-from store_manager.cli import signals
-from store_manager.cli.progress import showing_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
+from store_manager.hosting.system import backup_identity
+from store_manager.maintenance.backups import disk_marker, encryption, saving, storages
+from store_manager.maintenance.backups.generations import Retention
+from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, Schedule
+from store_manager.maintenance.backups.targets import Target
 from store_manager.settings import load
-from store_manager.setup import shop_copies
+from store_manager.utils import signals
+from store_manager.utils.progress import showing_rows
 
 
 @click.command()
@@ -43,15 +43,15 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
         raise click.UsageError("Name a FILE, or set BACKUP_TO.")
     if thin and not keep:
         raise click.UsageError("--thin needs --keep.")
-    if (keep or every_hours) and address and not (places.is_remote(address) or Path(address).is_dir()):
+    if (keep or every_hours) and address and not (storages.is_remote(address) or Path(address).is_dir()):
         raise click.BadParameter("must be an existing folder for --keep and --every-hours", param_hint="FILE")
     retention = Retention(keep, thin) if keep else None
     target = Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
-    target = shop_copies.attach(target, settings)
+    target = backup_identity.attach(target, settings)
     if new_disk:
-        if not (target.watcher and isinstance(target.place, places.Folder)):
+        if not (target.watcher and isinstance(target.place, storages.Folder)):
             raise click.UsageError("--new-disk is only for the folder BACKUP_TO of a shop of `setup`.")
-        marks.accept(target.place, click.echo)
+        disk_marker.accept(target.place, click.echo)
     if every_hours is None:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
             saved = saving.save(database, target, on_progress=report)

@@ -1,4 +1,4 @@
-"""`store-manager cluster`: options and output. `store_manager.cluster` does the work."""
+"""`store-manager cluster`: options and output. `store_manager.maintenance.cluster` does the work."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, T
 from rich.table import Column, Table
 
 from store_manager import clocks, logs
-from store_manager.cluster import counters, management, repairs, replication, statuses
-from store_manager.cluster.management import Endpoint
 from store_manager.dao import conditional
 from store_manager.dao import repairs as repair_records
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
-from store_manager.services.upkeep.repair_alarms import FULL, PAXOS
+from store_manager.maintenance.cluster import counters, management, repairs, replication, statuses
+from store_manager.maintenance.cluster.management import Endpoint
+from store_manager.services.system.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
 from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
 
-    from store_manager.cluster.management import Management
-    from store_manager.cluster.statuses import ClusterStatus, NodeStatus
     from store_manager.database.connections import Database
+    from store_manager.maintenance.cluster.management import Management
+    from store_manager.maintenance.cluster.statuses import ClusterStatus, NodeStatus
     from store_manager.settings import Settings
 
 out = Console(highlight=False, soft_wrap=True)
@@ -272,7 +272,7 @@ def _find_lab_hosts(addresses: list[str]) -> list[str]:
     home = Path(os.environ.get("LAB_HOME") or ".lab")
     for record in sorted(home.glob("*/cluster.json")):
         with suppress(ModuleNotFoundError, StoreError):
-            from store_manager.node.clusters import LocalCluster  # noqa: PLC0415 - it needs the extra `lab`
+            from store_manager.hosting.node.clusters import LocalCluster  # noqa: PLC0415 - it needs the extra `lab`
 
             lab = LocalCluster.load(home, record.parent.name)
             hosts = {node.address: host for node, host in zip(lab.nodes, lab.management_hosts, strict=True)}

@@ -14,13 +14,13 @@ from store_manager.errors import StoreError
 from store_manager.models.batches import PRODUCTS
 from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.catalogue import products
-from store_manager.spreadsheets.layout.kinds import FROM_SUPPLIERS
-from store_manager.spreadsheets.sheets import FOUND, OPEN
+from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS
+from store_manager.services.spreadsheets.sheets import FOUND, OPEN
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from store_manager.spreadsheets.sheets import Item, Sheet
+    from store_manager.services.spreadsheets.sheets import Item, Sheet
 
 _NEW, _LEAVE_OUT = "+", "-"
 _OF_THE_PRODUCT = ("no_such_product", "several_products", "doubtful_product")

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 
 from rich.console import Console
 
-from store_manager.spreadsheets.layout.kinds import FROM_SUPPLIERS, HISTORY, PURCHASES
-from store_manager.spreadsheets.sheets import Line, Sheet, name_rows
+from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS, HISTORY, PURCHASES
+from store_manager.services.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:
     from store_manager.services.batches import runs
-    from store_manager.spreadsheets.surprises import Surprise
+    from store_manager.services.spreadsheets.surprises import Surprise
 
 out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 

@@ -18,8 +18,8 @@ from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff
-from store_manager.services.common import upgrades
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 from store_manager.settings import load
 
 if TYPE_CHECKING:

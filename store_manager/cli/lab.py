@@ -11,15 +11,15 @@ import click
 from rich.console import Console
 from rich.table import Column, Table
 
-from store_manager.cli import signals
-from store_manager.lab import cuts
-from store_manager.lab.clusters import Cluster
-from store_manager.node import clusters, groups
-from store_manager.node.errors import AlreadyRunning, NodeError
-from store_manager.node.nodes import MAX_NODES
+from store_manager.hosting.lab import network_partitions
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node import clusters, run_as_group
+from store_manager.hosting.node.errors import AlreadyRunning, NodeError
+from store_manager.hosting.node.nodes import MAX_NODES
+from store_manager.utils import signals
 
 if TYPE_CHECKING:
-    from store_manager.lab.statuses import NodeStatus
+    from store_manager.hosting.lab.statuses import NodeStatus
 
 console = Console(stderr=True, highlight=False, soft_wrap=True)
 
@@ -192,10 +192,10 @@ def heal(location: _Location) -> None:
 def beside(location: _Location, number: int, command: tuple[str, ...]) -> None:
     """Run a command as if on the machine of a node: after a cut, it does not reach the other side either."""
     node = location.load().node(number)
-    if reason := cuts.missing_requirement():
+    if reason := network_partitions.missing_requirement():
         raise NodeError(f"A command can't be run beside a node here: {reason}.")
     try:
-        groups.exec_in_group(node.gid, list(command))
+        run_as_group.exec_in_group(node.gid, list(command))
     except OSError as error:
         raise NodeError(f"{command[0]} can't be run: {error.strerror}.") from error
 

@@ -1,4 +1,4 @@
-"""`store-manager machines`: options and output. `store_manager.machines` does the work."""
+"""`store-manager machines`: options and output. `store_manager.hosting` does the work."""
 
 from __future__ import annotations
 
@@ -13,13 +13,15 @@ from store_manager import logs
 from store_manager.cli import needing_packages
 from store_manager.database import connections
 from store_manager.errors import StoreError
-from store_manager.machines import first_start, folders, repairs, shop_roots
-from store_manager.machines.addresses import Addresses, parse_host
-from store_manager.machines.errors import DeploymentInvalid
+from store_manager.hosting.compose import first_start, machine_folders
+from store_manager.hosting.errors import DeploymentInvalid
+from store_manager.hosting.network import root_certificate as shop_roots
+from store_manager.hosting.network.addresses import Addresses, parse_host
+from store_manager.maintenance.cluster import repair_schedule
 from store_manager.money import CURRENCIES
 from store_manager.services.shop import regions
 from store_manager.services.shop import shop as shop_settings
-from store_manager.services.upkeep.repair_alarms import FULL
+from store_manager.services.system.repair_alarms import FULL
 from store_manager.settings import load
 from store_manager.settings.declarations import SETTINGS
 
@@ -46,7 +48,7 @@ def invite(replaced: int | None) -> None:
     """
     logs.configure("CRITICAL", "console")
     with needing_packages("machines invite"):
-        from store_manager.cli import invitations  # noqa: PLC0415 - the other commands run without the extra `lab`
+        from store_manager.hosting.setup import invitations  # noqa: PLC0415 - the other commands run without the extra `lab`
     invitations.invite(replaced)
 
 
@@ -82,7 +84,7 @@ def create(
     authority = shop_roots.read(root) if root else shop_roots.create(addresses.shop)
     if not shop_roots.is_limited_to(authority, addresses.shop):
         raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
-    folders.write(output, addresses, authority, settings)
+    machine_folders.write(output, addresses, authority, settings)
     click.echo(f"Copy the contents of each folder in {output} into compose/machine/ on the machine of that address.")
     click.echo("There, run: docker compose up --build --detach")
     click.echo(f"Keep {output} safe: it has the passwords, and you need it to replace a machine.")
@@ -132,9 +134,9 @@ def repair(*, survivors: bool) -> None:
     logs.configure("CRITICAL", "console")
     with closing(connections.connect(settings := load())) as database:
         if survivors:
-            repairs.repair_survivors(database, settings)
+            repair_schedule.repair_survivors(database, settings)
         else:
-            repairs.repair(database, settings, FULL)
+            repair_schedule.repair(database, settings, FULL)
     click.echo("The repair is complete.")
 
 
@@ -147,8 +149,8 @@ def schedule_repairs() -> None:
         try:
             with closing(connections.connect(settings)) as database:
                 shop_settings.read()
-                if kind := repairs.find_due(regions.timezone_of(settings)):
-                    repairs.repair(database, settings, kind)
+                if kind := repair_schedule.find_due(regions.timezone_of(settings)):
+                    repair_schedule.repair(database, settings, kind)
                     click.echo(f"The {kind} repair is complete.")
         except StoreError as error:
             click.echo(f"No repair now, next attempt in {REPAIR_CHECK_S} s: {error.message}", err=True)

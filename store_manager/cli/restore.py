@@ -1,69 +1,21 @@
-"""`store-manager restore`, and what `run --restore` shares with it: options and output."""
+"""`store-manager restore`: options and help. `store_manager.maintenance.backups.restore_dialog` does the work."""
 
 from __future__ import annotations
 
-import sys
-from contextlib import closing
-from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import logs
-from store_manager.backups import encryption, fetching, restoring, saving
-from store_manager.backups.errors import SecretKeyUnusable
-from store_manager.backups.files import OpenBackup
-from store_manager.cli.progress import showing_rows
-from store_manager.database import connections
-from store_manager.services.common import upgrades
-from store_manager.services.upkeep import finishing_upgrades
-from store_manager.settings import load
-from store_manager.setup.questions import Questions
+from store_manager.maintenance.backups import restore_dialog
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-    from contextlib import AbstractContextManager
-
-    from store_manager.settings import Settings
-
-Command = TypeVar("Command", bound="Callable[..., Any]")
-
-MAX_SHOWN = 20
-MAX_KEY_BYTES = 100_000
-
-_OPTIONS = (
-    click.option(
-        "--key",
-        type=click.Path(exists=True, dir_okay=False, path_type=Path),
-        help="The file with the secret key of an encrypted backup. Without it, a terminal asks for the key.",
-    ),
-    click.option(
-        "--keep-keys", is_flag=True, help="Leave the backup's keys, devices and PINs valid, also those revoked since."
-    ),
-    click.option(
-        "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
-    ),
-    click.option(
-        "--skip",
-        multiple=True,
-        metavar="NAME",
-        help="Leave out what no Model declares any more, such as table:ratings.",
-    ),
-)
-
-
-def restore_options(command: Command) -> Command:
-    """Give a command the options of a restore."""
-    for option in reversed(_OPTIONS):
-        command = option(command)
-    return command
+    from pathlib import Path
 
 
 @click.command()
 @click.argument("address", metavar="FILE")
 @click.option("--yes", is_flag=True, help="Do not ask before writing.")
-@restore_options
+@restore_dialog.restore_options
 def restore(
     address: str, key: Path | None, confirm: tuple[str, ...], skip: tuple[str, ...], *, yes: bool, keep_keys: bool
 ) -> None:
@@ -73,85 +25,4 @@ def restore(
 
     All access keys, devices and PINs are revoked, because the backup can't know which ones were revoked after it.
     """
-    logs.configure("ERROR", "console")
-    settings = saving.with_long_timeouts(load())
-    with fetch(address, settings, key) as backup, closing(connections.connect(settings)) as database:
-        planned = restoring.Restore(database, settings, backup, skip, confirmed=confirm)
-        describe_backup(planned)
-        if not yes:
-            hosts = ", ".join(settings.cassandra_hosts)
-            click.confirm(f"Restore it into keyspace {settings.cassandra_keyspace} on {hosts}?", abort=True)
-        carry_out(planned, settings, confirm, skip, keep_keys=keep_keys)
-        if upgrades.list_unfinished():
-            click.echo(finishing_upgrades.REMINDER)
-
-
-def fetch(address: str, settings: Settings, key: Path | None) -> AbstractContextManager[OpenBackup]:
-    """Open the backup of an address. If it is encrypted and there is no key file, ask for the key."""
-    return fetching.fetch(address, settings, partial(read_key, key))
-
-
-def read_key(key: Path | None) -> bytes:
-    """Return the content of the key file, or else what is typed on the terminal."""
-    if key is not None:
-        with key.open("rb") as file:
-            return file.read(MAX_KEY_BYTES)
-    if not sys.stdin.isatty():
-        raise SecretKeyUnusable("The backup is encrypted. Name the file with its secret key: --key FILE")
-    return ask_for_key()
-
-
-def ask_for_key() -> bytes:
-    """Ask until a secret key is typed. The terminal shows it, because nobody types 74 characters unseen."""
-
-    def check(typed: str) -> str:
-        return str(encryption.parse_secret_keys("".join(typed.split()).encode())[0])
-
-    return Questions(is_asking=True).text("The backup's secret key", parse=check).encode()
-
-
-def describe_backup(planned: restoring.Restore) -> None:
-    """Print which backup is about to be restored."""
-    content = f"{planned.manifest.rows:,} rows of keyspace {planned.manifest.keyspace}"
-    click.echo(f"{planned.backup}: {content} from {_began(planned)}, verified")
-    if isinstance(planned.backup, OpenBackup) and (later := planned.backup.later_increment):
-        click.echo(f"This is not the latest state. To get the later sales too, restore {later}")
-
-
-def _began(planned: restoring.Restore) -> str:
-    return f"{planned.manifest.began_at[:19].replace('T', ' ')} UTC"
-
-
-def carry_out(
-    planned: restoring.Restore, settings: Settings, confirm: tuple[str, ...], skip: tuple[str, ...], *, keep_keys: bool
-) -> None:
-    """Restore, and print what the operator has to do next. Raises `ClickException` if the audit finds errors."""
-    with showing_rows() as report:
-        restored = planned.run(report, keep_keys=keep_keys, confirmed=confirm)
-    began = _began(planned)
-    click.echo(f"Restored into keyspace {settings.cassandra_keyspace}. Audit: {len(restored.wrong):,} wrong")
-    if skip:
-        click.echo(f"These were left out: {', '.join(skip)}")
-    names = ", ".join(sorted({f"{key.name} ({key.role or 'device'})" for key in restored.keys}))
-    is_shop = bool(settings.store_address)  # its start shows a link for the owner
-    if names and keep_keys:
-        click.echo(f"These access keys are valid, even if they were revoked after {began}: {names}")
-    elif names:
-        how = "in the back office, under Staff and devices" if is_shop else "with `store-manager keys create`"
-        click.echo(f"These access keys were revoked: {names}. Create new ones {how}")
-    people = ", ".join(f"{member.name} ({member.role})" for member in restored.staff)
-    if people and keep_keys:
-        click.echo(f"These people have their PINs and recovery codes of {began}, even if they have left: {people}")
-    elif people:
-        how = "the QR code that the store shows when it starts" if is_shop else "`store-manager keys link`"
-        click.echo(f"These people have no PIN now: {people}. Sign in by {how}, and set new ones")
-    click.echo("E-mail is paused. Unless this is a trial, an owner resumes it in the back office, under E-mail")
-    click.echo("Sign in at each till, then apply the tills' records in the back office, under After a restore")
-    click.echo(f"Enter all other changes since {began} again, and delete the customers who were deleted since")
-    click.echo("Invoices and credit notes that were issued since are lost: keep your own copies")
-    for finding in restored.wrong[:MAX_SHOWN]:
-        click.echo(f"{finding.code} {finding.where}: {finding.what}", err=True)
-    if restored.wrong:
-        raise click.ClickException(
-            "The store is restored, but the audit found errors. `store-manager audit` lists them"
-        )
+    restore_dialog.restore(address=address, key=key, confirm=confirm, skip=skip, yes=yes, keep_keys=keep_keys)

@@ -1,54 +1,18 @@
-"""`store-manager run`: the whole store on this machine, on Cassandra nodes of its own."""
+"""`store-manager run`: options and help. `store_manager.hosting.run.startup` does the work."""
 
 from __future__ import annotations
 
-import os
-import sys
-import threading
-import time
-from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import logs, readiness
-from store_manager.backups import files, restoring, saving
-from store_manager.backups.errors import KeyspaceInUse
-from store_manager.cli import outages, own_audits, own_backups, own_clocks, own_machines, own_nodes, restore, signals
-from store_manager.cli.progress import console, showing_steps
-from store_manager.cluster import replication
-from store_manager.database import connections
-from store_manager.members import memberships
-from store_manager.node import owners
-from store_manager.node.errors import MachineStopped
-from store_manager.node.nodes import MAX_NODES
-from store_manager.samples import first_start
-from store_manager.schema import advice
-from store_manager.schema.errors import MigrationChanged, NodeAway
-from store_manager.schema.runner import SyncOptions
-from store_manager.schema.syncs import describe_progress, sync
-from store_manager.server import main as server
-from store_manager.services.common import upgrades
-from store_manager.services.indexes import legacy_search
-from store_manager.services.shop import regions
-from store_manager.services.upkeep import alarm_mails, currency_changes, finishing_upgrades
-from store_manager.settings import Settings, load
-from store_manager.settings.replication import replication_warnings
-from store_manager.setup import codes, owner_links, serving, sheets, switches, units
+from store_manager.hosting.node.nodes import MAX_NODES
+from store_manager.hosting.run import startup
+from store_manager.maintenance.backups import restore_dialog
+from store_manager.utils import signals
 
 if TYPE_CHECKING:
     from pathlib import Path
-
-    from store_manager.backups.targets import Target
-    from store_manager.database.connections import Database
-    from store_manager.members.keepers import Keeper
-    from store_manager.timekeeping.watching import Watch
-
-IS_RESTORED = "LAB_IS_RESTORED"
-"""With this variable, the restart after an upgrade does not repeat --restore."""
-
-SLOW_START_S = 60.0
-POLL_S, SLOW_POLL_S = 0.2, 2.0
 
 
 @click.command()
@@ -65,7 +29,7 @@ POLL_S, SLOW_POLL_S = 0.2, 2.0
     metavar="FILE",
     help="Start a new shop from this backup, or from the newest one of a folder or s3://BUCKET/FOLDER.",
 )
-@restore.restore_options
+@restore_dialog.restore_options
 @signals.exiting()
 def run(
     nodes: int,
@@ -88,200 +52,13 @@ def run(
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
     and errors, unless LOG_LEVEL is set.
     """
-    _check_restore(address, has_options=bool(key or skip or keep_keys))
-    address = None if os.environ.get(IS_RESTORED) else address
-    if die_with_parent:
-        owners.die_with_parent(os.getppid())
-    owners.hang_up_with_terminal()
-    is_on_terminal = sys.stderr.isatty()
-    settings = load(log_format="console", log_level="WARNING") if is_on_terminal else load()
-    # These can fail, so they come before the nodes, which take long to start.
-    settings.check_certificate()
-    server.find_address(settings.http_host, settings.http_port)
-    backup_target = own_backups.find_target(settings)
-    with ExitStack() as stack, ExitStack() as fetched:
-        watch = stack.enter_context(own_clocks.watched(settings, nodes))
-        keeper = stack.enter_context(own_machines.keeping(settings, nodes, watch))
-        settings = stack.enter_context(serving.on_network(settings, keeper))
-        stack.enter_context(alarm_mails.mailing(settings))
-        backup = fetched.enter_context(restore.fetch(address, settings, key)) if address else None
-        if backup:
-            files.verify(backup)
-        elif own_nodes.are_used():
-            _mention_other_shops(nodes)
-        stand_in = outages.StandIn(settings)
-
-        def run_store() -> None:
-            nonlocal backup, upgrade_backup
-            if not (backup or keeper):
-                own_nodes.require_same_shop(settings, nodes)
-            with own_machines.running(keeper, settings) if keeper else own_nodes.running(settings, nodes) as own:
-                if backup:
-                    restore_shop(own, nodes, backup, confirm, skip, keep_keys=keep_keys)
-                    fetched.close()
-                    switches.restart_variables[IS_RESTORED] = "1"
-                    backup, upgrade_backup = None, False
-                _serve(own, nodes, confirm, backup_target, stand_in, watch, keeper, upgrade_backup=upgrade_backup)
-
-        if settings.store_address and not backup:
-            stand_in.keep_trying(lambda: own_clocks.run_guarded(watch, settings, run_store))
-        else:
-            own_clocks.run_guarded(watch, settings, run_store)
-
-
-def _check_restore(address: str | None, *, has_options: bool) -> None:
-    if address is not None and not address.strip():
-        raise click.BadParameter("is empty", param_hint="--restore")
-    if not address and has_options:
-        raise click.UsageError("--key, --keep-keys and --skip need --restore.")
-    if address and own_nodes.are_used() and memberships.exists() and not os.environ.get(IS_RESTORED):
-        raise click.UsageError("This machine is one of several. Use `store-manager setup --restore`.")
-
-
-def _serve(
-    settings: Settings,
-    nodes: int,
-    confirm: tuple[str, ...],
-    backup_target: Target | None,
-    stand_in: outages.StandIn,
-    watch: Watch | None,
-    keeper: Keeper | None,
-    *,
-    upgrade_backup: bool,
-) -> None:
-    """Prepare the store on its running nodes, and serve until it ends."""
-    logs.configure("ERROR" if settings.log_level == "ERROR" else "WARNING", settings.log_format)
-    if own_nodes.are_used() and nodes == 1:  # nobody chose that factor, and `_announce` says what it means
-        logs.muted_warnings.update(replication_warnings(settings, nodes))
-    try:
-        if upgrade_backup:
-            own_backups.save_before_upgrade(settings, confirm)
-        _prepare(settings, confirm)
-    except (MigrationChanged, NodeAway) as error:
-        if not memberships.is_shared():
-            raise
-        if isinstance(error, NodeAway):
-            raise MachineStopped("This version has to change the shop's tables, which needs all machines.") from error
-        click.echo(f"This machine serves without changing the shop's tables. {error.message}", err=True)
-    own_clocks.heal(watch, settings)
-    if sys.stderr.isatty():
-        logs.muted_warnings.add("database_warning")  # each worker would repeat them when it connects
-    link = owner_links.create_if_needed(settings) if _may_show_link(settings) else None
-    if settings.store_address and own_nodes.are_used():
-        own_nodes.remember_shop(nodes, settings.store_address)
-    stand_in.make_way()
-    own_watch = watch if memberships.has_only_node() else None  # else the sales of a wrong time may be the others'
-    threading.Thread(target=_announce, args=(settings, link), daemon=True).start()
-    with own_backups.scheduled(settings, backup_target), own_audits.scheduled(settings, own_watch, keeper):
-        server.serve(settings)
-
-
-def _may_show_link(settings: Settings) -> bool:
-    # A desktop's terminal may have systemd's INVOCATION_ID, too.
-    is_unattended = os.environ.get(units.NO_LINK) or (os.environ.get("INVOCATION_ID") and not sys.stderr.isatty())
-    return bool(settings.http_tls_cert) and not settings.is_local and not is_unattended
-
-
-def _mention_other_shops(nodes: int) -> None:
-    for other in own_nodes.list_shops():
-        if other != nodes:
-            click.echo(
-                f"Another shop, a {other}-node one, is in {own_nodes.find_home()}/store-{other}. "
-                f"This one has its own data. To move that shop here, back it up, then use `store-manager run --nodes "
-                f"{nodes} --restore FILE --keep-keys`.",
-                err=True,
-            )
-
-
-def restore_shop(
-    settings: Settings,
-    nodes: int,
-    backup: files.OpenBackup,
-    confirm: tuple[str, ...],
-    skip: tuple[str, ...],
-    *,
-    keep_keys: bool,
-) -> None:
-    """Restore a backup, unless there is a shop already."""
-    logs.configure("ERROR", settings.log_format)  # the nodes would warn of each large batch
-    settings = saving.with_long_timeouts(settings)
-    with closing(connections.connect(settings)) as database:
-        try:
-            planned = restoring.Restore(
-                database, settings, backup, skip, servers_stopped=own_nodes.are_used(), confirmed=confirm
-            )
-        except KeyspaceInUse as error:
-            if not own_nodes.are_used():
-                raise
-            raise KeyspaceInUse(
-                f"{own_nodes.find_cluster(nodes).directory} has a shop already, so nothing was restored. Start it "
-                "without --restore, or rename that folder first"
-            ) from error
-        restore.describe_backup(planned)
-        restore.carry_out(planned, settings, confirm, skip, keep_keys=keep_keys)
-        _replicate_system_keyspaces(database, settings)
-
-
-def _replicate_system_keyspaces(database: Database, settings: Settings) -> None:
-    if own_nodes.are_used() and len(settings.cassandra_hosts) > 1:
-        with showing_steps("Replication of Cassandra's own keyspaces"):
-            replication.apply(database, replication.plan(database, settings.cassandra_keyspace))
-
-
-def _prepare(settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
-    """Sync the schema with the Models; a new shop on own nodes gets the sample data, unless `setup` made it."""
-    with closing(connections.connect(settings)) as database:
-        with showing_steps("Schema") as report:
-            synced = sync(
-                database,
-                settings,
-                # The server of own nodes starts later.
-                options=SyncOptions(confirmed=confirmed, servers_stopped=own_nodes.are_all()),
-                on_progress=lambda progress: report(f"Schema: {describe_progress(progress)}"),
-            )
-        if not synced.was_empty:
-            for step in advice.look_for_values(database, synced.left):
-                if step.advice and step.has_values is not False:
-                    click.echo(" ".join([f"No Model declares {step.destroys}.", *step.advice]), err=True)
-            _finish_upgrade()
-            return
-        if not own_nodes.are_used() and not settings.store_address:
-            console.print("The store is empty. `store-manager sample` loads sample data.")
-            return
-        _replicate_system_keyspaces(database, settings)
-        if settings.store_address:
-            return
-        database.prepare()
-        currency_changes.prepare(settings)
-        with showing_steps("Sample") as report:
-            for line in first_start.load(regions.currency_of(settings)):
-                report(f"Sample: {line}")
-
-
-def _finish_upgrade() -> None:
-    if upgrades.read():
-        return
-    if own_nodes.are_all():  # these nodes have no other server, so no old one
-        legacy_search.catch_up()
-        finishing_upgrades.finish()
-    elif not own_nodes.are_used():  # else the leading machine finishes it, when all have upgraded
-        console.print(finishing_upgrades.REMINDER)
-
-
-def _announce(settings: Settings, link: str | None) -> None:
-    """Print the store's address as soon as it is ready, and the owner's link if there is one."""
-    url, started_s, is_slow = owner_links.find_url(settings), time.monotonic(), False
-    while not readiness.is_ready(settings):
-        if not is_slow and time.monotonic() - started_s >= SLOW_START_S:
-            is_slow = True
-            console.print(f"The store is still starting. {url}/readyz says what it waits for.", soft_wrap=True)
-        time.sleep(SLOW_POLL_S if is_slow else POLL_S)
-    console.print(f"The store is ready: [bold]{url}/[/bold]   (Ctrl-C stops it)", soft_wrap=True)
-    if own_nodes.are_all() and not settings.backup_to:
-        console.print("This machine has the only copy of the data.")
-    if sheets.PATH.exists() and not os.environ.get(units.NO_LINK):  # else `setup` says so
-        console.print(f"{sheets.PATH} has the backup's secret key. Print it, then delete it.")
-    if link:
-        codes.show(settings, link)
-    elif settings.store_address:
-        console.print(f"A new device begins at {settings.first_page_url}", soft_wrap=True)
+    startup.run(
+        nodes=nodes,
+        address=address,
+        key=key,
+        confirm=confirm,
+        skip=skip,
+        die_with_parent=die_with_parent,
+        upgrade_backup=upgrade_backup,
+        keep_keys=keep_keys,
+    )

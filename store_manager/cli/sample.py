@@ -8,8 +8,8 @@ import click
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.samples import first_start, full_shop
 from store_manager.services.indexes import legacy_search
+from store_manager.services.samples import first_start, full_shop
 from store_manager.services.shop import regions
 from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load

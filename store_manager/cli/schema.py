@@ -18,7 +18,7 @@ from rich.table import Table
 from rich.text import Text
 
 from store_manager import logs
-from store_manager.cli import checking, signals
+from store_manager.cli import checking
 from store_manager.database.connections import connect, open_database
 from store_manager.schema import advice, fills, locks, migrations, own_tables
 from store_manager.schema.comparisons import list_statements, plan
@@ -28,6 +28,7 @@ from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.steps import Plan, Safety
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.settings import load
+from store_manager.utils import signals
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import click
 
-from store_manager.cli import signals
-from store_manager.server import main as server
+from store_manager.hosting.server import main as server
 from store_manager.settings import load
+from store_manager.utils import signals
 
 
 @click.command()

@@ -1,4 +1,4 @@
-"""`store-manager import` and `export`: options, progress and output. `store_manager.spreadsheets` reads and writes."""
+"""`store-manager import` and `export`: options, progress and output. `services.spreadsheets` reads and writes."""
 
 from __future__ import annotations
 
@@ -33,32 +33,33 @@ from store_manager.money import decimal_places
 from store_manager.services.batches import runs
 from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
 from store_manager.services.catalogue import packs, products, supplier_matches
-from store_manager.services.common import texts
 from store_manager.services.customers import users
 from store_manager.services.indexes import legacy_search
 from store_manager.services.shop import locations, regions, shop
+from store_manager.services.spreadsheets import corrections, imports, reading, surprises, writing
+from store_manager.services.spreadsheets.formats.encodings import ENCODINGS
+from store_manager.services.spreadsheets.layout import own_exports
+from store_manager.services.spreadsheets.layout.fields import FIELDS
+from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS, PACK_FIELDS
+from store_manager.services.spreadsheets.numbers import DECIMAL_SIGNS
+from store_manager.services.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
+from store_manager.services.spreadsheets.sheets import Spool
 from store_manager.services.stock import stock_lists
-from store_manager.services.upkeep import backup_records, currency_changes
+from store_manager.services.system import backup_records
+from store_manager.services.text import normalization
+from store_manager.services.upkeep import currency_changes
 from store_manager.settings import load
-from store_manager.spreadsheets import corrections, imports, reading, surprises, writing
-from store_manager.spreadsheets.formats.encodings import ENCODINGS
-from store_manager.spreadsheets.layout import own_exports
-from store_manager.spreadsheets.layout.fields import FIELDS
-from store_manager.spreadsheets.layout.kinds import COSTS, DELIVERY, KINDS, PACK_FIELDS
-from store_manager.spreadsheets.numbers import DECIMAL_SIGNS
-from store_manager.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
-from store_manager.spreadsheets.sheets import Spool
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
     from typing import BinaryIO
 
     from store_manager.services.batches.runs import Batch
-    from store_manager.services.common.pages import Page, T
+    from store_manager.services.requests.paging import Page, T
+    from store_manager.services.spreadsheets.imports import Plan
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
+    from store_manager.services.spreadsheets.writing import Value
     from store_manager.settings import Settings
-    from store_manager.spreadsheets.imports import Plan
-    from store_manager.spreadsheets.sheets import Line, Sheet
-    from store_manager.spreadsheets.writing import Value
 
 SHOWN = 20
 """How many rows of each kind are shown without `--all`."""
@@ -514,7 +515,7 @@ def _export_sales(folder: str) -> None:
         raise CommandMissing(
             "`export sales` needs DuckDB, which this installation lacks: install store-manager[parquet]"
         )
-    from store_manager.spreadsheets import sales_folders  # noqa: PLC0415 - it needs the extra
+    from store_manager.services.spreadsheets import sales_folders  # noqa: PLC0415 - it needs the extra
 
     settings, counts = load(), Counter[str]()
     with _connected(settings):
@@ -586,13 +587,13 @@ def _read_customers() -> Iterator[list[Value]]:
 
 
 def _by_sku(row: list[Value]) -> str:
-    return texts.identity_of(str(row[0]))
+    return normalization.identity_of(str(row[0]))
 
 
 _SOURCES: dict[str, tuple[Callable[[], Iterator[list[Value]]], Callable[[list[Value]], str]]] = {
     "products": (_read_products, _by_sku),
     "stock": (_read_stock, _by_sku),
     "prices": (_read_prices, _by_sku),
-    "customers": (_read_customers, lambda row: texts.identity_of_email(str(row[1]))),
+    "customers": (_read_customers, lambda row: normalization.identity_of_email(str(row[1]))),
 }
 """Where the rows come from, and by what they are sorted."""

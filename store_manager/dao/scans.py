@@ -34,7 +34,7 @@ from store_manager.models.stocks import (
     StockOperation,
     StockRow,
 )
-from store_manager.tokens import RING_SIZE
+from store_manager.utils.token_ring import RING_SIZE
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

@@ -22,8 +22,8 @@ from store_manager.models.access_keys import DEVICE, KEY, SESSION
 from store_manager.models.locations import ALL
 from store_manager.services.access import callers
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
-from store_manager.services.common import alarms, upgrades
 from store_manager.services.shop import locations
+from store_manager.services.system import alarms, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping

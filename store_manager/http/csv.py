@@ -1,6 +1,6 @@
 """Lists and reports as tables in CSV, made from the same representations as the JSON.
 
-Text that a spreadsheet program would change is written as `store_manager.spreadsheets.formats.escapes` says.
+Text that a spreadsheet program would change is written as `store_manager.services.spreadsheets.formats.escapes` says.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from store_manager.database import context
 from store_manager.http.column_types import MapField
 from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.pagination import MAX_ENTRIES, NEXT, PROGRESS
-from store_manager.spreadsheets.formats.escapes import escape
+from store_manager.services.spreadsheets.formats.escapes import escape
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

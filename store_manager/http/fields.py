@@ -18,7 +18,7 @@ from uuid import UUID
 from flask_restx import fields
 
 from store_manager.models.exposure import EXAMPLE_ID
-from store_manager.services.common import barcodes, texts
+from store_manager.services.text import barcodes, normalization
 
 Convert = Callable[[Any], Any]
 
@@ -147,9 +147,9 @@ class TextField(ColumnField):
     expects = "text"
 
     _CLEAN: ClassVar[dict[str, Callable[[str], str]]] = {
-        "email": texts.clean_email,
+        "email": normalization.clean_email,
         "barcode": barcodes.read_one,
-        "code": texts.trim,
+        "code": normalization.trim,
     }
     _FORMS: ClassVar[dict[str, tuple[re.Pattern[str], str]]] = {
         "email": (re.compile(r"[^@\s<>]+@[^@\s<>]+\.[^@\s.<>]+"), "an e-mail address such as jd@example.ca"),

@@ -16,15 +16,15 @@ from typing import TYPE_CHECKING, Any
 
 import structlog
 
-from store_manager import logs, metrics
+from store_manager import logs
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
-from store_manager.http import masks, origins, problems, proxies, rates
+from store_manager.http import masks, metrics, origins, problems, proxies, rates
 from store_manager.http.fields import DECIMAL_PLACES
+from store_manager.http.metrics import UNKNOWN
 from store_manager.http.operations import ATTEMPTS, COORDINATOR, KEY, REPLAYED, STALE
 from store_manager.http.origins import REQUEST_ID
 from store_manager.http.requests import LEVEL_HEADER
-from store_manager.metrics import UNKNOWN
 from store_manager.money import decimal_places
 from store_manager.services.shop import regions
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
     from flask import Flask, Request
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.settings import Settings
 
 Headers = list[tuple[str, str]]

@@ -57,7 +57,7 @@ from store_manager.http.representations import MAX_ERRORS, Input, Query, Represe
 from store_manager.models.exposure import EXAMPLE_ID, EXAMPLE_USER_ID
 from store_manager.models.orders import Order
 from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, OWNER, names_with
-from store_manager.services.common import outcomes, pacing, till_notes
+from store_manager.services.requests import outcomes, throttling, till_notes
 
 if TYPE_CHECKING:
     from werkzeug.datastructures import Headers
@@ -263,7 +263,7 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
 
 
 def _write(handler: Handler, resource: StoreResource, arguments: dict[str, Any]) -> Response:
-    with pacing.writing(), outcomes.deciding():
+    with throttling.writing(), outcomes.deciding():
         return handler(resource, **arguments)
 
 

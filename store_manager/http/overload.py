@@ -11,8 +11,7 @@ from typing import TYPE_CHECKING, Any
 import orjson
 import structlog
 
-from store_manager import metrics
-from store_manager.http import origins
+from store_manager.http import metrics, origins
 from store_manager.http.problems import MEDIA_TYPE, PROBLEM_TYPES
 
 if TYPE_CHECKING:

@@ -23,9 +23,9 @@ from store_manager.http.fields import IdField, make_printable
 from store_manager.http.problems import BodyIncomplete, BodySizeError, HttpError, MediaTypeError
 from store_manager.http.representations import MAX_ERRORS, MAX_NAME_LENGTH
 from store_manager.services.access import callers
-from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id, owner_of
-from store_manager.services.common.versions import ABSENT, EXISTING, UNKNOWN_VERSION
 from store_manager.services.orders.numbers import read_number
+from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id, owner_of
+from store_manager.services.requests.optimistic_locking import ABSENT, EXISTING, UNKNOWN_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from flask import after_this_request
 
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, WrongStore
-from store_manager.services.common import identity
+from store_manager.services.system import store_id as identity
 
 if TYPE_CHECKING:
     from flask import Response

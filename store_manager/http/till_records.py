@@ -11,7 +11,8 @@ from flask import after_this_request, request
 
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE
-from store_manager.services.common import till_notes, upgrades
+from store_manager.services.requests import till_notes
+from store_manager.services.system import upgrades
 from store_manager.services.till_records import records
 
 if TYPE_CHECKING:

@@ -25,7 +25,7 @@ class Claim(StoreModel):
     """
 
     __table_name__ = "claims"
-    __written_by__ = "store_manager.services.unique.claims"
+    __written_by__ = "store_manager.services.unique_values.claims"
 
     kind = columns.Text(partition_key=True)
     value = columns.Text(partition_key=True)

@@ -66,7 +66,7 @@ class ConsignmentRow(VersionedModel):
     """
 
     __table_name__ = "consignments"
-    __written_by__ = "store_manager.services.consignments.steps"
+    __written_by__ = "store_manager.services.purchasing.steps"
 
     consignment_id = hidden(columns.UUID(partition_key=True))
     step = shown(columns.SmallInt(primary_key=True), "The step's number, from 1", example=2)

@@ -14,7 +14,7 @@ class Lease(StoreModel):
     """
 
     __table_name__ = "leases"
-    __written_by__ = "store_manager.services.common.leases"
+    __written_by__ = "store_manager.services.system.leases"
 
     name = columns.Text(partition_key=True)
     holder = columns.UUID()

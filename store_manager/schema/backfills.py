@@ -22,7 +22,7 @@ from store_manager.database.statements import Statement
 from store_manager.errors import OutcomeUnknown
 from store_manager.schema.errors import TRANSIENT_ERRORS, MigrationFailed, MigrationInvalid
 from store_manager.schema.runner import BackfillProgress
-from store_manager.tokens import FIRST_TOKEN, RING_SIZE
+from store_manager.utils.token_ring import FIRST_TOKEN, RING_SIZE
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -22,7 +22,7 @@ from store_manager.schema.backfills import Backfill, Change, Create, Put, change
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, shape_of_table
-from store_manager.services.common.texts import identity_of, identity_of_category, identity_of_email
+from store_manager.services.text.normalization import identity_of, identity_of_category, identity_of_email
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:

@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.support.clerks import booked, open_counter, scan
-from tests.support.fingers import Finger
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, open_counter, scan
+from tests.support.browser.touch import Finger
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture

@@ -5,15 +5,15 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import metadata
 from store_manager.services.access import keys
-from store_manager.services.common import restores
+from store_manager.services.system import restores
 from store_manager.services.till_records import uploads
-from tests.support.browsers import HEADLESS_SHELL, start_chrome
-from tests.support.clerks import booked, open_counter
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
-from tests.support.till_days import sell, sell_card, take_back
-from tests.support.tills import configured_shop
-from tests.support.visitors import Visitor
+from tests.support.browser.browsers import HEADLESS_SHELL, start_chrome
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_days import sell, sell_card, take_back
+from tests.support.browser.till_driver import booked, open_counter
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
 

@@ -1,7 +1,7 @@
 """The owner learns of a failed backup and of a full disk, and downloads a backup."""
 
 from store_manager.errors import BackupFailed
-from store_manager.services.upkeep import backup_downloads, backup_records, disks
+from store_manager.services.system import backup_downloads, backup_records, disks
 from tests.support.waiting import until
 
 

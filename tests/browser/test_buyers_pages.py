@@ -6,8 +6,8 @@ from datetime import datetime, timedelta
 from store_manager import clocks
 from store_manager.errors import ReportNotReady
 from store_manager.services.reports import last_year
-from tests.support.order_pages import save_file
-from tests.support.times import at
+from tests.support.browser.order_pages import save_file
+from tests.support.plugins.times import at
 
 
 def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(page, site, seller, tmp_path, monkeypatch):

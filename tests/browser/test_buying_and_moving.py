@@ -3,7 +3,7 @@
 import pytest
 from selenium.webdriver import Keys
 
-from tests.support.sites import unique_word
+from tests.support.browser.sites import unique_word
 
 
 def scan(page, *products):

@@ -1,8 +1,8 @@
 """A chain's files in a real browser: missing locations, and purchase orders in two files."""
 
-from tests.support.import_pages import CONFIRM, on_hand, preview, send
-from tests.support.locations import remove_locations
-from tests.support.sites import unique_word
+from tests.support.browser.import_pages import CONFIRM, on_hand, preview, send
+from tests.support.browser.sites import unique_word
+from tests.support.shop.locations import remove_locations
 
 
 def test_the_owner_creates_the_locations_of_a_file_and_imports_their_stock(page, site, tmp_path, request):

@@ -10,13 +10,13 @@ from store_manager import clocks
 from store_manager.errors import ReportNotReady
 from store_manager.services.access import keys
 from store_manager.services.catalogue import products, sample_products
-from store_manager.services.common.pages import Page
 from store_manager.services.indexes import sales_sums
 from store_manager.services.reports import breakdowns
-from tests.support import shops
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
-from tests.support.times import at, zone_at_noon
+from store_manager.services.requests.paging import Page
+from tests.support.browser.sites import unique_word
+from tests.support.plugins.times import at, zone_at_noon
+from tests.support.shop import shops
+from tests.support.shop.tills import configured_shop
 
 CARD = [{"method": "CARD"}]
 

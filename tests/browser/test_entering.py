@@ -3,9 +3,9 @@
 from selenium.webdriver import Keys
 
 from store_manager import clocks
-from tests.support.clerks import booked, choose_more, open_counter, pay, scan, stock_of, total_is
-from tests.support.sites import unique_word
-from tests.support.staff import Team, reopen
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan, stock_of, total_is
+from tests.support.shop.staff import Team, reopen
 
 
 def type_then_scan(page, typed, code):

@@ -8,11 +8,11 @@ import pytest
 from selenium.webdriver import Keys
 
 from store_manager.services.printers import escpos
-from tests.support.cameras import photograph
-from tests.support.clerks import booked, choose_more, items, open_counter, pay, scan, total_is
-from tests.support.printers import PULSE, printer_of, text_of
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from tests.support.browser.cameras import photograph
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, choose_more, items, open_counter, pay, scan, total_is
+from tests.support.servers.printers import PULSE, printer_of, text_of
+from tests.support.shop.tills import configured_shop
 
 SOLD = "Paid and handed over"
 PORTS = """

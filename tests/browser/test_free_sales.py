@@ -1,6 +1,6 @@
 """A sale that costs nothing, in the figures of the day."""
 
-from tests.support.order_pages import items_of
+from tests.support.browser.order_pages import items_of
 
 
 def test_a_sale_that_costs_nothing_adds_no_payment_method(page, site, seller):

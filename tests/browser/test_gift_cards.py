@@ -6,9 +6,18 @@ from uuid import uuid4
 from selenium.webdriver import Keys
 
 from store_manager.services.money import opening_balances
-from tests.support.clerks import booked, choose_more, items, open_counter, pay, pay_otherwise, scan, total_is
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import (
+    booked,
+    choose_more,
+    items,
+    open_counter,
+    pay,
+    pay_otherwise,
+    scan,
+    total_is,
+)
+from tests.support.shop.staff import PIN, Team, reopen
 
 QUESTION = "Leave without printing the gift card?"
 

@@ -8,9 +8,9 @@ import pytest
 from store_manager import clocks
 from store_manager.http import csv as tables
 from store_manager.services.catalogue import products
-from tests.support.import_pages import CONFIRM, find, on_hand, preview, send
-from tests.support.order_pages import items_of, save_file
-from tests.support.sites import unique_word
+from tests.support.browser.import_pages import CONFIRM, find, on_hand, preview, send
+from tests.support.browser.order_pages import items_of, save_file
+from tests.support.browser.sites import unique_word
 
 
 @pytest.mark.smoke

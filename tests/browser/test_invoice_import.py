@@ -1,9 +1,9 @@
 """A supplier's electronic invoice in *Receive goods*, in a real browser."""
 
 from store_manager import clocks
-from tests.support.import_pages import on_hand, send
-from tests.support.sites import unique_word
-from tests.support.supplier_invoices import Billed, SupplierInvoice
+from tests.support.browser.import_pages import on_hand, send
+from tests.support.browser.sites import unique_word
+from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
 
 
 def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_next_one_adds_its_own(

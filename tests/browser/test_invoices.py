@@ -2,15 +2,15 @@
 
 from selenium.webdriver.common.by import By
 
-from store_manager.samples import pictures
 from store_manager.services.mail.sending import Sender
-from tests.support.clerks import booked, choose_more, open_counter, pay, scan
-from tests.support.fingers import Finger
-from tests.support.invoices import BUYER, GERMAN, IBAN, invoicing_shop
-from tests.support.mail_servers import mail_server, with_settings
-from tests.support.printers import printer_of
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from store_manager.services.samples import pictures
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan
+from tests.support.browser.touch import Finger
+from tests.support.servers.mail_servers import mail_server, with_settings
+from tests.support.servers.printers import printer_of
+from tests.support.shop.invoices import BUYER, GERMAN, IBAN, invoicing_shop
+from tests.support.shop.tills import configured_shop
 
 PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
 

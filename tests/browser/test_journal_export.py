@@ -1,6 +1,6 @@
 """The journal for an accounting program, in the back office."""
 
-from tests.support.order_pages import save_file
+from tests.support.browser.order_pages import save_file
 
 
 def test_the_owner_numbers_the_accounts_and_saves_the_journal_for_xero(page, site, seller, tmp_path):

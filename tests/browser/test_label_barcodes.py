@@ -1,8 +1,8 @@
 """Labels that laser scanners read."""
 
-from store_manager.services.common.barcodes import is_gtin
-from store_manager.spreadsheets.readers.skus import make_sku
-from tests.support.sites import unique_word
+from store_manager.services.spreadsheets.readers.skus import make_sku
+from store_manager.services.text.barcodes import is_gtin
+from tests.support.browser.sites import unique_word
 
 SHAPE = "const image = document.querySelector('.label img'); return image?.naturalWidth / image?.naturalHeight"
 

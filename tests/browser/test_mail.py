@@ -3,12 +3,12 @@
 import pytest
 
 from store_manager.dao import metadata
-from store_manager.services.common import restores
 from store_manager.services.mail.sending import Sender
-from tests.support.clerks import booked, open_counter, pay, scan, total_is
-from tests.support.mail_servers import mail_server, with_settings
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from store_manager.services.system import restores
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, open_counter, pay, scan, total_is
+from tests.support.servers.mail_servers import mail_server, with_settings
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture

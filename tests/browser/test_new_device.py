@@ -9,14 +9,15 @@ from flask import Flask
 from store_manager.app import WEB
 from store_manager.controllers.access import first_page
 from store_manager.dao import metadata
+from store_manager.hosting.network import shop_certificates
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys, staff
-from store_manager.services.common import identity, restores
-from store_manager.setup import certificates
-from tests.support.browsers import served
-from tests.support.clerks import booked, open_counter, orders_of, pay, scan
-from tests.support.staff import OTHER_PIN, PIN, Team, new_browser, reopen
-from tests.support.tills import configured_shop
+from store_manager.services.system import restores
+from store_manager.services.system import store_id as identity
+from tests.support.browser.browsers import served
+from tests.support.browser.till_driver import booked, open_counter, orders_of, pay, scan
+from tests.support.shop.staff import OTHER_PIN, PIN, Team, new_browser, reopen
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture
@@ -64,7 +65,7 @@ def test_the_first_page_needs_no_other_file_and_notices_when_the_store_can_be_re
 @pytest.mark.usefixtures("reopened")
 def test_a_further_device_gets_both_codes_and_the_fingerprint(page, site, settings, tmp_path, monkeypatch):
     set_up = replace(settings, store_address="shop.local", store_certificates=str(tmp_path))
-    root, team = certificates.provide_root(set_up), Team(site.app, browser=new_browser(site.app))
+    root, team = shop_certificates.provide_root(set_up), Team(site.app, browser=new_browser(site.app))
     context = replace(site.app.extensions[EXTENSION], settings=set_up)
     monkeypatch.setitem(site.app.extensions, EXTENSION, context)
     page.sign_in("owner", team.name)

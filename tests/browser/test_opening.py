@@ -6,12 +6,12 @@ import pytest
 
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
-from store_manager.services.common import upgrades
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 from store_manager.services.upkeep import currency_changes
-from tests.support import keyspaces
-from tests.support.fingers import Finger
-from tests.support.staff import PIN, reopen
+from tests.support.browser.touch import Finger
+from tests.support.database import keyspaces
+from tests.support.shop.staff import PIN, reopen
 
 
 @pytest.fixture

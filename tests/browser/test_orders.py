@@ -2,9 +2,9 @@
 
 from selenium.webdriver import Keys
 
-from tests.support.order_pages import items_of, press, printed, scan
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
+from tests.support.browser.order_pages import items_of, press, printed, scan
+from tests.support.browser.sites import unique_word
+from tests.support.shop.staff import PIN, Team, reopen
 
 
 def open_order(page, order, **options):

@@ -5,11 +5,11 @@ from decimal import Decimal
 from selenium.webdriver import Keys
 
 from store_manager.services.access import keys
-from tests.support.clerks import total_is
-from tests.support.order_pages import items_of, printed, scan
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import configured_shop
+from tests.support.browser.order_pages import items_of, printed, scan
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import total_is
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 
 
 def test_an_owner_sees_the_drawer_and_finds_discounts_and_refunds(page, site, seller):

@@ -2,7 +2,7 @@
 
 from datetime import timedelta
 
-from tests.support.order_pages import save_file
+from tests.support.browser.order_pages import save_file
 
 
 def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, site, seller, tmp_path, today, travel):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.sites import unique_barcode, unique_word
+from tests.support.browser.sites import unique_barcode, unique_word
 
 NAMES = "return [...document.querySelectorAll('tbody .named > :is(a, button)')].map((one) => one.innerText)"
 SKIP_PAUSES = "const wait = setTimeout; window.setTimeout = (run, ms) => wait(run, ms <= 2000 ? 0 : ms)"

@@ -7,7 +7,7 @@ import pytest
 from PIL import Image
 from selenium.webdriver import Keys
 
-from tests.support.sites import unique_barcode, unique_word
+from tests.support.browser.sites import unique_barcode, unique_word
 
 
 def url_of(product):

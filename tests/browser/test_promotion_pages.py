@@ -3,9 +3,9 @@
 import pytest
 from selenium.webdriver.common.keys import Keys
 
-from tests.support.locations import chain_of_shops
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop, pick
+from tests.support.browser.sites import unique_word
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.tills import configured_shop, pick
 
 
 @pytest.fixture(autouse=True)

@@ -1,6 +1,6 @@
 """The roll-forward, and the stock in the journal, in the back office."""
 
-from tests.support.order_pages import save_file
+from tests.support.browser.order_pages import save_file
 
 
 def test_a_loss_leads_to_its_movement_and_into_the_journal(page, site, seller, tmp_path):

@@ -1,7 +1,7 @@
 """The settings for scale labels, from the back office to the till."""
 
 from store_manager.services.shop import shop
-from tests.support.clerks import open_counter, scan, total_is
+from tests.support.browser.till_driver import open_counter, scan, total_is
 
 
 def test_an_owner_says_how_the_scale_prints_and_the_counter_reads_its_labels(page, site):

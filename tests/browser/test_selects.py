@@ -1,7 +1,7 @@
 """The selects of the back office show the whole text of what is chosen."""
 
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from tests.support.browser.sites import unique_word
+from tests.support.shop.tills import configured_shop
 
 CUT_OFF = """
 return [...document.querySelectorAll("main select")].filter((one) => one.checkVisibility()).flatMap((one) => {

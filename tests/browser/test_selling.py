@@ -7,8 +7,8 @@ from selenium.webdriver import Keys
 
 from store_manager import clocks
 from store_manager.http import csv as tables
-from tests.support.order_pages import items_of, printed, save_file, save_table
-from tests.support.sites import unique_word
+from tests.support.browser.order_pages import items_of, printed, save_file, save_table
+from tests.support.browser.sites import unique_word
 
 
 def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, seller):

@@ -10,12 +10,12 @@ from store_manager import clocks
 from store_manager.services.access import keys
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
-from tests.support.clerks import booked, choose_more, items, open_counter, pay, scan, total_is
-from tests.support.locations import chain_of_shops
-from tests.support.order_pages import save_table
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
-from tests.support.times import zone_at_noon
+from tests.support.browser.order_pages import save_table
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, choose_more, items, open_counter, pay, scan, total_is
+from tests.support.plugins.times import zone_at_noon
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ from decimal import Decimal
 
 import pytest
 
-from store_manager.services.upkeep import backup_records
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from store_manager.services.system import backup_records
+from tests.support.browser.sites import unique_word
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture(autouse=True)

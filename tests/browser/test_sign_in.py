@@ -6,8 +6,8 @@ import pytest
 from selenium.webdriver import Keys
 
 from store_manager.services.access import staff
-from tests.support.sites import unique_word
-from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
+from tests.support.browser.sites import unique_word
+from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
 
 CODE = r"(?:[0-9A-Z]{4}-){5}[0-9A-Z]{4}"
 

@@ -5,8 +5,8 @@ from datetime import timedelta
 from selenium.webdriver import Keys
 
 from store_manager import clocks
-from tests.support.import_pages import on_hand
-from tests.support.sites import unique_barcode
+from tests.support.browser.import_pages import on_hand
+from tests.support.browser.sites import unique_barcode
 
 
 def scan(page, *codes):

@@ -1,7 +1,7 @@
 """A supplier's files in a real browser: the page asks what a price means, and leads with what surprises."""
 
-from tests.support.import_pages import CONFIRM, find, on_hand, preview, send
-from tests.support.sites import unique_word
+from tests.support.browser.import_pages import CONFIRM, find, on_hand, preview, send
+from tests.support.browser.sites import unique_word
 
 
 def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(page, site, tmp_path):

@@ -6,7 +6,9 @@ from uuid import uuid4
 import pytest
 from selenium.webdriver import ActionChains, Keys
 
-from tests.support.clerks import (
+from tests.support.browser.order_pages import printed
+from tests.support.browser.sites import unique_barcode, unique_word
+from tests.support.browser.till_driver import (
     booked,
     change_price,
     choose_more,
@@ -20,9 +22,7 @@ from tests.support.clerks import (
     stock_of,
     total_is,
 )
-from tests.support.order_pages import printed
-from tests.support.sites import unique_barcode, unique_word
-from tests.support.tills import configured_shop
+from tests.support.shop.tills import configured_shop
 
 SOLD = "Paid and handed over"
 

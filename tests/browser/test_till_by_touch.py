@@ -4,11 +4,20 @@ from decimal import Decimal
 
 import pytest
 
-from tests.support.clerks import booked, items, open_counter, open_line, orders_of, scan, stock_of, total_is
-from tests.support.fingers import Finger
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import configured_shop
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import (
+    booked,
+    items,
+    open_counter,
+    open_line,
+    orders_of,
+    scan,
+    stock_of,
+    total_is,
+)
+from tests.support.browser.touch import Finger
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 
 SOLD = "Paid and handed over"
 SAVED = [{"name": "Staff", "percent": Decimal(10)}, {"name": "Voucher", "amount": Decimal("5.00")}]

@@ -6,9 +6,9 @@ import pytest
 from PIL import Image
 from selenium.webdriver import ActionChains, Keys
 
-from tests.support.clerks import booked, open_counter, open_line, pay, scan, total_is
-from tests.support.sites import unique_barcode, unique_word
-from tests.support.tills import configured_shop
+from tests.support.browser.sites import unique_barcode, unique_word
+from tests.support.browser.till_driver import booked, open_counter, open_line, pay, scan, total_is
+from tests.support.shop.tills import configured_shop
 
 SOLD = "Paid and handed over"
 PLACES = """

@@ -5,9 +5,9 @@ import re
 import pytest
 from selenium.webdriver import Keys
 
-from tests.support.clerks import open_counter, pay, scan, text_beside_tiles, total_is
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import open_counter, pay, scan, text_beside_tiles, total_is
+from tests.support.shop.staff import PIN, Team, reopen
 
 NUMBER = r"[0-9A-Z]{4}-[0-9A-Z]{4}"
 SELL = "Sell while locked"

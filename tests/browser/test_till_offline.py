@@ -9,11 +9,13 @@ import psutil
 import pytest
 
 from store_manager import clocks
-from store_manager.controllers.shop import counter
+from store_manager.controllers.shop import till_page
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
-from tests.support.browsers import start_chrome
-from tests.support.clerks import (
+from tests.support.browser.browsers import start_chrome
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import (
     booked,
     change_price,
     items,
@@ -25,9 +27,7 @@ from tests.support.clerks import (
     total_is,
     wait_until_installed,
 )
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
-from tests.support.visitors import Visitor
+from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
 KEPT = "Safe on this device"
@@ -191,7 +191,7 @@ def test_a_new_release_replaces_the_cached_page_and_keeps_a_waiting_sale(page, s
     page.see(KEPT)
     page.driver.get("about:blank")
 
-    monkeypatch.setitem(counter.PAGE.texts["en"]["counter"], "tab_sale", "Newer sale")
+    monkeypatch.setitem(till_page.PAGE.texts["en"]["counter"], "tab_sale", "Newer sale")
     site.line.mend()
     open_counter(page)
     assert "Newer sale" not in page.text()

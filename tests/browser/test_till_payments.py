@@ -6,8 +6,8 @@ from contextlib import contextmanager
 import pytest
 
 from store_manager import clocks
-from tests.support.clerks import booked, items, open_counter, orders_of, pay, pay_otherwise, scan, total_is
-from tests.support.sites import unique_word
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, items, open_counter, orders_of, pay, pay_otherwise, scan, total_is
 
 SOLD = "Paid and handed over"
 OFFER = "is not finished"

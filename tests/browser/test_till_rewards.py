@@ -8,7 +8,8 @@ from selenium.webdriver import Keys
 
 from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
-from tests.support.clerks import (
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import (
     booked,
     choose_customer,
     choose_more,
@@ -19,8 +20,7 @@ from tests.support.clerks import (
     scan,
     total_is,
 )
-from tests.support.sites import unique_word
-from tests.support.tills import configured_shop
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture

@@ -5,10 +5,10 @@ from decimal import Decimal
 import pytest
 
 from store_manager.models.shop import LoyaltyRule
-from tests.support.clerks import items, open_counter, open_line, scan
-from tests.support.sites import unique_word
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import configured_shop
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import items, open_counter, open_line, scan
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 
 SCREENS = [(1024, 694), (390, 664), (375, 647)]
 

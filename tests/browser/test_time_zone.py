@@ -1,6 +1,6 @@
 """The choice of the time zone in the settings, and the till's warning, in a browser."""
 
-from tests.support.tills import configured_shop
+from tests.support.shop.tills import configured_shop
 
 
 def test_an_owner_chooses_the_time_zone_and_a_till_elsewhere_warns(page, site):

@@ -5,7 +5,7 @@ from uuid import UUID
 from store_manager import clocks
 from store_manager.dao import webhooks
 from store_manager.services.events import http_sender
-from tests.support.receivers import receiving
+from tests.support.servers.webhook_receivers import receiving
 
 
 def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypatch):

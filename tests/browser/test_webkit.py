@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.support.clerks import booked, open_counter, pay, scan, total_is, wait_until_installed
-from tests.support.tills import configured_shop
-from tests.support.webkit import visiting
+from tests.support.browser.till_driver import booked, open_counter, pay, scan, total_is, wait_until_installed
+from tests.support.browser.webkit import visiting
+from tests.support.shop.tills import configured_shop
 
 SOLD = "Paid and handed over"
 SHOWS_VIEW = """

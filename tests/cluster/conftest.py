@@ -17,10 +17,11 @@ import pytest
 
 from benchmarks.server_processes import ServerProcess
 from store_manager.app import create_app
-from store_manager.node import processes
-from tests.support import beacons, java_options, ring_page
-from tests.support.browsers import start_chrome
-from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
+from store_manager.hosting.node import processes
+from tests.support.browser import ring_page
+from tests.support.browser.browsers import start_chrome
+from tests.support.database import java_options, probe_rows
+from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for, store_keyspace
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from selenium.webdriver import Chrome
 
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 NETWORK = "127.0.9{}"
@@ -59,7 +60,7 @@ def settings(three_nodes: Cluster) -> Settings:
 def database(settings: Settings) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and beacons."""
     with store_keyspace(settings, kept=True) as database:
-        beacons.light(database)
+        probe_rows.light(database)
         java_options.flush(database)
         yield database
 

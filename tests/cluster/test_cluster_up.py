@@ -12,14 +12,14 @@ from cassandra.query import SimpleStatement
 
 from store_manager.database.connections import open_database
 from store_manager.database.statements import Statement, run_batch
-from tests.support.beacons import CHANGE, FIND, KEYS, readers, version_of
-from tests.support.nodes import talk_to
-from tests.support.places import with_hosts
+from tests.support.database.cassandra_fixtures import with_hosts
+from tests.support.database.probe_rows import CHANGE, FIND, KEYS, readers, version_of
+from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 

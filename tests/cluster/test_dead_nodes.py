@@ -19,15 +19,16 @@ from store_manager.database.health import Coverage
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import balances, ledger_drains, reservations
-from tests.support import java_options, ledgers, shops
-from tests.support.beacons import CHANGE, KEYS, readers
-from tests.support.browsers import CHROMIUM, DRIVER
-from tests.support.keyspaces import own_keyspace, used
-from tests.support.nodes import states
-from tests.support.places import with_hosts
-from tests.support.ring_page import answered, one, open_page, seen_alive, shown_states, texts, trace
-from tests.support.ring_page import until as until_shown
+from store_manager.services.stock import balances, ledger_archive, reservations
+from tests.support.browser.browsers import CHROMIUM, DRIVER
+from tests.support.browser.ring_page import answered, one, open_page, seen_alive, shown_states, texts, trace
+from tests.support.browser.ring_page import until as until_shown
+from tests.support.database import java_options
+from tests.support.database.cassandra_fixtures import with_hosts
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.database.probe_rows import CHANGE, KEYS, readers
+from tests.support.hosting.nodes import states
+from tests.support.shop import ledgers, shops
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -36,7 +37,7 @@ if TYPE_CHECKING:
     from selenium.webdriver import Chrome
 
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 pytestmark = pytest.mark.restarts_nodes
@@ -230,10 +231,10 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
     for order_id in sold.order_ids:
         with deadline(20):
             lifecycle.cancel(order_id)
-    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(0))
+    monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(0))
     for name in ("MIN_MOVEMENTS", "MIN_VERSIONS_BETWEEN", "PAUSE_S"):
-        monkeypatch.setattr(ledger_drains, name, 1)
-    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 11)  # the count, five reservations, five releases
+        monkeypatch.setattr(ledger_archive, name, 1)
+    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 11)  # the count, five reservations, five releases
     until(lambda: move_by_nothing(sold.product_id) == 11)
 
 

@@ -8,14 +8,14 @@ from typing import TYPE_CHECKING
 import pytest
 
 from store_manager.database.connections import open_database
-from tests.support.beacons import KEYS, readers, settle
-from tests.support.nodes import states
-from tests.support.places import with_hosts
+from tests.support.database.cassandra_fixtures import with_hosts
+from tests.support.database.probe_rows import KEYS, readers, settle
+from tests.support.hosting.nodes import states
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 FROZEN = 3

@@ -24,14 +24,15 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
-from store_manager.services.common import outcomes
-from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import finding, finishing, lifecycle, placing
+from store_manager.services.orders import crash_recovery, lifecycle, placing, queries
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations
-from tests.support import shops, workers
-from tests.support.ledgers import balance, movements_of, sums
+from tests.support.load import workers
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance, movements_of, sums
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -41,9 +42,9 @@ if TYPE_CHECKING:
 
     from benchmarks.histories.clients import Reply
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
+    from store_manager.hosting.node.nodes import Node
     from store_manager.models.orders import Order
-    from store_manager.node.nodes import Node
     from store_manager.settings import Settings
 
 PATIENCE_S = 60.0
@@ -159,7 +160,7 @@ def test_a_write_that_wakes_up_after_its_caller_gave_up_is_found_and_one_that_re
         shops.at_once(2, lambda which: (found, fenced)[which].give_up())
     with monkeypatch.context() as usual, deadline(20):  # what recovery sends overtakes the node that is frozen
         usual.setattr(conditional, "statements", statements)
-        assert finishing.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
+        assert crash_recovery.finish_placing(fenced.key.resource_id, pending_before=clocks.now())
     assert balance(found.product_id) == (5, 0)  # so it looks; it settles nothing
     three_nodes.thaw(1)
     wait_until_all_answer(database)
@@ -191,7 +192,7 @@ def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
     assert [change.status for change in lifecycle.get(kept).history] == ["PENDING", "CONFIRMED", "PAID"]
     assert [change.status for change in lifecycle.get(cancelled).history] == ["PENDING", "CONFIRMED", "CANCELLED"]
     assert lifecycle.fulfil(kept).head.status == "FULFILLED"
-    listed = finding.find_page(user_id=user.user_id, limit=9, cursor=None).items
+    listed = queries.find_page(user_id=user.user_id, limit=9, cursor=None).items
     assert {order.head.order_id for order in listed} == {kept, cancelled}
     assert balance(product.product_id) == (8, 0) == sums(product.product_id)
 

@@ -14,12 +14,12 @@ from uuid import uuid4
 import pytest
 from selenium.webdriver.common.keys import Keys
 
-from tests.support.ring_page import PATIENCE_S, answered, get, one, open_page, shown_states, texts, trace, until
+from tests.support.browser.ring_page import PATIENCE_S, answered, get, one, open_page, shown_states, texts, trace, until
 
 if TYPE_CHECKING:
     from selenium.webdriver import Chrome
 
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
 
 PHONE = {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": True}
 

@@ -25,16 +25,16 @@ from store_manager.schema.comparisons import create_keyspace, plan
 from store_manager.schema.errors import NodeAway, SchemaDisagreement, ServersMustStop
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import describe_progress, sync
-from tests.support.drifts import make_model, shelf
-from tests.support.places import Place, settings_for
-from tests.support.schemas import new_keyspace, run_cli, sync_at_once
+from tests.support.database.cassandra_fixtures import Place, settings_for
+from tests.support.database.drifts import make_model, shelf
+from tests.support.database.schemas import new_keyspace, run_cli, sync_at_once
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.lab.clusters import Cluster
-    from store_manager.node.nodes import Node
+    from store_manager.hosting.lab.clusters import Cluster
+    from store_manager.hosting.node.nodes import Node
     from store_manager.schema.runner import SyncProgress
     from store_manager.settings import Settings
 

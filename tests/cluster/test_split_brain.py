@@ -9,16 +9,18 @@ from typing import TYPE_CHECKING
 import pytest
 from cassandra import ConsistencyLevel
 
-from store_manager.lab import cuts
+from store_manager.hosting.lab import network_partitions
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances
-from tests.support import audits, shops, sides
-from tests.support.nodes import talk_to
+from tests.support import audits
+from tests.support.hosting import partition_sides
+from tests.support.hosting.nodes import talk_to
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 INITIAL, SOLD = 10, 3
@@ -37,7 +39,8 @@ def cut(cluster: Cluster, sides_of_it: str) -> Iterator[None]:
 
 @pytest.mark.usefixtures("database")
 @pytest.mark.skipif(
-    cuts.missing_requirement() is not None, reason=f"a cluster can't be cut in two here: {cuts.missing_requirement()}"
+    network_partitions.missing_requirement() is not None,
+    reason=f"a cluster can't be cut in two here: {network_partitions.missing_requirement()}",
 )
 def test_in_a_cluster_cut_in_two_only_the_majority_sells_and_both_sides_agree_once_it_is_healed(
     three_nodes: Cluster, settings: Settings
@@ -46,8 +49,8 @@ def test_in_a_cluster_cut_in_two_only_the_majority_sells_and_both_sides_agree_on
     many, few = three_nodes.node(1), three_nodes.node(3)
     with cut(three_nodes, "1,2/3"):
         assert three_nodes.cut_sides == "1,2/3"
-        majority = sides.visit(many, settings, product_id, user_id, wanted=SOLD)
-        minority = sides.visit(few, settings, product_id, user_id, wanted=1)
+        majority = partition_sides.visit(many, settings, product_id, user_id, wanted=SOLD)
+        minority = partition_sides.visit(few, settings, product_id, user_id, wanted=1)
     assert three_nodes.cut_sides is None
     assert majority["sold"] == ["CONFIRMED"] * SOLD
     assert majority["available"] == INITIAL - SOLD

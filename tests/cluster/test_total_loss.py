@@ -12,14 +12,15 @@ from store_manager.errors import StoreError
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
-from tests.support import audits, shops
-from tests.support.beacons import FIND, KEYS
-from tests.support.ledgers import balance, sums
+from tests.support import audits
+from tests.support.database.probe_rows import FIND, KEYS
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance, sums
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.models.orders import Order
 
 pytestmark = pytest.mark.restarts_nodes

@@ -11,7 +11,7 @@ from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
 from cassandra.policies import WhiteListRoundRobinPolicy
 from docker.errors import DockerException
 
-from tests.support import containers
+from tests.support.database import containers
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

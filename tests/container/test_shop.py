@@ -25,8 +25,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from docker.errors import DockerException
 from selenium.webdriver.common.by import By
 
-from tests.support.browsers import start_chrome
-from tests.support.containers import CASSANDRA_IMAGE
+from tests.support.browser.browsers import start_chrome
+from tests.support.database.containers import CASSANDRA_IMAGE
 from tests.support.waiting import eventually, until
 
 if TYPE_CHECKING:

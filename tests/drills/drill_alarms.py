@@ -10,11 +10,11 @@ import pytest
 import requests
 from cassandra.cluster import Cluster
 
-from tests.support.browsers import start_chrome
-from tests.support.clerks import open_counter, pay, scan
-from tests.support.mail_servers import SENDER, mail_server
-from tests.support.run_shops import Shop
-from tests.support.visitors import Visitor
+from tests.support.browser.browsers import start_chrome
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.till_driver import open_counter, pay, scan
+from tests.support.hosting.run_shops import Shop
+from tests.support.servers.mail_servers import SENDER, mail_server
 from tests.support.waiting import eventually
 
 NETWORK = "127.0.173"

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from packaging.markers import Marker
 
-from tests.support.operators import ROOT
-from tests.support.run_shops import Shop
+from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.run_shops import Shop
 from tests.support.waiting import until
 
 ARM_LIBRARIES = Path("/usr/aarch64-linux-gnu")

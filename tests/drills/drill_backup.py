@@ -11,17 +11,19 @@ from store_manager.database.connections import connect
 from store_manager.errors import StoreError
 from store_manager.models.orders import FULFILMENT
 from store_manager.services.catalogue import suppliers
-from store_manager.services.consignments import purchases, steps, transfers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.orders import sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.purchasing import purchases, steps, transfers
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances
-from tests.support import audits, backups, java_options, shops
-from tests.support.ledgers import balance
-from tests.support.places import LAB, Place, lab_cluster, settings_for, store_keyspace
-from tests.support.tills import configured_shop
+from tests.support import audits, backups
+from tests.support.database import java_options
+from tests.support.database.cassandra_fixtures import LAB, Place, lab_cluster, settings_for, store_keyspace
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance
+from tests.support.shop.tills import configured_shop
 from tests.support.waiting import eventually
 
 UNITS, TILLS, MAX_SALES = 5000, ("front", "back"), 1000

@@ -5,11 +5,11 @@ import io
 import segno
 from PIL import Image
 
-from tests.support import browsers
-from tests.support.cameras import photograph
-from tests.support.clerks import booked, open_counter, pay, total_is
-from tests.support.staff import Team, reopen
-from tests.support.visitors import Visitor
+from tests.support.browser import browsers
+from tests.support.browser.cameras import photograph
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.till_driver import booked, open_counter, pay, total_is
+from tests.support.shop.staff import Team, reopen
 
 
 def show_to_camera(picture, film):

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from store_manager.app import create_app
-from tests.support import shops
-from tests.support.browsers import served
-from tests.support.owners import sign_in
+from tests.support.browser.browsers import served
+from tests.support.shop import shops
+from tests.support.shop.owners import sign_in
 
 pytestmark = pytest.mark.timeout(900)
 

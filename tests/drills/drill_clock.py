@@ -14,10 +14,10 @@ import pytest
 import requests
 
 from store_manager import clocks
-from store_manager.backups import generations
-from store_manager.clock_records import ClockRecord
-from tests.support import false_clocks
-from tests.support.run_shops import Shop
+from store_manager.maintenance.backups import generations
+from store_manager.utils.clock_records import ClockRecord
+from tests.support.hosting import false_clocks
+from tests.support.hosting.run_shops import Shop
 from tests.support.waiting import eventually
 
 NETWORK, UNITS = "127.0.73", 10_000

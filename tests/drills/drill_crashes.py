@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from tests.support.dying_servers import Shop, place_in_dying_servers
-from tests.support.keyspaces import own_keyspace, used
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.load.dying_servers import Shop, place_in_dying_servers
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database

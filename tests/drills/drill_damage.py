@@ -15,16 +15,17 @@ from random import Random
 import pytest
 import requests
 
-from store_manager.cli import own_nodes
 from store_manager.errors import StoreError
-from store_manager.node import lifecycle
-from store_manager.node.clusters import LocalCluster
-from store_manager.node.inventories import Inventory
+from store_manager.hosting.network import shop_certificates
+from store_manager.hosting.node import lifecycle
+from store_manager.hosting.node.clusters import LocalCluster
+from store_manager.hosting.node.file_checksums import Inventory
+from store_manager.hosting.run import local_nodes
 from store_manager.settings import load
-from store_manager.setup import certificates
-from tests.support import damages, java_options, run_shops
-from tests.support.nodes import talk_to
-from tests.support.operators import ROOT, SCRIPT
+from tests.support.database import java_options
+from tests.support.hosting import damages, run_shops
+from tests.support.hosting.cluster_commands import ROOT, SCRIPT
+from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import eventually
 
 NETWORK, SEED = "127.0.94", os.environ.get("SEED", "1")
@@ -107,8 +108,8 @@ class Shop(run_shops.Shop):
         """Return what the checks before a start refuse, if anything."""
         with chdir(self.folder):
             try:
-                certificates.renew(load())
-                own_nodes.require_same_shop(load(), 1)
+                shop_certificates.renew(load())
+                local_nodes.require_same_shop(load(), 1)
                 Inventory(self.node).check_before_start()
             except StoreError as error:
                 return error.message
@@ -174,7 +175,7 @@ def test_damaged_settings_never_start_an_empty_shop(shop, damage, monkeypatch, c
         path.write_text(sound)
         damage(path, random)
         with suppress(StoreError):
-            own_nodes.require_same_shop(settings := load(), 1)
+            local_nodes.require_same_shop(settings := load(), 1)
             assert settings.cassandra_keyspace == "store_manager"
             assert settings.store_address or "Run `store-manager setup` again" in capsys.readouterr().err
 

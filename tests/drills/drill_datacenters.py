@@ -9,12 +9,13 @@ from dataclasses import dataclass
 
 import pytest
 
-from store_manager.lab import cuts
-from store_manager.lab.clusters import Cluster
-from store_manager.node import groups
-from tests.support import java_options, operators
-from tests.support.places import lab_cluster
-from tests.support.sellers import Client, Sales, one_unit_of
+from store_manager.hosting.lab import network_partitions
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node import run_as_group
+from tests.support.database import java_options
+from tests.support.database.cassandra_fixtures import lab_cluster
+from tests.support.hosting import cluster_commands
+from tests.support.load.sellers import Client, Sales, one_unit_of
 from tests.support.waiting import until
 
 NETWORK = "127.0.62"
@@ -26,7 +27,10 @@ BOTH_SELL = {
     "CASSANDRA_READ_CONSISTENCY": "QUORUM",
 }
 
-pytestmark = [pytest.mark.timeout(1800), pytest.mark.skipif(bool(cuts.missing_requirement()), reason="cuts need root")]
+pytestmark = [
+    pytest.mark.timeout(1800),
+    pytest.mark.skipif(bool(network_partitions.missing_requirement()), reason="cuts need root"),
+]
 
 
 @dataclass
@@ -48,9 +52,9 @@ class Site:
             "CASSANDRA_REPLICATION_FACTOR": str(len(self.nodes)),
             "LOG_LEVEL": "ERROR",
         }
-        beside = [sys.executable, groups.__file__, str(self.nodes[0].gid)]
-        command = [*beside, sys.executable, "-c", operators.SCRIPT, *words.split()]
-        return subprocess.Popen(command, env=os.environ | settings, cwd=operators.ROOT)
+        beside = [sys.executable, run_as_group.__file__, str(self.nodes[0].gid)]
+        command = [*beside, sys.executable, "-c", cluster_commands.SCRIPT, *words.split()]
+        return subprocess.Popen(command, env=os.environ | settings, cwd=cluster_commands.ROOT)
 
     def run(self, words, **settings):
         assert self.start(words, **settings).wait() == 0, words

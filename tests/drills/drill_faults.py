@@ -6,7 +6,7 @@ from tests.support.faults.cases import CASES
 from tests.support.faults.servers import repeatable_server
 from tests.support.faults.sweeps import assert_no_breach, sweep
 from tests.support.faults.wires import Fault
-from tests.support.planted_faults import BUGS
+from tests.support.planted.planted_faults import BUGS
 
 
 @pytest.fixture(scope="class")

@@ -30,7 +30,7 @@ from tests.browser.test_till_rewards import (  # noqa: F401
     test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_promotion,
     test_the_till_applies_promotions_and_codes_and_tells_when_they_change,
 )
-from tests.support import firefox, webkit
+from tests.support.browser import firefox, webkit
 
 
 @pytest.fixture(params=[firefox, webkit], ids=["firefox", "webkit"])

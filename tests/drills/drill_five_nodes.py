@@ -14,14 +14,14 @@ import pytest
 from cassandra import ConsistencyLevel
 from cassandra.query import SimpleStatement
 
-from store_manager.cluster import replication
 from store_manager.database.connections import open_database
 from store_manager.database.replicas import MAX_UNNOTICED_S
-from store_manager.lab.clusters import Cluster
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.maintenance.cluster import replication
 from store_manager.settings import Settings
-from tests.support import java_options
-from tests.support.run_shops import Shop
-from tests.support.sellers import Client
+from tests.support.database import java_options
+from tests.support.hosting.run_shops import Shop
+from tests.support.load.sellers import Client
 from tests.support.waiting import eventually, until
 
 NETWORK = "127.0.65"

@@ -3,8 +3,17 @@
 import shutil
 import ssl
 
-from store_manager.backups.schedules import CHECK_EVERY_S
-from tests.support.three_machines import DRILL_SETTINGS, MACHINES, MARKS, SHOP, START_S, UP, empty_machines, install
+from store_manager.maintenance.backups.schedules import CHECK_EVERY_S
+from tests.support.hosting.three_machines import (
+    DRILL_SETTINGS,
+    MACHINES,
+    MARKS,
+    SHOP,
+    START_S,
+    UP,
+    empty_machines,
+    install,
+)
 from tests.support.waiting import eventually, until
 
 ONE_MACHINE = "--project-name shop --file ../shop.yml"

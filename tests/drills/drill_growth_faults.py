@@ -7,8 +7,8 @@ from contextlib import ExitStack
 
 import pytest
 
-from store_manager.members.rosters import FACTOR_2, FACTOR_3, JOINING, WAITING
-from tests.support.members import Computer, opened
+from store_manager.hosting.high_availability.rosters import FACTOR_2, FACTOR_3, JOINING, WAITING
+from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)
 

@@ -17,11 +17,11 @@ from benchmarks.histories.stockrooms import LINES_PER_IMPORT
 from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.catalogue.products import PRODUCTS
-from tests.support import planted_goods_bugs as goods
-from tests.support import planted_money_bugs as money
-from tests.support import rushes
-from tests.support.keyspaces import own_keyspace, used
-from tests.support.planted_bugs import BUGS, Plant, act_at_random, at_once, record
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.load import concurrent_buyers
+from tests.support.planted import planted_goods_bugs as goods
+from tests.support.planted import planted_money_bugs as money
+from tests.support.planted.planted_bugs import BUGS, Plant, act_at_random, at_once, record
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -95,4 +95,4 @@ def test_an_import_that_was_given_up_leaves_no_draft_once_it_is_repeated(app, tm
 def test_many_audits_find_nothing_wrong_while_many_buy(database, settings, cassandra):
     # The shared keyspace has the damage of the planted bugs.
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
-        assert rushes.audit_while_many_buy(audits=12) == []
+        assert concurrent_buyers.audit_while_many_buy(audits=12) == []

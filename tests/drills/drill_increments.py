@@ -3,14 +3,14 @@
 from contextlib import closing
 from dataclasses import replace
 
-from store_manager.backups import files
 from store_manager.database.connections import connect
-from tests.support import shops
+from store_manager.maintenance.backups import files
+from tests.support.database.cassandra_fixtures import settings_for, sync_new_keyspace
+from tests.support.database.keyspaces import forget_buckets
 from tests.support.increments import Chain
-from tests.support.keyspaces import forget_buckets
-from tests.support.places import settings_for, sync_new_keyspace
+from tests.support.servers.s3_server import s3_server
+from tests.support.shop import shops
 from tests.support.stateful import machine
-from tests.support.storages import s3_server
 
 
 def test_the_increments_in_a_bucket_are_merged(cassandra, tmp_path):

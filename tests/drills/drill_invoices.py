@@ -20,11 +20,11 @@ from lxml import etree
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.node import jars
+from store_manager.hosting.node import jars
 from store_manager.services.shop import shop
-from tests.support.counters import CARD, new_item
-from tests.support.invoices import BUYER, GERMAN, IBAN, invoicing_shop
-from tests.support.tills import TillClient
+from tests.support.shop.invoices import BUYER, GERMAN, IBAN, invoicing_shop
+from tests.support.shop.sale_items import CARD, new_item
+from tests.support.shop.tills import TillClient
 
 RULES = jars.Jar.parse(
     "org.mustangproject:validator:2.27.0 "

@@ -14,8 +14,8 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra import ConsistencyLevel
 
-from tests.support.nodes import talk_to
-from tests.support.places import lab_cluster
+from tests.support.database.cassandra_fixtures import lab_cluster
+from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import eventually
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cassandra.cluster import Session
     from cassandra.query import PreparedStatement
 
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
 
 NETWORK = "127.0.74"
 ROWS = 500

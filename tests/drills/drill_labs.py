@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from store_manager.lab import cuts
-from tests.support import operators
+from store_manager.hosting.lab import network_partitions
 from tests.support.documents import find_unsaid, read_blocks
+from tests.support.hosting import cluster_commands
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -44,7 +44,7 @@ def terminal(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str
     store = f"http://127.0.0.1:{port}"
     log = (home / "store.log").open("w", encoding="utf-8")
     running = subprocess.Popen(
-        [sys.executable, "-c", operators.SCRIPT, "run", "--nodes", "3"],
+        [sys.executable, "-c", cluster_commands.SCRIPT, "run", "--nodes", "3"],
         cwd=ROOT,
         env=own,
         stdout=log,
@@ -77,7 +77,7 @@ def break_nodes(environment: dict[str, str]) -> None:
 
 
 def lab(verb: str, environment: dict[str, str], *, check: bool) -> None:
-    command = [sys.executable, "-c", operators.SCRIPT, "lab", "--name", "store-3", *verb.split()]
+    command = [sys.executable, "-c", cluster_commands.SCRIPT, "lab", "--name", "store-3", *verb.split()]
     subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, check=check, timeout=STEP_S)
 
 
@@ -105,7 +105,7 @@ def wait_until_open(store: str, running: subprocess.Popen[bytes], log: Path) -> 
 
 @pytest.mark.parametrize("page", PAGES, ids=[page.stem for page in PAGES])
 def test_whoever_works_through_a_lab_sees_what_its_page_says(page: Path, terminal: dict[str, str]) -> None:
-    if "split-brain" in page.stem and (lack := cuts.missing_requirement()):
+    if "split-brain" in page.stem and (lack := network_partitions.missing_requirement()):
         pytest.skip(f"a cluster can't be cut in two here: {lack}")
     blocks = [*read_blocks(page), None]
     steps = [(step, then) for step, then in pairwise(blocks) if step and step.kind == "sh"]

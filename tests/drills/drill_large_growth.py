@@ -8,8 +8,8 @@ import pytest
 from benchmarks import backups
 from store_manager import logs
 from store_manager.database.connections import connect
-from tests.support.members import Computer, opened, timed
-from tests.support.places import Place, settings_for
+from tests.support.database.cassandra_fixtures import Place, settings_for
+from tests.support.hosting.grown_shop import Computer, opened, timed
 
 ORDERS = 100_000
 pytestmark = pytest.mark.timeout(3600)

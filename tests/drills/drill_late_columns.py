@@ -10,17 +10,17 @@ import pytest
 from cassandra.cqlengine import columns
 
 from store_manager.database.connections import open_database
+from store_manager.hosting.node import releases
 from store_manager.models.claims import Claim
 from store_manager.models.products import Product
-from store_manager.node import releases
 from store_manager.schema import late_columns
 from store_manager.schema.errors import ServersMustStop
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
 from store_manager.schema.tables import declared_tables
-from tests.support import java_options, late_column_load
-from tests.support.nodes import talk_to
-from tests.support.places import Place, lab_cluster, settings_for
+from tests.support.database import java_options, late_column_load
+from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
+from tests.support.hosting.nodes import talk_to
 
 NETWORK = "127.0.77"
 MAX_COLUMNS = 20

@@ -21,18 +21,18 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from selenium.common import WebDriverException
 
-from store_manager.backups import fetching, files
-from store_manager.cli.progress import console
-from store_manager.node import jars
+from store_manager.hosting.node import jars
+from store_manager.maintenance.backups import fetching, files
 from store_manager.settings import Settings
-from tests.support.browsers import start_chrome
-from tests.support.clerks import open_counter, pay, scan
-from tests.support.namespaces import HERE, Machine, shop_network
-from tests.support.operators import ROOT
+from store_manager.utils.progress import console
+from tests.support.browser.browsers import start_chrome
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.till_days import sell, sell_card, take_back
+from tests.support.browser.till_driver import open_counter, pay, scan
+from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.namespaces import HERE, Machine, shop_network
 from tests.support.programs import find_program
-from tests.support.storages import ACCESS_KEY, SECRET, s3_server
-from tests.support.till_days import sell, sell_card, take_back
-from tests.support.visitors import Visitor
+from tests.support.servers.s3_server import ACCESS_KEY, SECRET, s3_server
 from tests.support.waiting import until
 
 NAME = "chez-lea.local"

@@ -7,8 +7,8 @@ import ssl
 
 import pytest
 
-from tests.support.hosts import Host
-from tests.support.three_machines import MARKS, SHOP, START_S, UP, empty_machines, install
+from tests.support.hosting.hosts import Host
+from tests.support.hosting.three_machines import MARKS, SHOP, START_S, UP, empty_machines, install
 from tests.support.waiting import eventually, until
 
 pytestmark = MARKS

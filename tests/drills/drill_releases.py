@@ -20,15 +20,15 @@ import pytest
 from benchmarks import checkouts
 from store_manager import readiness
 from store_manager.app import create_app
-from store_manager.backups import generations
 from store_manager.database.connections import connect
+from store_manager.maintenance.backups import generations
 from store_manager.models import Product
-from store_manager.services.common import upgrades
+from store_manager.services.system import upgrades
 from tests.support.audits import find_wrong
+from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
+from tests.support.database.keyspaces import forget_buckets
+from tests.support.hosting.grown_shop import Computer, opened
 from tests.support.increments import SECRET, Chain
-from tests.support.keyspaces import forget_buckets
-from tests.support.members import Computer, opened
-from tests.support.places import Place, lab_cluster, settings_for
 from tests.support.stateful import books
 from tests.support.waiting import until
 

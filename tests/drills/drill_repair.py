@@ -18,14 +18,15 @@ from cassandra.policies import WhiteListRoundRobinPolicy
 from cassandra.query import SimpleStatement
 
 from store_manager import clocks
-from store_manager.cluster import management, replication
-from store_manager.cluster.errors import UpkeepFailed
-from store_manager.cluster.management import Endpoint
 from store_manager.dao import repairs as records
 from store_manager.database.keyspace_ages import KeyspaceAge
-from store_manager.services.upkeep.repair_alarms import FULL, PAXOS, find_overdue
-from tests.support import operators, shops
-from tests.support.places import Place, lab_cluster, settings_for, store_keyspace
+from store_manager.maintenance.cluster import management, replication
+from store_manager.maintenance.cluster.errors import UpkeepFailed
+from store_manager.maintenance.cluster.management import Endpoint
+from store_manager.services.system.repair_alarms import FULL, PAXOS, find_overdue
+from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for, store_keyspace
+from tests.support.hosting import cluster_commands
+from tests.support.shop import shops
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 NETWORK = "127.0.75"
@@ -102,17 +103,17 @@ def left_alone(cluster: Cluster) -> Iterator[None]:
 
 def counted(cluster: Cluster, settings: Settings, name: str) -> int:
     """What all nodes that answer have counted together."""
-    healing: dict[str, dict[str, int]] = json.loads(operators.run(cluster, settings, "healing", "--json"))
+    healing: dict[str, dict[str, int]] = json.loads(cluster_commands.run(cluster, settings, "healing", "--json"))
     return sum(node[name] for node in healing.values())
 
 
 def warned_to_replicate(cluster: Cluster, settings: Settings) -> bool:
-    told = json.loads(operators.run(cluster, settings, "status", "--json"))
+    told = json.loads(cluster_commands.run(cluster, settings, "status", "--json"))
     return any("replicate-system" in warning for warning in told["warnings"])
 
 
 def states(cluster: Cluster, settings: Settings) -> list[str]:
-    told = json.loads(operators.run(cluster, settings, "status", "--json"))
+    told = json.loads(cluster_commands.run(cluster, settings, "status", "--json"))
     return [node["state"] for node in told["nodes"]]
 
 
@@ -146,7 +147,7 @@ def test_a_read_mends_the_row_that_it_meets_and_a_repair_all_of_them(
     old = KeyspaceAge(clocks.now() - GRACE, GRACE)
     assert len(find_overdue(old, 3, percent=70, paxos_hours=6)) == 2
     began = clocks.now()
-    told = json.loads(operators.run(cluster, settings, "repair", "--json"))
+    told = json.loads(cluster_commands.run(cluster, settings, "repair", "--json"))
     assert told["nodes"] == cluster.addresses
     assert files_of_products(cluster, keyspace) != []
     with left_alone(cluster), only(address, keyspace) as session:
@@ -165,9 +166,9 @@ def noted(kind: str) -> Any:
 
 @pytest.mark.usefixtures("database")
 def test_a_paxos_repair_is_noted_apart(cluster: Cluster, settings: Settings) -> None:
-    operators.run(cluster, settings, "repair")
+    cluster_commands.run(cluster, settings, "repair")
     full, paxos = noted(FULL).started_at, noted(PAXOS).started_at
-    operators.run(cluster, settings, "repair", "--paxos")
+    cluster_commands.run(cluster, settings, "repair", "--paxos")
     assert noted(PAXOS).started_at > paxos
     assert noted(FULL).started_at == full
 
@@ -175,16 +176,16 @@ def test_a_paxos_repair_is_noted_apart(cluster: Cluster, settings: Settings) -> 
 def test_the_systems_keyspaces_get_as_many_copies_as_the_stores(
     cluster: Cluster, settings: Settings, database: Database
 ) -> None:
-    shown = operators.run(cluster, settings, "replicate-system", "--dry-run")
+    shown = cluster_commands.run(cluster, settings, "replicate-system", "--dry-run")
     assert {change.cql for change in replication.plan(database, settings.cassandra_keyspace)} == {
         line.removesuffix(";") for line in shown.splitlines()
     }
     assert "system_auth" in shown
     assert warned_to_replicate(cluster, settings)
-    operators.run(cluster, settings, "replicate-system")
+    cluster_commands.run(cluster, settings, "replicate-system")
     assert not warned_to_replicate(cluster, settings)
     assert replication.plan(database, settings.cassandra_keyspace) == []
-    operators.run(cluster, settings, "cleanup")
+    cluster_commands.run(cluster, settings, "cleanup")
 
 
 def test_a_node_that_dies_during_its_upkeep_does_not_hide_why_that_ended(cluster: Cluster) -> None:

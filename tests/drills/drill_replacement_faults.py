@@ -10,8 +10,8 @@ from contextlib import ExitStack
 import pytest
 
 from store_manager import clocks
-from store_manager.members.rosters import FACTOR_3, STREAMING, SURVIVORS
-from tests.support.members import Computer, opened
+from store_manager.hosting.high_availability.rosters import FACTOR_3, STREAMING, SURVIVORS
+from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)
 

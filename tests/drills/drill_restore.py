@@ -15,27 +15,29 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from store_manager.audit import runs as audit
-from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.database import connections
 from store_manager.database.context import deadline
 from store_manager.errors import OrderNotFound
+from store_manager.maintenance.audit import runs as audit
+from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances as stocks
-from tests.support import keyspaces, operators, shops
+from tests.support.database import keyspaces
+from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
 from tests.support.documents import read_blocks
-from tests.support.places import Place, lab_cluster, settings_for
+from tests.support.hosting import cluster_commands
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from uuid import UUID
 
     from store_manager.database.connections import Database
-    from store_manager.lab.clusters import Cluster
+    from store_manager.hosting.lab.clusters import Cluster
     from store_manager.settings import Settings
 
 ROOT = Path(__file__).parent.parent.parent
@@ -76,7 +78,7 @@ def test_what_is_restored_together_is_as_it_was_and_what_is_restored_alone_is_no
         product_ids = [shops.new_product(10).product_id for _ in range(5)]
         kept = [sell(user_id, product_id) for product_id in product_ids]
         before = balances(product_ids)
-        operators.run(cluster, settings, "snapshot", SNAPSHOT)
+        cluster_commands.run(cluster, settings, "snapshot", SNAPSHOT)
         later = [sell(user_id, product_id) for product_id in product_ids]
         lifecycle.cancel(kept[0])
 

@@ -11,12 +11,12 @@ from contextlib import ExitStack
 
 import pytest
 
-from tests.support.members import Computer, opened
-from tests.support.operators import ROOT
+from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(2400)
 
-GATE = "import store_manager.services.common.upgrades as gates; print('open' if gates.read() else 'closed', end='!')"
+GATE = "import store_manager.services.system.upgrades as gates; print('open' if gates.read() else 'closed', end='!')"
 
 
 def type_in(folder, command, environment=(), status=0):
@@ -85,8 +85,8 @@ def test_a_version_that_does_not_start_is_taken_back_but_its_change_of_the_data_
     package, third = shop.origin / "store_manager", shop.computers[2]
     (shop.origin / "migrations/0099_begin.py").write_text('"""A release."""\n\n\ndef migrate(step):\n    pass\n')
     edit(package / "schema/packaged.py", ",\n)", ',\n    "0099_begin",\n)')
-    edit(package / "services/common/upgrades.py", '"),\n)\n', '"),\n    Upgrade("9.0.0", "0099_begin", "drill"),\n)\n')
-    edit(package / "cli/run.py", "    stand_in.make_way()\n", "    raise MachineStopped('Broken')\n")
+    edit(package / "services/system/upgrades.py", '"),\n)\n', '"),\n    Upgrade("9.0.0", "0099_begin", "drill"),\n)\n')
+    edit(package / "hosting/run/startup.py", "    stand_in.make_way()\n", "    raise MachineStopped('Broken')\n")
     publish(shop.origin)
     with shop.without_failure():
         assert "has its former version again" in third.upgrade(status=2)
@@ -97,7 +97,11 @@ def test_a_version_that_does_not_start_is_taken_back_but_its_change_of_the_data_
 
 def test_no_machine_is_upgraded_while_another_is_down(shop):
     first, second, _ = shop.computers
-    edit(shop.origin / "store_manager/cli/run.py", "    raise MachineStopped('Broken')\n", "    stand_in.make_way()\n")
+    edit(
+        shop.origin / "store_manager/hosting/run/startup.py",
+        "    raise MachineStopped('Broken')\n",
+        "    stand_in.make_way()\n",
+    )
     shop.commit = publish(shop.origin)
     second.stop()
     assert "Upgrade when one machine may fail" in first.upgrade(status=2)

@@ -9,14 +9,15 @@ from store_manager.dao import scans
 from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.samples import catalogue, full_shop
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.consignments import finding, transit
 from store_manager.services.money import points
+from store_manager.services.purchasing import queries, transit
+from store_manager.services.samples import catalogue, full_shop
 from store_manager.services.shop import promotions, shop
 from store_manager.services.stock import balances
-from tests.support import audits, backups, shops
-from tests.support.keyspaces import own_keyspace, used
+from tests.support import audits, backups
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.shop import shops
 
 TABLES = (*backups.SOURCES, "shop_versions")
 
@@ -57,7 +58,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         assert "exist already" in backups.run(own, "sample", "--full")
         assert backups.dump(database, own, TABLES) == before
 
-        [purchase] = finding.list_open(PURCHASE_ORDER)
+        [purchase] = queries.list_open(PURCHASE_ORDER)
         assert (purchase.head.status, purchase.head.supplier_name) == ("SENT", "Rivière Paper")
         assert supplier_rows.find(suppliers.id_of("Bureau Nord"))
 

@@ -8,13 +8,11 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.audit.findings import GracePeriod
-from store_manager.audit.stock_books import StockBooksCheck
-from store_manager.controllers.consignments import purchase_orders, transfers
+from store_manager.controllers.purchasing import purchase_orders, transfers
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.services.access import approvals
 from store_manager.services.batches import stock_lines
-from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.consignments import steps
 from store_manager.services.money import points
 from store_manager.services.orders import (
     baskets,
@@ -25,12 +23,14 @@ from store_manager.services.orders import (
     store_credit,
     unpaid_loads,
 )
-from tests.support import planted_goods_bugs as goods
-from tests.support import planted_money_bugs as money
+from store_manager.services.purchasing import steps
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from tests.support.audits import find_wrong
-from tests.support.keyspaces import own_keyspace, used
-from tests.support.locations import chain_of_shops
-from tests.support.owners import sign_in
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.planted import planted_goods_bugs as goods
+from tests.support.planted import planted_money_bugs as money
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.owners import sign_in
 from tests.support.stateful import books, clerk, machine
 
 

@@ -6,7 +6,8 @@ import sys
 
 import pytest
 
-from tests.support import containers, operators
+from tests.support.database import containers
+from tests.support.hosting import cluster_commands
 
 pytestmark = pytest.mark.timeout(3600)
 
@@ -18,4 +19,4 @@ def test_the_integration_tests_pass_in_containers():
         if os.geteuid() != 0:
             pytest.skip("no container engine has Cassandra's image, and only root can start one")
         command = ["bash", ".ci/run", "with-images", *command]
-    assert subprocess.run(command, cwd=operators.ROOT, check=False).returncode == 0
+    assert subprocess.run(command, cwd=cluster_commands.ROOT, check=False).returncode == 0

@@ -17,15 +17,15 @@ import pytest
 
 from benchmarks import checkouts
 from benchmarks.histories.invoicers import ADDRESS
-from store_manager.node import jars
-from tests.support.browsers import start_chrome
-from tests.support.clerks import open_counter, pay, scan, wait_until_installed
-from tests.support.mail_servers import SENDER, mail_server
-from tests.support.members import NAME, PORT, Computer, Server, opened, timed
-from tests.support.namespaces import HERE, Machine, shop_network
-from tests.support.operators import ROOT
-from tests.support.printers import Printer
-from tests.support.visitors import Visitor
+from store_manager.hosting.node import jars
+from tests.support.browser.browsers import start_chrome
+from tests.support.browser.page_driver import Visitor
+from tests.support.browser.till_driver import open_counter, pay, scan, wait_until_installed
+from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.grown_shop import NAME, PORT, Computer, Server, opened, timed
+from tests.support.hosting.namespaces import HERE, Machine, shop_network
+from tests.support.servers.mail_servers import SENDER, mail_server
+from tests.support.servers.printers import Printer
 
 URL, UNITS = f"https://{NAME}:{PORT}", 1000
 pytestmark = [

@@ -13,11 +13,11 @@ from dataclasses import replace
 
 import pytest
 
-from store_manager.backups import encryption, files, places
-from store_manager.backups.errors import StorageFailed
+from store_manager.maintenance.backups import encryption, files, storages
+from store_manager.maintenance.backups.errors import StorageFailed
 from store_manager.settings import Settings
-from tests.support.run_shops import Shop
-from tests.support.storages import s3_server
+from tests.support.hosting.run_shops import Shop
+from tests.support.servers.s3_server import s3_server
 from tests.support.waiting import until
 
 NETWORK = "127.0.63"
@@ -63,7 +63,7 @@ def test_a_cut_upload_or_a_refused_login_is_explained_and_harms_no_backup(storag
     monkeypatch.setenv("AWS_ENDPOINT_URL_S3", f"{storage.endpoint}/of-another-program")
     settings = Settings(**{name.lower(): value for name, value in storage.environment.items()})
     address, content = "s3://backups/faults", random.Random(1).randbytes(12_000_000)
-    bucket = places.Bucket(address, settings)
+    bucket = storages.Bucket(address, settings)
     bucket.put("a.backup", io.BytesIO(content))
     with line_cut_after(2_000_000, storage.endpoint) as cut:
         for change, message in (
@@ -74,11 +74,11 @@ def test_a_cut_upload_or_a_refused_login_is_explained_and_harms_no_backup(storag
         ):
             for name in ("a.backup", "b.backup"):
                 with pytest.raises(StorageFailed, match=message):
-                    places.Bucket(address, replace(settings, **change)).put(name, io.BytesIO(content[::-1]))
+                    storages.Bucket(address, replace(settings, **change)).put(name, io.BytesIO(content[::-1]))
     with pytest.raises(StorageFailed, match="refused the login"):
-        places.Bucket(address, replace(settings, backup_s3_secret_access_key="wrong")).list_names()
+        storages.Bucket(address, replace(settings, backup_s3_secret_access_key="wrong")).list_names()
     with pytest.raises(StorageFailed, match="no such bucket"):
-        places.Bucket("s3://missing", settings).list_names()
+        storages.Bucket("s3://missing", settings).list_names()
     with pytest.raises(StorageFailed, match="no such file"), bucket.reading("b.backup"):
         pass
     with bucket.reading("a.backup") as file:

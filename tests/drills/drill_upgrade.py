@@ -20,8 +20,8 @@ import psutil
 import pytest
 import requests
 
-from store_manager.node import jars
-from tests.support.operators import ROOT
+from store_manager.hosting.node import jars
+from tests.support.hosting.cluster_commands import ROOT
 from tests.support.waiting import eventually, until
 
 pytestmark = pytest.mark.timeout(2400)

@@ -3,7 +3,7 @@
 import pytest
 
 from store_manager.app import create_app
-from tests.support.tills import TillClient, configured_shop
+from tests.support.shop.tills import TillClient, configured_shop
 
 
 @pytest.fixture(scope="module")

@@ -7,13 +7,14 @@ from random import Random
 
 import pytest
 
-from store_manager.node import commit_logs, inventories, lifecycle, sstables
-from store_manager.node.clusters import LocalCluster
-from store_manager.node.errors import DataDamaged
-from store_manager.node.inventories import Inventory
-from tests.support import damages, java_options
-from tests.support.nodes import talk_to
-from tests.support.operators import ROOT
+from store_manager.hosting.node import commit_logs, file_checksums, lifecycle, sstables
+from store_manager.hosting.node.clusters import LocalCluster
+from store_manager.hosting.node.errors import DataDamaged
+from store_manager.hosting.node.file_checksums import Inventory
+from tests.support.database import java_options
+from tests.support.hosting import damages
+from tests.support.hosting.cluster_commands import ROOT
+from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import until
 
 
@@ -104,7 +105,7 @@ def test_a_loss_while_the_node_runs_is_not_forgotten_at_its_stop(node):
 
 
 def test_a_large_file_is_read_after_the_start_and_a_large_index_for_a_backup(node, monkeypatch):
-    monkeypatch.setattr(inventories, "MAX_BYTES_BEFORE_START", 0)
+    monkeypatch.setattr(file_checksums, "MAX_BYTES_BEFORE_START", 0)
     damages.flip(part_of(node, sstables.INDEX), Random(1))
     inventory = Inventory(node)
     for check in (inventory.check_indexes, lambda: inventory.update(reads_all=True)):
@@ -151,5 +152,5 @@ def test_after_a_power_cut_and_with_a_damaged_filter_all_rows_are_back(node, tmp
 
 
 def test_a_shop_needs_no_lab(tmp_path):
-    code = "import sys; sys.modules['store_manager.lab'] = None; from store_manager.cli import setup, own_nodes"
+    code = "import sys; sys.modules['store_manager.hosting.lab'] = None; from store_manager.cli import setup, run"
     subprocess.run([sys.executable, "-c", f"{code}; own_nodes.find_cluster(1)"], cwd=tmp_path, check=True)

@@ -20,10 +20,10 @@ from cassandra.cluster import NoHostAvailable
 from store_manager.database.connections import open_database
 from store_manager.database.statements import Statement
 from store_manager.errors import DatabaseUnavailable
-from store_manager.lab.clusters import Cluster
-from store_manager.node.errors import AlreadyRunning, NodeError
-from tests.support.nodes import states, talk_to
-from tests.support.places import Place, settings_for
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node.errors import AlreadyRunning, NodeError
+from tests.support.database.cassandra_fixtures import Place, settings_for
+from tests.support.hosting.nodes import states, talk_to
 from tests.support.waiting import eventually, until
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ HEAP_MB = 256
 OWNER = """
 import sys
 from pathlib import Path
-from store_manager.lab.clusters import Cluster
+from store_manager.hosting.lab.clusters import Cluster
 home, jars = map(Path, sys.argv[1:3])
 cluster = Cluster(home, 1, network={network!r}, heap_mb={heap_mb}, owned=True, jar_directory=jars)
 {act}

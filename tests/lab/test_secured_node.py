@@ -20,19 +20,20 @@ import pytest
 
 from store_manager.database.connections import open_database
 from store_manager.errors import DatabaseUnavailable
-from store_manager.lab.clusters import Cluster
-from store_manager.node import processes
-from store_manager.node.nodes import CQL_PORT
+from store_manager.hosting.lab.clusters import Cluster
+from store_manager.hosting.node import processes
+from store_manager.hosting.node.nodes import CQL_PORT
 from store_manager.settings import Settings
-from tests.support import java_options, operators
-from tests.support.certificates import make_certificate
-from tests.support.places import LAB
+from tests.support.database import java_options
+from tests.support.database.cassandra_fixtures import LAB
+from tests.support.hosting import cluster_commands
+from tests.support.hosting.certificates import make_certificate
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.node.nodes import Node
+    from store_manager.hosting.node.nodes import Node
 
 pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
@@ -43,7 +44,7 @@ ADDRESS, SILENT = f"{NETWORK}.1", f"{NETWORK}.9"
 PATIENCE_S = 120.0
 PASSWORD = "correct horse"
 MANAGEMENT_PASSWORD = "battery-staple"
-COMMAND = [sys.executable, "-c", operators.SCRIPT]
+COMMAND = [sys.executable, "-c", cluster_commands.SCRIPT]
 
 
 @dataclass(frozen=True)

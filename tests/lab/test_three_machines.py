@@ -5,8 +5,8 @@ The clients retry, because other tests share the processors. The drill `three_ma
 
 import pytest
 
-from store_manager.members.codes import Code
-from tests.support.members import Computer, opened
+from store_manager.hosting.high_availability.join_codes import Code
+from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)
 

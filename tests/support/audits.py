@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from store_manager.audit import runs
-from store_manager.audit.findings import Code, Finding, GracePeriod
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 
 
 def find_wrong() -> list[Finding]:

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from store_manager.settings.loading import to_environment
-from tests.support.operators import SCRIPT
+from tests.support.hosting.cluster_commands import SCRIPT
 
 SOURCES = ("products", "users", "claims", "orders", "stocks", "stock_ledger", "gift_cards", "shifts", "journal")
 

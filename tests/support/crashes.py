@@ -1,7 +1,7 @@
 """Processes that die between two statements, played inside this one: it takes a moment, not a process and a connection.
 
 To the database both are the same: a process that was killed sends nothing more, and none of its threads does. What it
-knew is forgotten, too, so each gets writers and threads of its own. The real thing is in `tests.support.workers`.
+knew is forgotten, too, so each gets writers and threads of its own. The real thing is in `tests.support.load.workers`.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ import pytest
 
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
-from store_manager.services.common import parallel
 from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.writers import StockWriters
-from tests.support.keyspaces import forget_buckets
+from store_manager.services.stock.group_commit import StockWriters
+from store_manager.utils import parallel
+from tests.support.database.keyspaces import forget_buckets
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

@@ -6,10 +6,10 @@ from unittest.mock import patch
 
 from benchmarks import backup_comparisons
 from store_manager import clocks
-from store_manager.backups import encryption, fetching, generations, saving
-from store_manager.backups.targets import Target
-from tests.support.keyspaces import finish_background_work
-from tests.support.receivers import advance_feed
+from store_manager.maintenance.backups import encryption, fetching, generations, saving
+from store_manager.maintenance.backups.targets import Target
+from tests.support.database.keyspaces import finish_background_work
+from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.waiting import until
 
 SECRET, PUBLIC = encryption.create_key()

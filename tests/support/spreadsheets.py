@@ -9,9 +9,9 @@ from openpyxl import Workbook
 from werkzeug.test import TestResponse
 
 from store_manager.errors import SpreadsheetUnreadable
-from store_manager.spreadsheets import reading
-from store_manager.spreadsheets.options import Hints, Target
-from store_manager.spreadsheets.sheets import Sheet
+from store_manager.services.spreadsheets import reading
+from store_manager.services.spreadsheets.options import Hints, Target
+from store_manager.services.spreadsheets.sheets import Sheet
 
 CSV = {"Accept": "text/csv"}
 

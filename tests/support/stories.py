@@ -13,11 +13,11 @@ from random import Random
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.audit.findings import GracePeriod
-from store_manager.audit.stock_books import StockBooksCheck
-from tests.support import shops
-from tests.support.consignments import item, new_goods, purchase, transfer
-from tests.support.stockrooms import Stockroom
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from tests.support.shop import shops
+from tests.support.shop.purchasing import item, new_goods, purchase, transfer
+from tests.support.shop.stock_api import Stockroom
 
 LOCATIONS = ("main", "north", "south")
 CENT = Decimal("0.01")

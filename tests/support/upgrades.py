@@ -8,8 +8,8 @@ from cassandra.cqlengine.connection import get_session
 from store_manager.dao import metadata
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
-from store_manager.services.common import upgrades
 from store_manager.services.shop import currencies
+from store_manager.services.system import upgrades
 
 _SET_OUTCOME = Statement("UPDATE {keyspace}.schema_migrations SET outcome = ? WHERE book = ? AND name = ?")
 

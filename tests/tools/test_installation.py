@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from store_manager import builds, vendor
+from store_manager import vendor
 from store_manager.schema.packaged import PACKAGED
+from store_manager.utils import build_id
 
 ROOT = Path(__file__).parents[2]
 FIND_MIGRATIONS = """
@@ -58,17 +59,17 @@ def test_an_installed_package_has_preact_and_the_texts_of_its_pages(built: Path)
 
 
 def test_two_builds_of_one_version_are_told_apart(built: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    describe = "from store_manager.builds import describe_build; print(describe_build())"
-    commit = builds.read_commit(ROOT)
-    assert (built / "store_manager" / builds.COMMIT_FILE).read_text() == commit
-    assert run_built(built, describe, tmp_path).strip() == (commit or builds._digest(built / "store_manager"))
+    describe = "from store_manager.utils.build_id import describe_build; print(describe_build())"
+    commit = build_id.read_commit(ROOT)
+    assert (built / "store_manager" / build_id.COMMIT_FILE).read_text() == commit
+    assert run_built(built, describe, tmp_path).strip() == (commit or build_id._digest(built / "store_manager"))
 
-    monkeypatch.setattr(builds, "_PACKAGE", tmp_path / "store_manager")
+    monkeypatch.setattr(build_id, "_PACKAGE", tmp_path / "store_manager")
     found = set()
     for source in ("a = 1", "a = 2"):
         (tmp_path / "store_manager").mkdir(exist_ok=True)
         (tmp_path / "store_manager" / "module.py").write_text(source)
-        found.add(builds.describe_build.__wrapped__())
+        found.add(build_id.describe_build.__wrapped__())
     assert len(found) == 2
-    (tmp_path / "store_manager" / builds.COMMIT_FILE).write_text("7af6d83c1f0e")
-    assert builds.describe_build.__wrapped__() == "7af6d83c1f0e"
+    (tmp_path / "store_manager" / build_id.COMMIT_FILE).write_text("7af6d83c1f0e")
+    assert build_id.describe_build.__wrapped__() == "7af6d83c1f0e"

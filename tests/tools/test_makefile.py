@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from tests.support.operators import ROOT
+from tests.support.hosting.cluster_commands import ROOT
 
 
 @pytest.fixture
@@ -68,7 +68,7 @@ def test_drills_go_on_with_those_that_failed_or_were_skipped_until_the_source_ch
     (drills := tmp_path / "tests/drills").mkdir(parents=True)
     for name, outcome in outcomes.items():
         (drills / f"drill_{name}.py").write_text(f"import pytest\ndef test_it(): {outcome}\n")
-    shutil.copy(ROOT / "tests/support/skips.py", drills / "conftest.py")
+    shutil.copy(ROOT / "tests/support/plugins/skips.py", drills / "conftest.py")
     shutil.copy(ROOT / ".gitignore", tmp_path)
     write_program(tmp_path / ".venv/bin/python", f'PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "{sys.executable}" "$@"')
     environment = {name: os.environ.get(name, "") for name in ("PATH", "LD_LIBRARY_PATH")}

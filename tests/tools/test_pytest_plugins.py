@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.support.tiers import COSTLY_HELPERS
+from tests.support.plugins.tiers import COSTLY_HELPERS
 
 ROOT = Path(__file__).parents[2]
 

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from store_manager import clocks
-from tests.support.times import time_to_midnight
+from tests.support.plugins.times import time_to_midnight
 
 
 def test_a_move_in_a_block_ends_with_the_block_and_leaves_the_system_time(travel):

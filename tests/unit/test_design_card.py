@@ -20,7 +20,7 @@ from store_manager.http import marshalling
 from store_manager.models import MODELS, Product, StoreModel
 from store_manager.schema import recorded_ddl
 from store_manager.settings import load
-from tests.support import containers
+from tests.support.database import containers
 
 ROOT = Path(__file__).parents[2]
 MOUSE = Product(product_id=uuid4(), sku="M", name="Mouse", price=Decimal("9.50"), state="ACTIVE", version=1)

@@ -20,7 +20,7 @@ from store_manager.http.representations import Input, Representation, shown_fiel
 from store_manager.models.access_keys import DEVICE, AccessKey
 from store_manager.models.locations import ALL
 from store_manager.services.access import callers, devices, staff
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:

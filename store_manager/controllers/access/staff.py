@@ -16,7 +16,7 @@ from store_manager.http.operations import Answer, Contract, StoreResource, answe
 from store_manager.http.representations import Input, Representation, fields_on_create, given_field, shown_fields
 from store_manager.models import StaffMember
 from store_manager.services.access import callers, pins, staff
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 
 if TYPE_CHECKING:
     from uuid import UUID

@@ -89,8 +89,8 @@ from store_manager.services.batches.product_lines import BASE_SKU
 from store_manager.services.batches.retirement_lines import RETIRED_FIELD
 from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
-from store_manager.services.common.pages import Page
 from store_manager.services.money.opening_balances import MAX_CODE_LENGTH, MAX_POINTS
+from store_manager.services.requests.paging import Page
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -98,7 +98,7 @@ if TYPE_CHECKING:
     from flask import Response
 
     from store_manager.services.batches.runs import Problem
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("batches", description="Many changes in one request, such as a delivery")
 

@@ -13,7 +13,7 @@ from store_manager.controllers.batches.batches import (
     run_batch,
 )
 from store_manager.controllers.catalogue.product_fields import DETAILS as PRODUCT_DETAILS
-from store_manager.controllers.consignments import consignment_fields as shared
+from store_manager.controllers.purchasing import consignment_fields as shared
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, RequestInvalid, UpgradeUnfinished
 from store_manager.http.contexts import store
@@ -30,7 +30,7 @@ from store_manager.services.batches.supplier_lines import DETAILS, OFFER, is_off
 if TYPE_CHECKING:
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 
 def _supplier_field() -> TextField:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from io import BytesIO
 
-from store_manager.services.common.barcodes import is_gtin
+from store_manager.services.text.barcodes import is_gtin
 
 _FITS_LABEL = re.compile(r"[ -~]{1,16}")
 """The bars of a longer Code 128 would be too thin on a label of 57 mm."""

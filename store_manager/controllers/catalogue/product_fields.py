@@ -16,7 +16,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
 from store_manager.models.product_details import FIXED, SETTABLE
 from store_manager.models.products import BY_LOCATION, LATER_DETAILS
-from store_manager.services.common import texts
+from store_manager.services.text import normalization
 
 MAX_BARCODES = 20
 MAX_OPTIONS = 10
@@ -32,7 +32,7 @@ class OptionsField(ObjectField):
         """Return the options without spaces around their names and values."""
         if isinstance(given, dict) and 1 <= len(given) <= MAX_OPTIONS:
             options = {self._TEXT.read(name): self._TEXT.read(value) for name, value in given.items()}
-            if len(set(map(texts.identity_of, options))) == len(given):
+            if len(set(map(normalization.identity_of, options))) == len(given):
                 return options
         return super().convert(given)
 

@@ -42,7 +42,7 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from uuid import UUID
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("products", description="The products of the store")
 

@@ -15,7 +15,7 @@ from store_manager.http.representations import Input, Query, Representation, fie
 from store_manager.models import Product, SupplierMatch
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.catalogue import supplier_matches
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 
 if TYPE_CHECKING:
     from flask import Response

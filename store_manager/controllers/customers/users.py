@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("users", description="The customers")
 

@@ -5,21 +5,22 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
-from store_manager.controllers.consignments import printed_orders
 from store_manager.controllers.mail import bodies
-from store_manager.controllers.money import invoice_documents
 from store_manager.controllers.money.receipts import answer_page
+from store_manager.controllers.orders import invoice_documents
+from store_manager.controllers.purchasing import printed_orders
 from store_manager.errors import FieldError, RequestInvalid, UserNotFound
 from store_manager.http.contexts import store
 from store_manager.models.mails import PURCHASE_ORDER, RECEIPT
 from store_manager.services.catalogue import suppliers
-from store_manager.services.common import texts, upgrades
-from store_manager.services.consignments.purchases import PURCHASE_ORDERS
 from store_manager.services.customers import users
 from store_manager.services.mail import messages
 from store_manager.services.money import receipts
 from store_manager.services.orders import invoices, lifecycle
+from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -93,7 +94,7 @@ def _find_customer(user_id: UUID | None) -> User | None:
 
 
 def _is_same(address: str, other: str | None) -> bool:
-    return other is not None and texts.identity_of_email(address) == texts.identity_of_email(other)
+    return other is not None and normalization.identity_of_email(address) == normalization.identity_of_email(other)
 
 
 def _choose_address(given: str | None, known: str | None, why_needed: str) -> str:

@@ -10,8 +10,8 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.mail import documents
-from store_manager.controllers.money.invoices import NUMBER
 from store_manager.controllers.money.receipts import PRINT_OPTIONS
+from store_manager.controllers.orders.invoices import NUMBER
 from store_manager.controllers.orders.order_inputs import BASKET_EXAMPLE, read_basket
 from store_manager.controllers.orders.orders import QUOTE_NEW
 from store_manager.errors import (
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("mails", path="/", description="Receipts, invoices, quotes and purchase orders by e-mail")
 

@@ -50,7 +50,7 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("gift-cards", path="/gift-cards", description="Gift cards and store credit")
 

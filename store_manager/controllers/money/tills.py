@@ -32,15 +32,15 @@ from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Query, Representation, shown_fields
 from store_manager.models.tills import Posting, Shift
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.common.pages import Page
 from store_manager.services.money import shifts
 from store_manager.services.reports import closings
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("tills", path="/tills", description="Tills, their shifts and closings")
 

@@ -35,7 +35,7 @@ from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.representations import Input
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.orders import handovers
+from store_manager.services.orders import fulfilments
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.refunds import ReturnedItem
 
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 __all__ = ["ns"]  # the namespace of all calls on orders, these included
 
@@ -140,7 +140,7 @@ class Cancellations(StoreResource):
         if body.get("till"):
             require_own_till(body["till"])
         items = [ReturnedItem(**item) for item in body.get("items", ())]
-        order = handovers.give_up(
+        order = fulfilments.give_up(
             order_id, items, refund_methods=read_refund_methods(body), till=body.get("till"), version=version, key=key
         )
         return answer(ORDER, order, status=201, location=f"/orders/{order_id}")
@@ -173,7 +173,7 @@ class Returns(StoreResource):
         """
         if "items" not in body and not body.get("refund"):
             raise field_error("items", "is required, unless `refund` is more than 0")
-        order = handovers.return_items(
+        order = fulfilments.return_items(
             order_id,
             [ReturnedItem(**item) for item in body.get("items", ())],
             refund_methods=read_refund_methods(body),

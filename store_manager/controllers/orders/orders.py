@@ -70,7 +70,7 @@ from store_manager.models.exposure import EXAMPLE_USER_ID
 from store_manager.models.orders import CONFIRMED, STATUSES
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import methods
-from store_manager.services.orders import baskets, corrections, finding, handovers, lifecycle, placing
+from store_manager.services.orders import baskets, corrections, fulfilments, lifecycle, placing, queries
 from store_manager.services.orders.placing import Item
 from store_manager.services.shop import locations
 
@@ -79,7 +79,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 NEWEST, OLDEST = "newest", "oldest"
 """The orders that a list can begin with."""
@@ -209,7 +209,7 @@ class Orders(StoreResource):
         """
         location, sort = locations.resolve(query["location"], allows_closed=True), query.pop("sort")
         placed = _read_period(query.pop("day"), query.pop("start"), query.pop("end"), location)
-        return answer(ORDER_PAGE, finding.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
+        return answer(ORDER_PAGE, queries.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
 
 
 @ns.route("/quote")
@@ -400,7 +400,7 @@ class Fulfilment(StoreResource):
         require_own_order(order_id)
         if "items" in body:
             items = [Item(**item) for item in body["items"]]
-            return answer(ORDER, handovers.hand_over(order_id, items, version, key))
+            return answer(ORDER, fulfilments.hand_over(order_id, items, version, key))
         if key is not None:  # the first call may have been sent to version 0.1.0, which took no body
             key.set_body_digest(requests.digest_of(None))
         return answer(ORDER, lifecycle.fulfil(order_id, version, key))

@@ -32,18 +32,18 @@ from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Representation, given_field
 from store_manager.models import OrderRow
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.common import identity
 from store_manager.services.orders import corrections, exchanges, offline, sales
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.printers import drawers
 from store_manager.services.shop import locations
+from store_manager.services.system import store_id
 
 if TYPE_CHECKING:
     from uuid import UUID
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("sales", path="/", description="Sales in one request, exchanges, and returns without an order")
 
@@ -158,7 +158,7 @@ class Sales(StoreResource):
         tenders, till = inputs.read_tenders(body), body.get("till")
         if "sold_at" in body:
             if till_records.ENVIRON_KEY in request.environ:  # other programs may enter sales of the past
-                identity.require_own_sale(body["sold_at"], {item.product_id for item in basket.items})
+                store_id.require_own_sale(body["sold_at"], {item.product_id for item in basket.items})
             reported = offline.OfflineSale(
                 basket, tenders, body["sold_at"], till, location=body.get("location"), **rights._asdict()
             )

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import amount
-from store_manager.controllers.reports.reports import DAY_SALES, DAYS_QUERY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import DAY_SALES, DAYS_QUERY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, CostField, StaffField, WholeField

@@ -16,9 +16,9 @@ from store_manager.http.representations import Representation, shown_fields
 from store_manager.models.changes import ACCESS_KEY, KINDS, STAFF, Change
 from store_manager.models.exposure import exposure_of
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.common.pages import Page
 from store_manager.services.indexes import change_log
 from store_manager.services.reports import visible_changes
+from store_manager.services.requests.paging import Page
 
 if TYPE_CHECKING:
     from flask import Response

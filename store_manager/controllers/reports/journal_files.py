@@ -7,7 +7,7 @@ from typing import Any
 from flask import Response
 from flask_restx import Namespace
 
-from store_manager.controllers.reports.reports import DAYS_QUERY, INCLUDE, LATE_AFTER, days_of, includes_stock
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, INCLUDE, LATE_AFTER, days_of, includes_stock
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import TextField

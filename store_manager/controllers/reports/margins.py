@@ -8,7 +8,7 @@ from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.reports import DAYS_QUERY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import SEES_COST, CostField, DayField, MoneyField, PercentField, TextField

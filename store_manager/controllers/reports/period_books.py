@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import TAX_SUM, amount, list_of, text, write_rate
-from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http import csv
 from store_manager.http.access import require_operation

@@ -9,7 +9,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager import clocks
-from store_manager.controllers.consignments.purchase_orders import PURCHASE_ORDER
+from store_manager.controllers.purchasing.purchase_orders import PURCHASE_ORDER
 from store_manager.controllers.shop.location_fields import LOCATION
 from store_manager.errors import Conflict, ReferenceInvalid, ReportNotReady, UpgradeUnfinished
 from store_manager.http.contexts import store
@@ -21,7 +21,7 @@ from store_manager.models import Product
 from store_manager.models.consignments import MAX_LINES
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.consignments.purchases import PURCHASE_ORDERS
+from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.reports import reordering
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop import locations
@@ -29,7 +29,7 @@ from store_manager.services.shop import locations
 if TYPE_CHECKING:
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 DEFAULT_DAYS = 30
 

@@ -8,7 +8,7 @@ from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
 from store_manager.controllers.reports.stock_reports import HOW_FAR, ONE_PRODUCT, STOCK
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error

@@ -12,7 +12,7 @@ from flask_restx import Namespace
 from store_manager import clocks
 from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import ReportNotReady, field_error
 from store_manager.http.contexts import store

@@ -16,13 +16,13 @@ from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreRe
 from store_manager.http.representations import Fields, Input, Representation
 from store_manager.models.locations import ALL
 from store_manager.services.access.roles import VIEWER
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("locations", path="/locations", description="The shops and warehouses of a chain")
 

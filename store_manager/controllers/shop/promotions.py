@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("promotions", path="/promotions", description="Savings that the till gives by itself")
 

@@ -33,12 +33,12 @@ from store_manager.models.shop import ShopVersion
 from store_manager.money import decimal_places
 from store_manager.services.access.roles import MANAGER, VIEWER
 from store_manager.services.catalogue import logos, photos
-from store_manager.services.common import scale_labels
-from store_manager.services.common.pages import Page
 from store_manager.services.mail import outbox
 from store_manager.services.money import shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import countries, currencies, locations, presets, regions, shop
+from store_manager.services.text import scale_labels
 from store_manager.services.upkeep import currency_changes
 
 ns = Namespace("shop", path="/shop", description="The shop's name, taxes, cash rounding and tills")

@@ -46,9 +46,9 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET
 from store_manager.services.access.roles import CLERK, MANAGER, VIEWER
 from store_manager.services.catalogue.low_stock import DEFAULT_LOW
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, late_costs, stock_lists
+from store_manager.services.stock import balances, cost_adjustments, stock_lists
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -56,7 +56,7 @@ if TYPE_CHECKING:
 
     from flask import Response
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("stocks", description="Units on hand, reserved and available, and their movements")
 
@@ -346,7 +346,7 @@ class Adjustments(StoreResource):
         with _product_of_the_path():
             movement = balances.adjust(product_id, body, version, key, location)
         if movement.reason == "RECEIVED":
-            late_costs.follow_already_sold(product_id, location)
+            cost_adjustments.follow_already_sold(product_id, location)
         return answer(MOVEMENT, movement, status=201)
 
 

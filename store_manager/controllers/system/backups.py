@@ -11,11 +11,11 @@ from werkzeug.wsgi import FileWrapper
 
 from store_manager.errors import BackupFailed, DatabaseUnavailable, OutcomeUnknown
 from store_manager.http.contexts import store
+from store_manager.http.environ import IS_STREAMED
 from store_manager.http.operations import Answer, Contract, StoreResource, operation
 from store_manager.models.locations import ALL
-from store_manager.server.buffering import IS_STREAMED
 from store_manager.services.shop import locations
-from store_manager.services.upkeep import backup_downloads, backup_records
+from store_manager.services.system import backup_downloads, backup_records
 
 MEDIA_TYPE = "application/octet-stream"
 CHUNK_BYTES = 1 << 18

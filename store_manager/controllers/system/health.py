@@ -9,19 +9,19 @@ from flask import Response
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager import __version__, metrics
-from store_manager.builds import describe_build
+from store_manager import __version__
 from store_manager.database.health import Availability, Coverage
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, StoreError
+from store_manager.http import metrics
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, NestedOrNull, NumberField, TextField, TimeField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Representation
 from store_manager.models import MODELS
 from store_manager.services.access.roles import MONITOR, NO_KEY
-from store_manager.services.common import alarms
 from store_manager.services.events import watermark
-from store_manager.services.upkeep import backup_records, disks, machine_states, repair_alarms
+from store_manager.services.system import alarms, backup_records, disks, machine_states, repair_alarms
+from store_manager.utils.build_id import describe_build
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from store_manager.database.health import Health, NodeHealth
     from store_manager.database.node_settings import UnsafeSetting
     from store_manager.database.statements import Kind
-    from store_manager.services.common.alarms import Alarm
+    from store_manager.services.system.alarms import Alarm
 
 READY, DEGRADED, UNAVAILABLE = "ready", "degraded", "unavailable"
 UNAVAILABLE_DATA = Availability(Coverage.NONE, Coverage.NONE)

@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import approvals, set_backs
+from store_manager.dao import approvals, clock_resets
 from store_manager.errors import ApprovalInvalid
 from store_manager.models.staff import Approval
 from store_manager.services.access import callers, staff
-from store_manager.services.common import outcomes
+from store_manager.services.requests import outcomes
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -59,5 +59,10 @@ def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> tuple
 def require_unchanged(thing: str, changed_at: datetime) -> None:
     """Raise `ApprovalInvalid` if the present request was approved before this change (naive UTC) of what it acts on."""
     caller = callers.caller()
-    if caller and caller.approved_at and caller.approved_at < changed_at and not set_backs.is_left_behind(changed_at):
+    if (
+        caller
+        and caller.approved_at
+        and caller.approved_at < changed_at
+        and not clock_resets.is_left_behind(changed_at)
+    ):
         raise ApprovalInvalid(f"The {thing} was changed after this approval was given.")

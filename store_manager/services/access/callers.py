@@ -24,7 +24,7 @@ from uuid import UUID
 
 import structlog
 
-from store_manager import clock_records, clocks, logs
+from store_manager import clocks, logs
 from store_manager.dao import access_keys, staff
 from store_manager.database import context
 from store_manager.errors import (
@@ -36,7 +36,8 @@ from store_manager.errors import (
     StoreError,
 )
 from store_manager.models.access_keys import KEY, LASTING, SESSION
-from store_manager.services.common import actor_names, texts
+from store_manager.services.text import actor_names, normalization
+from store_manager.utils import clock_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -120,7 +121,7 @@ def caller_name() -> str | None:
 def attribute_to_seller(name: str) -> bool:
     """Note the rest of this request under the name of who made an offline sale; return whether that is the caller."""
     present = caller()
-    if present is not None and texts.identity_of(name) == texts.identity_of(present.name):
+    if present is not None and normalization.identity_of(name) == normalization.identity_of(present.name):
         return True
     require_usable_name(name, "sold_by")
     set_caller(Caller(name, "", SERVICE.key_id) if present is None else present._replace(seller=name))
@@ -139,7 +140,7 @@ def attribute_to_locked_till() -> None:
 
 def require_usable_name(name: str, param: str = "name") -> None:
     """Raise RequestInvalid for a name whose changes would seem the service's own work, or that of two people."""
-    if texts.identity_of(name) == texts.identity_of(SERVICE.name):
+    if normalization.identity_of(name) == normalization.identity_of(SERVICE.name):
         message = "is what the service calls itself"
     elif actor_names.has_mark(name):
         message = "must not contain `(OK:` or `(via`"

@@ -14,7 +14,8 @@ from store_manager.dao import access_keys, conditional
 from store_manager.errors import AccessKeyNotFound, Contended
 from store_manager.models.access_keys import DEVICE, ENROLMENT
 from store_manager.services.access import callers, keys
-from store_manager.services.common import outcomes, restores
+from store_manager.services.requests import outcomes
+from store_manager.services.system import restores
 
 if TYPE_CHECKING:
     from datetime import datetime

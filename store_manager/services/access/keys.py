@@ -21,8 +21,9 @@ from store_manager.errors import (
 from store_manager.models.access_keys import DEVICE, ENROLMENT, KEY, LASTING, LINK, SESSION, AccessKey
 from store_manager.models.changes import ACCESS_KEY, CREATED, REVOKED, Change
 from store_manager.services.access import callers, pins
-from store_manager.services.common import outcomes, texts
 from store_manager.services.indexes import change_log, change_plans
+from store_manager.services.requests import outcomes
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -59,9 +60,9 @@ class NewKey(NamedTuple):
 
 def create(name: str, role: str, days: int = DEFAULT_DAYS, locations: Collection[str] = ()) -> NewKey:
     """Make a key. Raises AccessKeyLimit if the name has two already that have not ended, RequestInvalid for ours."""
-    now, identity = clocks.now(), texts.identity_of(name)
+    now, identity = clocks.now(), normalization.identity_of(name)
     alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
-    if sum(texts.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
+    if sum(normalization.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
         raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
     return insert(KEY, name, role, now + timedelta(days=days), locations)
 

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.models.changes import ACCESS_KEY, CHANGED, CREATED, STAFF
 from store_manager.services.access import keys, staff
-from store_manager.services.common import actor_names
 from store_manager.services.indexes import change_log
+from store_manager.services.text import actor_names
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

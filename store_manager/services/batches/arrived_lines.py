@@ -22,12 +22,12 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, fit
 from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.batches.resources import changed_since_error
 from store_manager.services.catalogue import products
-from store_manager.services.common import upgrades
-from store_manager.services.consignments import cost_corrections, purchases, settling
-from store_manager.services.stock import balances, late_costs
+from store_manager.services.purchasing import cost_corrections, purchases, settling
+from store_manager.services.stock import balances, cost_adjustments
 from store_manager.services.stock.flows import UNDO_NOTE, undo_id_of
+from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.rules import Action
-from store_manager.services.stock.values import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -183,7 +183,7 @@ def _correct_arrivals(lines: list[Line], note: str | None, *, is_undo: bool = Fa
 def _describe(line: Line, receipt: Receipt, product: Product) -> dict[str, Any]:
     if receipt.item:
         return {"cost": receipt.item.unit_cost}
-    value = (late_costs.find_delivered(balances.get(*_place_of(line)), receipt.movement) or Lot()).value
+    value = (cost_adjustments.find_delivered(balances.get(*_place_of(line)), receipt.movement) or Lot()).value
     return {"cost": value and round_to_step(value * product.price_per / receipt.units, COST_STEP), "value": value}
 
 
@@ -192,7 +192,7 @@ def _plan(line: Line, product: Product, receipt: Receipt) -> None:
     if value is None or line.given.get("unit_cost") is not None or line.given["delta"] != receipt.units:
         needs = f"needs a `value` in place of `unit_cost`, and the {receipt.units} units that arrived as `delta`"
         raise field_error(ARRIVED_AS, needs)
-    late_costs.require_within_bound(product.product_id, receipt.movement.created_at)
+    cost_adjustments.require_within_bound(product.product_id, receipt.movement.created_at)
     line.before, line.after = _describe(line, receipt, product), {ARRIVED_AS: str(receipt.movement.movement_id)}
     if receipt.order and receipt.item:
         line.after["cost"] = _find_unit_cost(receipt.order, receipt.item, receipt.units, value)
@@ -224,4 +224,4 @@ def _correct(line: Line, receipt: Receipt, right: dict[str, Any], note: str | No
         costs = {line.planned_id: right["cost"]}
         cost_corrections.correct_costs(receipt.movement.consignment_id, costs, step=receipt.item.step, note=note)
     else:
-        late_costs.correct_delivery(_place_of(line), receipt.movement, right["value"])
+        cost_adjustments.correct_delivery(_place_of(line), receipt.movement, right["value"])

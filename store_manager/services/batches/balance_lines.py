@@ -15,10 +15,10 @@ from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
 from store_manager.models.gift_cards import OpenInvoice
 from store_manager.money import minor_unit
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
-from store_manager.services.common import upgrades
 from store_manager.services.money import methods, opening_balances
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.money.opening_balances import Opening
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

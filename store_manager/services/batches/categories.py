@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.catalogue import products
-from store_manager.services.common.pages import Page
-from store_manager.services.common.texts import identity_of, identity_of_category
+from store_manager.services.requests.paging import Page
+from store_manager.services.text.normalization import identity_of, identity_of_category
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

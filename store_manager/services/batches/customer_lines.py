@@ -11,11 +11,11 @@ from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.parties import DETAILS
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.batches.resources import ResourceKind
-from store_manager.services.common import upgrades
 from store_manager.services.customers import erasures, users
 from store_manager.services.money import accounts
-from store_manager.services.orders import finding
+from store_manager.services.orders import queries
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from store_manager.models.users import User
     from store_manager.services.batches.kinds import Batch
     from store_manager.services.batches.lines import Line
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 CREDIT_LIMIT, DUE_DAYS = TERMS = "credit_limit", "due_days"
 """The values of a customer's line that belong to the account."""
@@ -130,6 +130,6 @@ class CustomerKind(ResourceKind["User"]):
         """Delete a customer who was not changed since, and has not ordered: that can't be undone."""
         if row.updated_at != row.created_at:
             raise VersionStale("Somebody has changed this customer since; nothing was deleted.")
-        if finding.find_page(limit=1, cursor=None, user_id=row.user_id).items:
+        if queries.find_page(limit=1, cursor=None, user_id=row.user_id).items:
             raise Conflict("This customer has ordered since; nothing was deleted.")
         erasures.erase(row.user_id, row.version)

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 from store_manager.errors import Conflict, RequestInvalid
 from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
-from store_manager.services.common import upgrades
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastSale
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line

@@ -12,7 +12,7 @@ from uuid import UUID, uuid5
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid
 from store_manager.services.batches import steps
 from store_manager.services.catalogue import products
-from store_manager.services.common.idempotency_keys import IdempotencyKey
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable

@@ -1,4 +1,4 @@
-"""Creates the new products of a batch together, by the steps of `store_manager.services.unique.resources` (ADR 006).
+"""Creates the new products of a batch together, by the steps of `services.unique_values.resources` (ADR 006).
 
 1. Write each draft with its first stock at the main location, by one plain write (`store_manager.dao.drafts`).
 2. Claim its values. The last claim commits.
@@ -22,9 +22,9 @@ from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
 from store_manager.services.catalogue import copies, low_stock, rules
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.common import upgrades
 from store_manager.services.indexes import change_log
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

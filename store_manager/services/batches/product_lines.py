@@ -28,7 +28,7 @@ from store_manager.services.stock.balances import UnitsChange
 if TYPE_CHECKING:
     from store_manager.services.batches.kinds import Batch
     from store_manager.services.batches.lines import Line
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "location", OTHER_STOCKS)
 """The fields of a product's line that are about its stock."""

@@ -46,14 +46,15 @@ from store_manager.money import ZERO, round_to_step
 from store_manager.services.batches.kinds import Batch, Kind, fit_note, refuse_repeated
 from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.common import texts, upgrades
-from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.consignments import finding, purchases, settling
-from store_manager.services.consignments.purchases import PURCHASE_ORDERS
-from store_manager.services.consignments.steps import Item, count_line_units
 from store_manager.services.orders.numbers import read_number
+from store_manager.services.purchasing import purchases, queries, settling
+from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
+from store_manager.services.purchasing.steps import Item, count_line_units
+from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -68,14 +69,14 @@ COST_STEP = Decimal("0.0001")
 def find_order(number: str) -> Consignment | None:
     """Return the purchase order that has this number, or was imported under it, if the caller may see it."""
     own = read_number(number)
-    listed = finding.find_page(PURCHASE_ORDER, limit=1, number=own).items if own else []
+    listed = queries.find_page(PURCHASE_ORDER, limit=1, number=own).items if own else []
     order = listed[0] if listed else _find_imported([number])[number][1]
     return order if order and locations.is_allowed(order.head.destination) else None
 
 
 def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment | None]]:
     """Return for each number the id of its order, and the order if it is stored."""
-    waiting = {number: derive_id("purchase import", texts.identity_of(number)) for number in numbers}
+    waiting = {number: derive_id("purchase import", normalization.identity_of(number)) for number in numbers}
     found: dict[str, tuple[UUID, Consignment | None]] = {}
     while waiting:
         stored = consignments.find_many(set(waiting.values()))

@@ -11,7 +11,7 @@ from typing import Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import batches, changes, set_backs
+from store_manager.dao import batches, changes, clock_resets
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
@@ -20,7 +20,7 @@ from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.kinds import Batch
 from store_manager.services.batches.lines import Line, Problem
-from store_manager.services.common.texts import identity_of
+from store_manager.services.text.normalization import identity_of
 
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
@@ -42,7 +42,7 @@ def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
     head, until = batch.head, clocks.now() + timedelta(seconds=context.require_time()) + LATE
     if not is_new:
         is_busy = head.busy_until is not None and clocks.now() < head.busy_until
-        is_busy = is_busy and not set_backs.is_left_behind(head.busy_until)
+        is_busy = is_busy and not clock_resets.is_left_behind(head.busy_until)
         return not is_busy and _change(batch, lines, busy_until=until)
     head.change_id, head.busy_until = uuid4(), until
     # Listed first: readers skip a batch that was never written, but a missing one could not be looked up.

@@ -13,15 +13,15 @@ from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.shop import shop
-from store_manager.services.unique.resources import RowT
+from store_manager.services.unique_values.resources import RowT
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
 
     from store_manager.models.base import StoreModel
     from store_manager.services.batches.lines import Line
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
-    from store_manager.services.unique.resources import UniqueResource
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
+    from store_manager.services.unique_values.resources import UniqueResource
 
 
 class ResourceKind(Kind, Generic[RowT]):

@@ -12,8 +12,8 @@ from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.services.batches.kinds import Kind, find_products
 from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products
-from store_manager.services.common import upgrades
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from store_manager.services.batches.kinds import Batch

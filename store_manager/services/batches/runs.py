@@ -71,10 +71,10 @@ from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.retirement_lines import RetirementKind, is_retirement
 from store_manager.services.batches.stock_lines import StockKind
 from store_manager.services.batches.supplier_lines import OfferKind, SupplierKind, is_offer_line
-from store_manager.services.common import upgrades
-from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
-from store_manager.services.common.pages import Page, read_page
+from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from decimal import Decimal

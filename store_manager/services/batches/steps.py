@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, KeySpent, OutcomeUnknown, SchemaBehind, StoreError
 from store_manager.models.batches import REFUSED, UNKNOWN
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.requests import outcomes
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable

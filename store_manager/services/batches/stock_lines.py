@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, orders, set_backs
+from store_manager.dao import clock_resets, conditional, orders
 from store_manager.errors import (
     Conflict,
     Contended,
@@ -28,13 +28,13 @@ from store_manager.models.locations import MAIN
 from store_manager.models.stocks import StockPlace
 from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
 from store_manager.services.catalogue import products
-from store_manager.services.common import upgrades
-from store_manager.services.common.versions import ABSENT
+from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, late_costs, undoing, values
+from store_manager.services.stock import balances, cost_adjustments, moving_average, undoing
 from store_manager.services.stock.balances import UnitsChange
 from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, Flow, flow_of, undo_id_of
 from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -118,7 +118,7 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
             operation = replace(operation, note=note, digest=head.request_digest)
             changed = balances.change_units(key, operation, line.location)
             if operation.reason == "RECEIVED" and changed.after - changed.before < operation.quantity:
-                late_costs.follow_already_sold(key, line.location)
+                cost_adjustments.follow_already_sold(key, line.location)
             return changed
         if "initial_quantity" in line.given:
             on_hand = balances.get(key, line.location).on_hand
@@ -147,7 +147,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         adjustment = Operation(Action.ADJUST, operation_id, given["delta"], reason=reason, unit_cost=unit_cost)
         if unit_cost is not None and given["delta"] < 0 and reason == UNDO_REASON:
             upgrades.TO_1_3.require_finished("A return without a purchase order")  # 1.2.0 would undo it as a loss
-            value = values.at_unit_cost(products.get(line.planned_id), -given["delta"], unit_cost)
+            value = moving_average.at_unit_cost(products.get(line.planned_id), -given["delta"], unit_cost)
             return replace(adjustment, unit_cost=None, value=value, flow=Flow.SUPPLIER_RETURNS)
         balances.require_valid(adjustment)
         return adjustment
@@ -160,7 +160,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock = balances.find(line.planned_id, line.location, serial=True)
     dated_later = (one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at)
-    later = _standing([one for one in dated_later if not set_backs.is_left_behind(one.created_at)])
+    later = _standing([one for one in dated_later if not clock_resets.is_left_behind(one.created_at)])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
     quantity = given["quantity"] + sum(one.delta for one in moved)
     if stock is not None and quantity != stock.on_hand:
@@ -216,7 +216,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         return False
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
     undo = next((one for one in movements if one.movement_id in undo_ids), None)
-    late_costs.follow(stock.place, undo)
+    cost_adjustments.follow(stock.place, undo)
     delta = 0 if undo else sum(one.delta for one in movements if one.movement_id == operation_id)
     if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
         raise Conflict("This product was stocked or ordered since; nothing was changed.")
@@ -242,7 +242,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         happened_at=original.happened_at,
     )
     if delta > 0:
-        late_costs.require_within_bound(stock.place.product_id, original.created_at)
+        cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
     if delta < 0 or (upgrades.TO_1_3.is_finished() and original.moved_value is not None):
         return undoing.plan_reversal(stock, operation, original)
     return undoing.plan(stock, operation)

@@ -19,10 +19,10 @@ from store_manager.services.batches.resources import (
 )
 from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.common import upgrades
-from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.consignments import finding
+from store_manager.services.purchasing import queries
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from typing import Any
@@ -102,7 +102,7 @@ class SupplierKind(Kind):
             return UNCHANGED
         if not has_values(supplier, dict.fromkeys(("contact", "email", "phone", "address")) | _new_values(line)):
             raise changed_since_error()
-        if finding.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
+        if queries.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
             raise Conflict("The shop has ordered from this supplier; nothing was changed.")
         suppliers.retire(supplier.supplier_id, supplier.version)
         return CHANGED

@@ -19,8 +19,8 @@ from store_manager.models.changes import KEPT_DAYS, PRODUCT
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import products
-from store_manager.services.common import parallel
 from store_manager.services.indexes import change_log
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

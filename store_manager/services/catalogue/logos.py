@@ -14,8 +14,9 @@ from store_manager.dao import photos as rows
 from store_manager.errors import NotFound
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.catalogue import photos
-from store_manager.services.common import outcomes, upgrades
+from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 
 MAX_SIDE = 480
 """In pixels. Each paper and each mail carries the whole logo."""

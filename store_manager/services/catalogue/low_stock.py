@@ -30,9 +30,11 @@ from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.models.stocks import StockPlace, stock_id_of
-from store_manager.services.common import outcomes, parallel, upgrades
 from store_manager.services.indexes.indexed_resources import BATCHES_AT_ONCE, IndexedResource
+from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable

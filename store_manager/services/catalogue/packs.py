@@ -12,8 +12,8 @@ from store_manager.dao import products
 from store_manager.errors import FieldError
 from store_manager.models.claims import ACTIVE
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.common import upgrades
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping

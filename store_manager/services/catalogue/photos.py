@@ -21,7 +21,8 @@ from store_manager.errors import (
 )
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.catalogue import products
-from store_manager.services.common import child_processes, outcomes
+from store_manager.services.requests import outcomes
+from store_manager.utils import child_processes
 
 if TYPE_CHECKING:
     from store_manager.models.products import Product

@@ -21,13 +21,14 @@ from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import RETIRED, Product
 from store_manager.services.catalogue import low_stock, rules, sample_products
-from store_manager.services.common import barcodes, outcomes, texts, words
-from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import currencies, shop
-from store_manager.services.unique import several_claims
-from store_manager.services.unique.resources import (
+from store_manager.services.text import barcodes, normalization, words
+from store_manager.services.unique_values import several_claims
+from store_manager.services.unique_values.resources import (
     NOBODY,
     ClaimKey,
     UniqueColumn,
@@ -40,12 +41,12 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _BARCODE = UniqueColumn(
-    "barcode", BARCODE, texts.identity_of_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
+    "barcode", BARCODE, normalization.identity_of_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
 )
-_SKU = UniqueColumn("sku", SKU, texts.identity_of, "SKU", SkuTaken)
+_SKU = UniqueColumn("sku", SKU, normalization.identity_of, "SKU", SkuTaken)
 _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 """How version 0.1.0 compares SKUs: with this claim, too, its servers may sell beside those of this one."""
 
@@ -53,14 +54,14 @@ _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 def _name_variant(product: Product) -> list[str]:
     if not (product.family and product.options):
         return []
-    options = sorted((f"{name}: {value}" for name, value in product.options.items()), key=texts.identity_of)
+    options = sorted((f"{name}: {value}" for name, value in product.options.items()), key=normalization.identity_of)
     return [f"{product.family} ({'; '.join(options)})"]
 
 
 _UNIQUE_DETAILS = (
     UniqueColumn("barcodes", BARCODE, _BARCODE.identity, "barcode", BarcodeTaken, read=lambda one: one.barcodes or []),
     UniqueColumn("scale_code", SCALE_CODE, str, "scale code", BarcodeTaken),
-    UniqueColumn("options", VARIANT, texts.identity_of, "variant", Conflict, read=_name_variant),
+    UniqueColumn("options", VARIANT, normalization.identity_of, "variant", Conflict, read=_name_variant),
 )
 
 
@@ -73,11 +74,11 @@ SEARCH = Search(
     names=("name", "category"),
     codes={"sku": words.words_of_code, "barcode": words.words_of_code},
     exact={
-        "sku": lambda text: [texts.identity_of(text)],
-        "name": lambda text: [texts.identity_of(text)],
-        "barcode": lambda text: _read_scan(text) or [texts.identity_of(text)],
-        "barcodes": lambda text: _read_scan(text) or [texts.identity_of(text)],
-        "family": lambda text: [texts.identity_of(text)],
+        "sku": lambda text: [normalization.identity_of(text)],
+        "name": lambda text: [normalization.identity_of(text)],
+        "barcode": lambda text: _read_scan(text) or [normalization.identity_of(text)],
+        "barcodes": lambda text: _read_scan(text) or [normalization.identity_of(text)],
+        "family": lambda text: [normalization.identity_of(text)],
     },
     read=words.readings_of_product,
 )
@@ -146,7 +147,11 @@ def category_scopes(category: str | None) -> list[str]:
 
     They are also listed under the text itself, where servers of version 0.1.0 look.
     """
-    return [] if category is None else list(dict.fromkeys([texts.identity_of_category(category) or category, category]))
+    return (
+        []
+        if category is None
+        else list(dict.fromkeys([normalization.identity_of_category(category) or category, category]))
+    )
 
 
 def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
@@ -197,7 +202,7 @@ def find_page(
     scopes = category_scopes(category)
 
     def keep(product: Product) -> bool:
-        if family and texts.identity_of(family) != texts.identity_of(product.family or ""):
+        if family and normalization.identity_of(family) != normalization.identity_of(product.family or ""):
             return False
         return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
 
@@ -234,9 +239,9 @@ def _claims_of_scan(text: str) -> list[ClaimKey]:
 
 def _claims_of_sku(sku: str) -> list[ClaimKey]:
     # As written first: the products that version 0.1.0 told apart by letter case or spaces are all found.
-    exact = [_SKU_AS_WRITTEN.key_of(text) for text in (sku, texts.trim(sku))]
+    exact = [_SKU_AS_WRITTEN.key_of(text) for text in (sku, normalization.trim(sku))]
     # Our tables have an apostrophe before a SKU such as 0012, and people copy it.
-    copied = [_SKU.key_of(text[1:]) for text in (texts.trim(sku),) if text.startswith("'")]
+    copied = [_SKU.key_of(text[1:]) for text in (normalization.trim(sku),) if text.startswith("'")]
     return [*exact, _SKU.key_of(sku), *copied]
 
 

@@ -10,8 +10,9 @@ from store_manager.models.product_details import FIXED
 from store_manager.models.products import BY_LOCATION, LATER_DETAILS, USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.catalogue import packs
-from store_manager.services.common import texts, upgrades, words
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -114,6 +115,6 @@ def _find_errors(product: Product) -> Iterator[FieldError]:
         yield FieldError("sale_price", "can't be combined with `open_price`")
     if product.sale_from and product.sale_until and product.sale_until <= product.sale_from:
         yield FieldError("sale_until", "must be after `sale_from`")
-    codes = [texts.identity_of_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
+    codes = [normalization.identity_of_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
     if len(set(codes)) < len(codes):
         yield FieldError("barcodes", "must differ from each other and from `barcode`")

@@ -13,9 +13,9 @@ from store_manager.models.claims import SCALE_CODE
 from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import products
-from store_manager.services.common import scale_labels
 from store_manager.services.shop import shop
-from store_manager.services.unique.resources import ClaimKey
+from store_manager.services.text import scale_labels
+from store_manager.services.unique_values.resources import ClaimKey
 
 if TYPE_CHECKING:
     from store_manager.models.products import Product

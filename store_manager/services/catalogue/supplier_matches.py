@@ -15,8 +15,8 @@ from store_manager.errors import FieldError, ReferenceInvalid, SupplierExists
 from store_manager.models.products import Product
 from store_manager.models.suppliers import SupplierMatch
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
-from store_manager.services.common.texts import identity_of
+from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
+from store_manager.services.text.normalization import identity_of
 
 if TYPE_CHECKING:
     from collections.abc import Container

@@ -13,7 +13,7 @@ from store_manager import clocks
 from store_manager.dao import metadata
 from store_manager.errors import ProductNotFound, RequestInvalid
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.common import leases
+from store_manager.services.system import leases
 
 INTERVAL_S = 15.0
 SETTLED = timedelta(seconds=30)

@@ -25,15 +25,17 @@ from store_manager.errors import (
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.suppliers import Supplier
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes, texts, upgrades, words
-from store_manager.services.common.pages import MAX_PORTION, Page, decode_cursor, encode_cursor
-from store_manager.services.common.versions import check_version
 from store_manager.services.indexes.indexed_resources import IndexedResource
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.requests.paging import MAX_PORTION, Page, decode_cursor, encode_cursor
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _NAMESPACE = UUID("0b6f5c1e-3a52-4d0e-8f47-6c2d9e1b7a35")
 """The ids of suppliers are derived in this space; a new one would part every product from its supplier."""
@@ -46,7 +48,7 @@ _CURSOR = re.compile("[0-9a-f]{32}")
 
 def identity_of(name: str) -> str:
     """Return a name in the form in which two are compared: capitals, accents and surplus spaces make no difference."""
-    return texts.identity_of_category(name) or name
+    return normalization.identity_of_category(name) or name
 
 
 def id_of(name: str) -> UUID:

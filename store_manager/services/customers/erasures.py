@@ -20,12 +20,13 @@ from store_manager.errors import Contended, CustomerOwes, OutcomeUnknown
 from store_manager.models.intents import Scope
 from store_manager.models.users import DELETED, ERASURE_MARK
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes, upgrades
-from store_manager.services.common.versions import check_version
 from store_manager.services.customers import personal_data
 from store_manager.services.customers.users import USERS
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from uuid import UUID

@@ -11,7 +11,7 @@ from store_manager.dao import users as user_rows
 from store_manager.models.claims import ACTIVE
 from store_manager.services.customers.users import INDEXED, USERS
 from store_manager.services.mail import outbox
-from store_manager.services.unique import claims
+from store_manager.services.unique_values import claims
 
 if TYPE_CHECKING:
     from collections.abc import Callable

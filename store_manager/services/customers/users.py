@@ -11,19 +11,21 @@ from store_manager.models.claims import ACTIVE, EMAIL
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import DELETED, ERASURE_MARK, User
-from store_manager.services.common import phones, texts, words
-from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
+from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import shop
-from store_manager.services.unique.resources import UniqueColumn, UniqueResource, declare_indexed
+from store_manager.services.text import normalization, phones, words
+from store_manager.services.unique_values.resources import UniqueColumn, UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
     from uuid import UUID
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-_EMAIL = UniqueColumn("email", EMAIL, texts.identity_of_email, "e-mail address", EmailTaken, pending="pending_email")
+_EMAIL = UniqueColumn(
+    "email", EMAIL, normalization.identity_of_email, "e-mail address", EmailTaken, pending="pending_email"
+)
 
 
 INDEXED = declare_indexed(User, users)
@@ -33,7 +35,7 @@ SEARCH = Search(
     INDEXED,
     names=("name",),
     codes={"email": words.words_of_code, "phone": phones.words_of_phone},
-    exact={"email": lambda text: [texts.identity_of_email(text)]},
+    exact={"email": lambda text: [normalization.identity_of_email(text)]},
     read=phones.readings_of_person,
 )
 legacy_search.keep_for(SEARCH)
@@ -100,7 +102,7 @@ def find_users(typed: str, limit: int) -> list[User]:
 
 def identity_of(name: str, phone: str | None) -> tuple[str, str]:
     """Return what tells customers apart in a file without their e-mail addresses."""
-    return texts.identity_of(name), "".join(filter(str.isdecimal, phone or ""))
+    return normalization.identity_of(name), "".join(filter(str.isdecimal, phone or ""))
 
 
 def find_same(name: str, phone: str | None) -> User | None:

@@ -10,7 +10,8 @@ from uuid import UUID, uuid4
 from store_manager.dao import intents as intent_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.requests import outcomes
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

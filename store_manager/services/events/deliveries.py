@@ -29,8 +29,8 @@ from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.models.stocks import Stock
 from store_manager.models.users import User
-from store_manager.services.common import leases
 from store_manager.services.events import feed, http_sender, watermark, webhooks
+from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator

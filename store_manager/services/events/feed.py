@@ -11,7 +11,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import consignments, intents, listings, orders, set_backs, stocks
+from store_manager.dao import clock_resets, consignments, intents, listings, orders, stocks
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import CursorExpired, RequestInvalid, field_error
 from store_manager.models.consignments import DRAFT
@@ -19,9 +19,10 @@ from store_manager.models.events import ORDER, PRODUCT, STOCK, Event
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import REJECTED, VOID
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import pages, restores, upgrades
 from store_manager.services.events import watermark
 from store_manager.services.recovery import intent_kinds
+from store_manager.services.requests import paging
+from store_manager.services.system import restores, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -62,17 +63,17 @@ def read(cursor: str | None, limit: int = MAX_INTENTS) -> Page:
     """
     upgrades.TO_1_1.require_finished("Reading events")
     restored_at = restores.find_time()
-    restore = (restored_at.isoformat() if restored_at else "") + set_backs.find_mark()
+    restore = (restored_at.isoformat() if restored_at else "") + clock_resets.find_mark()
     if cursor is None:
         page = Page([], find_start(), has_more=False)
     else:
         page = read_after(_position_of(cursor, restore), watermark.find(), limit)
-    return page._replace(next=pages.encode_cursor(f"{page.next}|{restore}"))
+    return page._replace(next=paging.encode_cursor(f"{page.next}|{restore}"))
 
 
 def _position_of(cursor: str, restore: str) -> str:
     try:
-        position, its_restore = str(pages.decode_cursor(cursor, _CURSOR)).split("|")
+        position, its_restore = str(paging.decode_cursor(cursor, _CURSOR)).split("|")
         is_too_old = has_expired(position)
     except (RequestInvalid, ValueError):
         raise field_error("after", "is not a valid cursor; use the `next` value of the previous response") from None

@@ -18,8 +18,8 @@ from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.services.access import callers
-from store_manager.services.common import leases
 from store_manager.services.recovery.intent_kinds import FENCES, KINDS
+from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

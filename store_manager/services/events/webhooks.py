@@ -12,8 +12,8 @@ from store_manager.database import context
 from store_manager.errors import Conflict, Contended, WebhookNotFound
 from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
 from store_manager.services.access import callers
-from store_manager.services.common import restores, upgrades
 from store_manager.services.events import feed, http_sender
+from store_manager.services.system import restores, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Collection

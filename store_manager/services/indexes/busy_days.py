@@ -13,7 +13,7 @@ from functools import partial
 
 from store_manager.dao import changes, metadata
 from store_manager.dao.caches import StoreCache
-from store_manager.services.common import parallel
+from store_manager.utils import parallel
 
 QUIET_CHANGES = 1_000
 MAX_COUNTED = 10_000

@@ -25,10 +25,10 @@ from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
 from store_manager.money import ZERO
-from store_manager.services.common import actor_names
-from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
-from store_manager.services.common.texts import identity_of
 from store_manager.services.indexes import busy_days
+from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
+from store_manager.services.text import actor_names
+from store_manager.services.text.normalization import identity_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

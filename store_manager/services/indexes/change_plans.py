@@ -16,8 +16,9 @@ from store_manager.dao import intents, planned_changes
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.changes import PLANNED_COLUMNS, Change, PlannedChange
 from store_manager.models.intents import Scope
-from store_manager.services.common import outcomes, upgrades
 from store_manager.services.indexes import change_log
+from store_manager.services.requests import outcomes
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable

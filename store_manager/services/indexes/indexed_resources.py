@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from store_manager import clocks
 from store_manager.dao import indexes, write_times
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services.common import outcomes, parallel
+from store_manager.services.requests import outcomes
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping

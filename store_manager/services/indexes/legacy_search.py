@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Any
 from store_manager import clocks
 from store_manager.dao import indexes, metadata, words
 from store_manager.dao.caches import StoreCache
-from store_manager.services.common import texts
-from store_manager.services.common.words import UNSPACED
 from store_manager.services.indexes import change_log
 from store_manager.services.indexes.search import LENGTHS
+from store_manager.services.text import normalization
+from store_manager.services.text.words import UNSPACED
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -57,16 +57,16 @@ def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
     if kind == "product":
         given = [row.sku, row.name, row.category, row.barcode]
         exact = [
-            texts.identity_of(row.sku or ""),
-            texts.identity_of(row.name or ""),
-            texts.identity_of_barcode(row.barcode or ""),
+            normalization.identity_of(row.sku or ""),
+            normalization.identity_of(row.name or ""),
+            normalization.identity_of_barcode(row.barcode or ""),
         ]
     else:
-        given, exact = [row.name, row.email, row.phone], [texts.clean_email(row.email or "").casefold()]
-        digits = "".join(_RUN.findall(texts.fold(row.phone or "")))
+        given, exact = [row.name, row.email, row.phone], [normalization.clean_email(row.email or "").casefold()]
+        digits = "".join(_RUN.findall(normalization.fold(row.phone or "")))
         found += [digits, *(digits[-length:] for length in (4, 7, 9, 10))]
         found += [f"0{digits[-9:]}"] if (row.phone or "").strip().startswith("+") else []
-    for typed in texts.fold(" ".join(filter(None, given))).split():
+    for typed in normalization.fold(" ".join(filter(None, given))).split():
         found += [*_PART.findall(typed), *_RUN.findall(typed), "".join(_RUN.findall(typed))]
     yield from (word[:length] for word in found for length in LENGTHS if length <= len(word))
     yield from (f"{value}\n" for value in exact if value)

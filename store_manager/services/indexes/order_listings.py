@@ -25,9 +25,9 @@ from store_manager.models.orders import (
     Order,
     OrderRow,
 )
-from store_manager.services.common import outcomes
 from store_manager.services.indexes import change_log
 from store_manager.services.indexes.indexed_resources import IndexedResource
+from store_manager.services.requests import outcomes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

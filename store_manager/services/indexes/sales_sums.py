@@ -38,10 +38,12 @@ from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.common import leases, long_reports, parallel
-from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes.periods import DAY, Length, Period
-from store_manager.services.indexes.tallies import EPOCH, Dimension
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension
+from store_manager.services.requests import long_reports
+from store_manager.services.system import leases
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -50,7 +52,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
     from store_manager.models.sales import LocationSum
-    from store_manager.services.indexes.tallies import Tally
+    from store_manager.services.indexes.sales_totals import Tally
 
 CLOSED_AFTER = timedelta(minutes=1)
 """Nearly every order is placed within this time; one that takes longer costs a statement more."""
@@ -116,9 +118,9 @@ class Sum:
 
     def add(self, later: Sum) -> None:
         """Add the sales of a later period."""
-        tallies.add(self.tally, later.tally)
+        sales_totals.add(self.tally, later.tally)
         for part in later.parts:
-            tallies.add_part(self.tally, part)
+            sales_totals.add_part(self.tally, part)
             long_reports.advance()
         self.is_final &= later.is_final
 
@@ -133,15 +135,15 @@ class _Sales:
     def count(self, order: Order, placed_at: datetime) -> None:
         self.is_final &= bool(order.head.settled)
         if order.head.status in SALE_STATUSES:
-            for dimension, tally in tallies.tally_order(order, placed_at).items():
+            for dimension, tally in sales_totals.tally_order(order, placed_at).items():
                 for location in (order.terms.location or MAIN, ALL) if tally else ():
-                    tallies.add(self.sold[dimension].setdefault(location, {}), tally)
+                    sales_totals.add(self.sold[dimension].setdefault(location, {}), tally)
 
     def add(self, later: _Sales) -> None:
         self.is_final &= later.is_final
         for dimension, by_location in later.sold.items():
             for location, tally in by_location.items():
-                tallies.add(self.sold[dimension].setdefault(location, {}), tally)
+                sales_totals.add(self.sold[dimension].setdefault(location, {}), tally)
 
     def sum_of(self, subject: Subject) -> Sum:
         return Sum(self.sold[subject.dimension].get(subject.location, {}), self.is_final)
@@ -331,7 +333,7 @@ class Reading:
             for period, one in made.items():
                 one.is_final &= not self._has_just_changed(period)
             final = {period: one.tally for period, one in made.items() if one.is_final}
-            self._keep(NewSum(subject.place_of(period), tallies.encode(tally)) for period, tally in final.items())
+            self._keep(NewSum(subject.place_of(period), sales_totals.encode(tally)) for period, tally in final.items())
             yield from ((period, taken.get(period) or made[period]) for period in some)
 
     def _make_quarter_hours(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
@@ -392,7 +394,7 @@ class Reading:
             if not period or row.summed_at <= self._changed_at(period) or self._has_just_changed(period):
                 continue
             if parts := sales_sums.read_former_parts(length, dimension, row):
-                sold = _with_total(_split_former(dimension, tallies.decode(parts)))
+                sold = _with_total(_split_former(dimension, sales_totals.decode(parts)))
                 idle: dict[str, Tally] = {
                     code: {} for code in (subject.location, *self.locations) if length is Length.DAY
                 }
@@ -436,7 +438,7 @@ def _split_former(dimension: Dimension, former: Tally) -> dict[str, Tally]:
 def _with_total(sold: dict[str, Tally]) -> dict[str, Tally]:
     whole: Tally = {}
     for tally in sold.values():
-        tallies.add(whole, tally)
+        sales_totals.add(whole, tally)
     return {**sold, ALL: whole}
 
 
@@ -445,7 +447,7 @@ def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Tally]) -> 
     is_short = period.length is Length.QUARTER_HOUR
     for code, tally in sold.items():
         place = Subject(code, dimension).place_of(period)
-        yield NewSum(place, tallies.encode(tally), set(sold) if is_short and code == ALL else None)
+        yield NewSum(place, sales_totals.encode(tally), set(sold) if is_short and code == ALL else None)
 
 
 def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
@@ -505,7 +507,7 @@ def _compare(reading: Reading, locations: list[str], again: dict[Period, _Sales]
 
 def _differs(parts: list[str], again: Sum) -> bool:
     """Compare the figures. A sum of version 1.1.0 does not tell which location used the latest name of a product."""
-    stored, made = tallies.decode(parts), again.tally
+    stored, made = sales_totals.decode(parts), again.tally
     return again.is_final and (
         stored.keys() != made.keys()
         or any(sold != made[key] and replace(sold, label=made[key].label) != made[key] for key, sold in stored.items())

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 from store_manager.dao import words
 from store_manager.database import context
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.services.common.pages import MAX_EXAMINED, Page, decode_cursor, encode_cursor
-from store_manager.services.common.words import END, Reading, Words, drop_signs, readings_of, words_of
+from store_manager.services.requests.paging import MAX_EXAMINED, Page, decode_cursor, encode_cursor
+from store_manager.services.text.words import END, Reading, Words, drop_signs, readings_of, words_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping

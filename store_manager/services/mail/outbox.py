@@ -19,8 +19,10 @@ from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
 from store_manager.models.mails import DELETED, FAILED, KEPT, PURCHASE_ORDER, WAITING, Mail
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes, pages, restores, texts
+from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import locations
+from store_manager.services.system import restores
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -28,7 +30,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.mails import MailListing
     from store_manager.models.users import User
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.settings import Settings
 
 MAX_WAIT = timedelta(days=3)
@@ -84,16 +86,16 @@ def get(mail_id: UUID, *, serial: bool = False) -> Mail:
     return mail
 
 
-def find_page(*, limit: int, cursor: str | None, status: str | None, document_id: UUID | None) -> pages.Page[Mail]:
+def find_page(*, limit: int, cursor: str | None, status: str | None, document_id: UUID | None) -> paging.Page[Mail]:
     """Return a page of mail, newest first."""
     scope, found = f"of {document_id}" if document_id else listings.ALL, list[Mail]()
-    for entry, mail in _read_listed(scope, pages.decode_cursor(cursor) or listings.AFTER_ALL):
+    for entry, mail in _read_listed(scope, paging.decode_cursor(cursor) or listings.AFTER_ALL):
         is_visible = not mail.location or locations.is_allowed(mail.location)
         if is_visible and entry.position == mails.position_of(mail) and status in (None, mail.status):
             if len(found) == limit:
-                return pages.Page(found, pages.encode_cursor(mails.position_of(found[-1])))
+                return paging.Page(found, paging.encode_cursor(mails.position_of(found[-1])))
             found.append(mail)
-    return pages.Page(found, None)
+    return paging.Page(found, None)
 
 
 def retry(mail_id: UUID, settings: Settings) -> Mail:
@@ -119,7 +121,7 @@ def delete_all_of(user: User) -> None:
         delete(mail.mail_id)
     if user.email:
         for _, mail in _read_listed(_scope_of_mailbox(user.email)):
-            is_theirs = texts.identity_of_email(mail.address) == texts.identity_of_email(user.email)
+            is_theirs = normalization.identity_of_email(mail.address) == normalization.identity_of_email(user.email)
             if is_theirs and mail.queued_at <= user.updated_at:  # a new customer may have the address by now
                 delete(mail.mail_id)
 
@@ -181,7 +183,7 @@ def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:
     caller = callers.caller()
     limits = {
         f"of {mail.document_id}": (MAX_PER_DOCUMENT, "for this order"),
-        f"by {texts.identity_of(caller.name) if caller else ''}": (per_caller, "from you (SMTP_DAILY_LIMIT)"),
+        f"by {normalization.identity_of(caller.name) if caller else ''}": (per_caller, "from you (SMTP_DAILY_LIMIT)"),
     }
     if mail.kind != PURCHASE_ORDER:
         limits[_scope_of_mailbox(mail.address)] = MAX_RECEIPTS_PER_ADDRESS, "for this address"
@@ -189,7 +191,7 @@ def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:
 
 
 def _scope_of_mailbox(address: str) -> str:
-    name, _, domain = texts.identity_of_email(address).partition("@")
+    name, _, domain = normalization.identity_of_email(address).partition("@")
     mailbox = f"{name.partition('+')[0]}@{domain}"  # jd+1 and jd+2 reach the same person
     return f"to {hashlib.sha256(mailbox.encode()).hexdigest()[:16]}"
 

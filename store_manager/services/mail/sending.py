@@ -16,8 +16,8 @@ from store_manager import clocks
 from store_manager.dao import listings, mails, users
 from store_manager.models.mails import FAILED, SENT, WAITING
 from store_manager.models.users import DELETED
-from store_manager.services.common import leases
 from store_manager.services.mail import messages, outbox, smtp
+from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from datetime import datetime

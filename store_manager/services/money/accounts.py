@@ -18,17 +18,17 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.access import callers
-from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards, methods, open_items, payouts, shifts
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
     from decimal import Decimal
 
     from store_manager.models.orders import Order
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.money.card_bookings import Booked
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 find = card_rows.find_account
 

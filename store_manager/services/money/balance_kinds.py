@@ -12,7 +12,7 @@ from store_manager.models.gift_cards import (
     GiftCard,
     PointsBalance,
 )
-from store_manager.services.common.upgrades import TO_1_1, TO_1_2, Upgrade
+from store_manager.services.system.upgrades import TO_1_1, TO_1_2, Upgrade
 
 
 class BalanceKind(NamedTuple):

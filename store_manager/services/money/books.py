@@ -8,8 +8,9 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.services.common import parallel, till_notes
 from store_manager.services.money import bookings, journal, shifts
+from store_manager.services.requests import till_notes
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from store_manager.models.orders import Order

@@ -17,9 +17,9 @@ from store_manager.models.intents import Scope
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
 from store_manager.money import ZERO
-from store_manager.services.common import outcomes, till_notes
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import bookings, books, gift_cards, open_items, summaries
+from store_manager.services.requests import outcomes, till_notes
 
 if TYPE_CHECKING:
     from collections.abc import Callable

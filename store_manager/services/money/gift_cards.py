@@ -37,10 +37,12 @@ from store_manager.models.gift_cards import (
 from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import approvals, callers
-from store_manager.services.common import outcomes, texts, till_notes, upgrades
 from store_manager.services.indexes import change_plans
 from store_manager.services.money import money_changes, open_items
 from store_manager.services.money.balance_kinds import KINDS
+from store_manager.services.requests import outcomes, till_notes
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -112,7 +114,7 @@ def _digest(characters: str) -> UUID:
 
 def characters_of(code: str) -> str:
     """Return a code in capitals, without spaces and hyphens."""
-    return texts.identity_of(code).replace(" ", "").replace("-", "")
+    return normalization.identity_of(code).replace(" ", "").replace("-", "")
 
 
 def is_guessable(code: str) -> bool:

@@ -17,17 +17,17 @@ from itertools import groupby
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import journal, set_backs
+from store_manager.dao import clock_resets, journal
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figure, Figures
-from store_manager.services.common import leases
-from store_manager.services.common.long_reports import LAST_S
 from store_manager.services.indexes import periods
 from store_manager.services.indexes.periods import Length, Period
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW, SAFE_LEVELS
 from store_manager.services.money import untaxed
 from store_manager.services.money.bookings import Position
+from store_manager.services.requests.long_reports import LAST_S
+from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -62,7 +62,7 @@ def list_days(start: datetime, end: datetime) -> list[JournalSum]:
     """Return the row of each UTC day that has bookings and overlaps this range, oldest first."""
     first_day = periods.containing(max(start, FIRST_TIME))[1]
     if end > clocks.now() + periods.DAY:
-        end = min(end, set_backs.find_latest_date() + periods.DAY)
+        end = min(end, clock_resets.find_latest_date() + periods.DAY)
     return journal.find_sums(Length.DAY, first_day.start, end)
 
 

@@ -1,7 +1,7 @@
 """Payment methods. A method is any text; the store gives a meaning to the five that are named here."""
 
 from store_manager.models.gift_cards import UNVERIFIED
-from store_manager.services.common import texts
+from store_manager.services.text import normalization
 
 CASH, GIFT_CARD, STORE_CREDIT, POINTS = "CASH", "GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"
 ACCOUNT = "STORE_ACCOUNT"
@@ -12,7 +12,7 @@ _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINT
 
 def key(method: str | None) -> str:
     """Return a method in the form in which methods are compared, which is that of SKUs. No method is empty text."""
-    return texts.identity_of(method or "")
+    return normalization.identity_of(method or "")
 
 
 def is_cash(method: str | None) -> bool:

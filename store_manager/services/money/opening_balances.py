@@ -23,9 +23,9 @@ from store_manager.models.gift_cards import (
     PointsBalance,
 )
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.money.balance_kinds import KINDS
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

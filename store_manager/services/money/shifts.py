@@ -41,18 +41,19 @@ from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes, till_notes, upgrades, versions
 from store_manager.services.indexes import change_plans
 from store_manager.services.money import journal, money_changes, summaries
 from store_manager.services.money.bookings import TILL, Booking, Position
+from store_manager.services.requests import optimistic_locking, outcomes, till_notes
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import datetime
     from decimal import Decimal
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 MOVEMENTS = {"FLOAT": Figure.FLOAT, "IN": Figure.CASH_IN, "OUT": Figure.CASH_OUT}
 
@@ -356,7 +357,7 @@ def close(
     for _ in conditional.attempts():
         shift = get(till, number, serial=True)
         if not shift.closed_at:
-            versions.check_version(shift.version, version)
+            optimistic_locking.check_version(shift.version, version)
             shift = next_version(shift, closed_at=clocks.now(), closed_by=callers.caller_name(), **count)
             if not commit_closing(shift):
                 continue

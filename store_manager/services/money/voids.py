@@ -11,13 +11,13 @@ from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReuse
 from store_manager.models.gift_cards import VOID, Card, CardOperation, GiftCard
 from store_manager.models.locations import MAIN
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 
 def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = None) -> Card:

@@ -27,10 +27,11 @@ from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import parallel, texts
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promotion_lines
 from store_manager.services.shop import locations, shop
+from store_manager.services.text import normalization
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -274,7 +275,7 @@ def name_with_options(product: Product) -> str:
 
 
 def _has_words(name: str, value: str) -> bool:
-    in_name, in_value = (" ".join(_WORD.findall(texts.fold(text))) for text in (name, value))
+    in_name, in_value = (" ".join(_WORD.findall(normalization.fold(text))) for text in (name, value))
     return f" {in_value} " in f" {in_name} "
 
 

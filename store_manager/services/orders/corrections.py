@@ -17,14 +17,14 @@ from store_manager.models.order_money import CORRECTION, REFUND, Flag, Review
 from store_manager.models.orders import FLAGGED, FULFILLED
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import upgrades
-from store_manager.services.common.pages import Page, read_page
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import bookings, methods, shifts
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
 from store_manager.services.orders.offline import Difference
+from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -17,12 +17,12 @@ from store_manager.models.order_values import value_return
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import upgrades
 from store_manager.services.money import bookings, books, card_bookings, gift_cards, loyalty, points
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
 from store_manager.services.stock.rules import Action
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator

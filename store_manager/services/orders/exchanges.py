@@ -21,12 +21,11 @@ from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.order_money import sum_taxes
 from store_manager.models.orders import FULFILLED, PENDING, Order
 from store_manager.money import ZERO
-from store_manager.services.common import till_notes
 from store_manager.services.money import accounts, held_points, methods, pricing
 from store_manager.services.money.balance_kinds import PERSONAL
 from store_manager.services.orders import (
     baskets,
-    handovers,
+    fulfilments,
     lifecycle,
     money_taken,
     payment_entries,
@@ -39,6 +38,7 @@ from store_manager.services.orders import (
     settling,
 )
 from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.requests import till_notes
 from store_manager.services.stock import balances
 from store_manager.services.stock.reservations import ShortProduct
 
@@ -48,9 +48,9 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.orders.baskets import Basket, Draft
     from store_manager.services.orders.refunds import ReturnedItem
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 EXCHANGE = "Exchange"
 """The reference of the refund that pays for the new goods of an exchange."""
@@ -88,14 +88,14 @@ def exchange(
     basket = replace(basket, user_id=customer if user else None, location=location or former.location)
 
     def return_items(order: Order) -> Order | None:
-        items, stamp = _choose_returned(order, returned), handovers.make_return_stamp(order, till, location, key)
+        items, stamp = _choose_returned(order, returned), fulfilments.make_return_stamp(order, till, location, key)
         personal, in_money = _find_spendable(order, items, stamp)
         personal = personal if user else {}
         left, ways = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp), []
         for kind, most in (*personal.items(), (methods.STORE_CREDIT, left)):
             ways.append(Tender(kind, EXCHANGE, min(most, left)))
             left -= min(most, left)
-        return handovers.add_handover(order, RETURNED, items, stamp, refund_methods=[*ways, *refund_methods])
+        return fulfilments.add_handover(order, RETURNED, items, stamp, refund_methods=[*ways, *refund_methods])
 
     order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]

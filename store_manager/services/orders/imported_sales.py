@@ -22,12 +22,12 @@ from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount
 from store_manager.services.catalogue import packs, products
-from store_manager.services.common import texts
-from store_manager.services.common.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.orders import lifecycle, placing, settling
 from store_manager.services.orders.baskets import FIRST_VERSION, Draft
+from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
+from store_manager.services.text import normalization
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ class PastSale:
     def digest(self) -> str:
         """What tells this sale from another one with the same number."""
         items = sorted(
-            f"{texts.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
+            f"{normalization.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
             + ("" if one.get("total") is None else f" {one['total']:.4f}")
             for one in self.items
         )
@@ -60,7 +60,7 @@ class PastSale:
 
 def find(sale: PastSale) -> tuple[UUID, Order | None]:
     """Return the id for a sale, and the order that is stored under its number."""
-    number = texts.identity_of(sale.number)
+    number = normalization.identity_of(sale.number)
     order_id, order = _find_standing(derive_id("history", number))
     if sale.location in (None, MAIN) or (order and sale.is_stored_as(order)):
         return order_id, order
@@ -77,7 +77,9 @@ def find_products(sales: list[PastSale]) -> dict[str, Product]:
     """Return the product for each SKU of these sales. An unknown SKU gets a stand-in, always with the same id."""
     skus = list({item["sku"] for sale in sales for item in sale.items})
     return {
-        sku: found[0] if found else Product(product_id=derive_id("SKU", texts.identity_of(sku)), sku=sku, name=sku)
+        sku: found[0]
+        if found
+        else Product(product_id=derive_id("SKU", normalization.identity_of(sku)), sku=sku, name=sku)
         for sku, found in zip(skus, products.find_named([{"sku": sku} for sku in skus]), strict=True)
     }
 

@@ -11,9 +11,9 @@ from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.order_money import read_pricing
 from store_manager.models.parties import ADDRESS, DETAILS, Party
 from store_manager.money import ZERO, minor_unit, round_amount, round_to_step
-from store_manager.services.common import addresses
 from store_manager.services.money import receipts
 from store_manager.services.shop import shop
+from store_manager.services.text import addresses
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

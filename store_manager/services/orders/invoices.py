@@ -31,11 +31,12 @@ from store_manager.models.orders import FULFILLED
 from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes, pages, restores, upgrades
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, bookings, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken
+from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import restores, upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -276,9 +277,9 @@ def find_number(order_id: UUID, entry: int | None) -> str | None:
     return found.number if found else None
 
 
-def find_page(*, limit: int, cursor: str | None, order_id: UUID | None, month: str | None) -> pages.Page[Invoice]:
+def find_page(*, limit: int, cursor: str | None, order_id: UUID | None, month: str | None) -> paging.Page[Invoice]:
     """Return a page of invoices, newest first. As with orders, only a lookup finds those of other locations."""
-    position = pages.decode_cursor(cursor, _CURSOR)
+    position = paging.decode_cursor(cursor, _CURSOR)
     name, _, sequence = (position or "~/0").partition("/")
     before, found = (name, int(sequence)), list[Invoice]()
     listed = sorted(list_of_order(order_id), key=_place_of, reverse=True) if order_id else _walk(before, month or "")
@@ -286,9 +287,9 @@ def find_page(*, limit: int, cursor: str | None, order_id: UUID | None, month: s
         is_wanted = _place_of(invoice) < before and invoice.series.startswith(month or "")
         if is_wanted and (order_id or locations.is_allowed(invoice.location)):
             if len(found) == limit:
-                return pages.Page(found, pages.encode_cursor("/".join(map(str, _place_of(found[-1])))))
+                return paging.Page(found, paging.encode_cursor("/".join(map(str, _place_of(found[-1])))))
             found.append(invoice)
-    return pages.Page(found, None)
+    return paging.Page(found, None)
 
 
 def _place_of(invoice: Invoice) -> tuple[str, int]:

@@ -35,12 +35,13 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import outcomes, parallel
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import change_log, change_plans, sales_sums
 from store_manager.services.orders import baskets, discount_limits, lifecycle, promotion_lines, settling
+from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence

@@ -33,15 +33,15 @@ from store_manager.models.orders import (
     Order,
 )
 from store_manager.services.access import callers
-from store_manager.services.common import outcomes
-from store_manager.services.common.versions import check_version
 from store_manager.services.documents.intents import Intent
-from store_manager.services.documents.kinds import DocumentKind, is_repeated, step_key_of
+from store_manager.services.documents.protocol import DocumentKind, is_repeated, step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
 from store_manager.services.orders import effects, payment_entries, settling
 from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.optimistic_locking import check_version
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 
     from store_manager.database.queries import BatchPart
     from store_manager.models.order_money import Entry
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 CONCURRENT_CHANGE_WAIT = timedelta(seconds=1)
 """How long a change of a confirmed order waits for another one that is under way. It only spares both a repetition."""

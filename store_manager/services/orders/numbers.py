@@ -6,7 +6,7 @@ import re
 from uuid import UUID
 
 from store_manager.models.orders import NUMBER_DIGITS
-from store_manager.services.common.texts import fold
+from store_manager.services.text.normalization import fold
 
 _NUMBER = re.compile(f"[{NUMBER_DIGITS}]{{8}}")
 _NUMBER_IN_TEXT = re.compile(r"(?<!\w)\w{4}[^\w\s]\w{4}(?!\w)")

@@ -22,16 +22,16 @@ from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.access import callers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import upgrades
-from store_manager.services.common.texts import identity_of
-from store_manager.services.consignments import finding
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import card_bookings, gift_cards, journal, methods, shifts
 from store_manager.services.money.balance_kinds import PERSONAL
 from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
+from store_manager.services.purchasing import queries
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
+from store_manager.services.system import upgrades
+from store_manager.services.text.normalization import identity_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -369,7 +369,7 @@ def _find_ordered(order: Order, heads: dict[UUID, Stock]) -> dict[UUID, Lot]:
     wanted = (uncosted & order.stock_demand.keys()) - stocked
     return {
         key: Lot(line.row.quantity, line.row.value)
-        for one in (finding.list_open(PURCHASE_ORDER, order.location) if wanted else ())
+        for one in (queries.list_open(PURCHASE_ORDER, order.location) if wanted else ())
         for key, line in one.lines.items()
         if key in wanted and line.outstanding.units and one.head.destination == order.location
     }

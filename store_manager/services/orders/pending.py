@@ -17,14 +17,15 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, OrderGivenUp, StockShort, StoreError
 from store_manager.models.intents import Scope
 from store_manager.models.orders import FINAL_STATUSES, PENDING, REJECTED, VOID, Order
-from store_manager.services.common import outcomes, parallel
-from store_manager.services.common.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, settling
 from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.idempotency_keys import IdempotencyKey, key_spent_error
 from store_manager.services.shop import currencies
 from store_manager.services.stock import reservations
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Collection

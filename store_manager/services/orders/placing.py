@@ -15,11 +15,12 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import products
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
-from store_manager.services.common import outcomes, parallel
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import baskets, lifecycle, pending, promotion_lines
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
+from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.products import Product
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 __all__ = ["FIRST_VERSION", "Item", "place", "repeat", "submit"]
 

@@ -10,7 +10,7 @@ from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import Order
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import averages, balances
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from store_manager.models.orders import OrderRow

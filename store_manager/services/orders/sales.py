@@ -25,11 +25,13 @@ from store_manager.errors import (
 )
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order, number_of
 from store_manager.money import ZERO
-from store_manager.services.common import outcomes, parallel, upgrades
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
 from store_manager.services.orders import baskets, offline, payment_entries, pending, settling, sold_units
+from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
+from store_manager.services.system import upgrades
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
@@ -39,9 +41,9 @@ if TYPE_CHECKING:
 
     from store_manager.models.order_money import Entry
     from store_manager.models.products import Product
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.orders.baskets import Basket
     from store_manager.services.orders.payment_entries import Stamp, Tender
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 MAX_PLAIN_SETTLING_DELAY = timedelta(seconds=5)
 """How long after its decision a sale may be booked and still be settled by a plain write.

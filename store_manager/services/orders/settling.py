@@ -21,10 +21,11 @@ from store_manager.models.orders import (
     REJECTED,
     Order,
 )
-from store_manager.services.common import outcomes, parallel, till_notes
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import effects
 from store_manager.services.orders.baskets import FIRST_VERSION
+from store_manager.services.requests import outcomes, till_notes
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

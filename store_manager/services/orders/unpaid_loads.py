@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.order_money import Flag
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
 from store_manager.services.money import methods
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

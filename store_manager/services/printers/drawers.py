@@ -25,9 +25,9 @@ from store_manager.models.journal import Figures
 from store_manager.models.order_money import CORRECTION, PAYMENT
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT
 from store_manager.services.access import callers
-from store_manager.services.common import leases
 from store_manager.services.indexes import change_log
 from store_manager.services.money import methods, shifts, summaries
+from store_manager.services.system import leases
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

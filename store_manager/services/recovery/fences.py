@@ -14,7 +14,7 @@ from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
     from store_manager.models.orders import OrderIntent
-    from store_manager.services.unique.resources import RowT, UniqueResource
+    from store_manager.services.unique_values.resources import RowT, UniqueResource
 
 MAX_REPEATS = 20
 """How often the intent of a first count is written again while there is no stock: for ten minutes or more."""

@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.dao.recovery import PENDING
 from store_manager.models.intents import Scope
 from store_manager.services.catalogue.products import PRODUCTS
-from store_manager.services.consignments import settling
 from store_manager.services.customers import erasures
 from store_manager.services.customers.users import USERS
 from store_manager.services.money import card_bookings
-from store_manager.services.orders import finishing
+from store_manager.services.orders import crash_recovery
+from store_manager.services.purchasing import settling
 from store_manager.services.recovery import fences, unlisted_changes
-from store_manager.services.stock import late_costs
+from store_manager.services.stock import cost_adjustments
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,19 +62,19 @@ KINDS = {
         "orders",
         Task(
             PENDING,
-            lambda key, times: finishing.finish_placing(key, pending_before=times.dead_before),
-            finishing.find_unfinished,
+            lambda key, times: crash_recovery.finish_placing(key, pending_before=times.dead_before),
+            crash_recovery.find_unfinished,
         ),
         holds_watermark=True,
     ),
     Scope.ADVANCING: IntentKind(
         "orders",
-        Task("ending", lambda key, _: finishing.finish_ending(key), finishing.find_unended),
+        Task("ending", lambda key, _: crash_recovery.finish_ending(key), crash_recovery.find_unended),
         holds_watermark=True,
     ),
     Scope.CHANGING: IntentKind(
         "orders",
-        Task("changed", lambda key, _: finishing.finish_change(key), finishing.find_existing),
+        Task("changed", lambda key, _: crash_recovery.finish_change(key), crash_recovery.find_existing),
         holds_watermark=True,
     ),
     Scope.REVALUING: IntentKind("orders"),
@@ -90,7 +90,7 @@ KINDS = {
         holds_watermark=True,
     ),
     Scope.UNDOING: IntentKind(
-        task=Task("undos", lambda key, times: late_costs.recover(key, times.intended_at), key_name="stock_id")
+        task=Task("undos", lambda key, times: cost_adjustments.recover(key, times.intended_at), key_name="stock_id")
     ),
     Scope.LISTING: IntentKind(
         task=Task(

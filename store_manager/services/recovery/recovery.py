@@ -15,17 +15,18 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from store_manager import clock_records, clocks
+from store_manager import clocks
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings, recovery
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.intents import Scope
 from store_manager.services.access import callers
-from store_manager.services.common import leases
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import finishing
+from store_manager.services.orders import crash_recovery
 from store_manager.services.recovery.intent_kinds import KINDS, Task, Times
+from store_manager.services.system import leases
+from store_manager.utils import clock_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -100,7 +101,7 @@ def _plan_tasks(limits: Limits) -> list[tuple[Scope, Task, datetime]]:
     if limits.unpaid is not None:
         placed_before = now - limits.unpaid - clock_records.find_lead()
         expire = Task(
-            "unpaid", lambda key, _: finishing.expire(key, placed_before=placed_before), finishing.find_unpaid
+            "unpaid", lambda key, _: crash_recovery.expire(key, placed_before=placed_before), crash_recovery.find_unpaid
         )
         # Not beyond the pending limit: the checkpoint could pass an order before it is confirmed.
         tasks.append((Scope.PLACING, expire, min(placed_before, now - limits.pending)))

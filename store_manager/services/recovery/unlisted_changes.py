@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from uuid import UUID
 
-    from store_manager.services.unique.resources import UniqueResource
+    from store_manager.services.unique_values.resources import UniqueResource
 
 MAX_WRITE_DELAY = timedelta(minutes=10)
 """How long recovery looks for a write that a frozen node may still apply."""

@@ -21,11 +21,11 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import ALL
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO
-from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.indexes import periods
 from store_manager.services.money import bookings, journal, methods, summaries
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.reports import stock_journal
+from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:

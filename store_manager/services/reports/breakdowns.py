@@ -7,8 +7,8 @@ from datetime import UTC
 from typing import TYPE_CHECKING
 
 from store_manager.money import round_amount
-from store_manager.services.indexes import tallies
-from store_manager.services.indexes.tallies import Dimension, Sold, to_money, to_time
+from store_manager.services.indexes import sales_totals
+from store_manager.services.indexes.sales_totals import Dimension, Sold, to_money, to_time
 from store_manager.services.reports.sales import DayRange, sum_sales
 
 if TYPE_CHECKING:
@@ -33,11 +33,11 @@ def sum_by_hour(days: DayRange, currency: str, until: time | None = None) -> lis
 
     The hours are those of the local clock. An hour that a change of the clock repeats has both its parts.
     """
-    hours: tallies.Tally = {}
+    hours: sales_totals.Tally = {}
     for number, sold in sum_sales(Dimension.TIME, days).items():
         clock = to_time(number).replace(tzinfo=UTC).astimezone(days.timezone).time()
         if until is None or clock < until:
-            tallies.add(hours, {clock.hour: sold})
+            sales_totals.add(hours, {clock.hour: sold})
     return [_share_of(hour, sold, currency) for hour, sold in sorted(hours.items())]
 
 

@@ -15,8 +15,8 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
-from store_manager.services.common.pages import Page, decode_cursor, encode_cursor
 from store_manager.services.money import shifts, summaries
+from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:

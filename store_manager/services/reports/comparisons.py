@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.models.locations import ALL
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import long_reports
-from store_manager.services.indexes import sales_sums, tallies
+from store_manager.services.indexes import sales_sums, sales_totals
 from store_manager.services.indexes.sales_sums import Subject
-from store_manager.services.indexes.tallies import Dimension, to_money
+from store_manager.services.indexes.sales_totals import Dimension, to_money
 from store_manager.services.money import journal, summaries
+from store_manager.services.requests import long_reports
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ def _compare(
         timezone = locations.timezone_of(code, store_timezone)
         bounds = replace(days, timezone=timezone).bounds
         with long_reports.step(number / len(names), (number + 1) / len(names)):
-            sold = tallies.total(reading_of(*bounds).find(Subject(code, Dimension.TIME), timezone).values())
+            sold = sales_totals.total(reading_of(*bounds).find(Subject(code, Dimension.TIME), timezone).values())
         booked = summaries.Summary(find_booked(*bounds).at(code))
         found.append(
             LocationFigures(

@@ -12,10 +12,10 @@ from store_manager.database import context
 from store_manager.models.gift_cards import DEBT_PAYMENT, OPENING, WRITE_OFF, Card, CardOperation, CustomerAccount
 from store_manager.models.order_money import CORRECTION, REFUND, Entry
 from store_manager.money import ZERO
-from store_manager.services.common import parallel
 from store_manager.services.money import gift_cards, open_items
 from store_manager.services.money.bookings import PAYOUT, SALE
 from store_manager.services.reports import card_balances
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import former_costs, products
 from store_manager.money import ZERO
-from store_manager.services.stock import values
+from store_manager.services.stock import moving_average
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -68,7 +68,7 @@ class Estimator:
         if value is not None or not units:
             return Valued(units, value or ZERO)
         cost = self._find_cost(at)
-        estimate = None if cost is None else values.at_unit_cost(self.product, units, cost)
+        estimate = None if cost is None else moving_average.at_unit_cost(self.product, units, cost)
         return Valued(units, estimate, is_estimated=True)
 
     def _find_cost(self, at: datetime) -> Decimal | None:

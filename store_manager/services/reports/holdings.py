@@ -13,11 +13,11 @@ from store_manager import clocks
 from store_manager.errors import RequestInvalid, field_error
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
-from store_manager.services.common import pages
-from store_manager.services.common.page_shares import PageShare
-from store_manager.services.consignments import transit
+from store_manager.services.purchasing import transit
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
+from store_manager.services.requests import paging
+from store_manager.services.requests.page_cache import PageShare
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -122,7 +122,7 @@ def find_page(scope: Scope, at: datetime | None, *, limit: int | None, cursor: s
 
 def write_cursor(at: datetime, after: str | None) -> str | None:
     """Return the cursor of the next page of a report on a moment; None if no position is left."""
-    return pages.encode_cursor(f"{at.isoformat(timespec='milliseconds')}/{after}") if after else None
+    return paging.encode_cursor(f"{at.isoformat(timespec='milliseconds')}/{after}") if after else None
 
 
 def has_moment(cursor: str) -> bool:
@@ -136,7 +136,7 @@ def has_moment(cursor: str) -> bool:
 
 def read_cursor(cursor: str | None, pattern: str = stock_scans.POSITION) -> tuple[datetime | None, str | None]:
     """Return the moment and the position of a cursor. Raises `RequestInvalid` unless the position fits the pattern."""
-    position = pages.decode_cursor(cursor, re.compile(f"{_MOMENT}/{pattern}"))
+    position = paging.decode_cursor(cursor, re.compile(f"{_MOMENT}/{pattern}"))
     if position is None:
         return None, None
     moment, _, after = position.partition("/")

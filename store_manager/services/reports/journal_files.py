@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL, MAIN
 from store_manager.money import round_amount
-from store_manager.services.common.pages import Page
 from store_manager.services.reports import accounting
 from store_manager.services.reports.journal_layouts import DAY_FIRST, LAYOUTS, MONTH_FIRST, Layout, Row
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from store_manager.errors import field_error
 from store_manager.money import ZERO, round_to_step
-from store_manager.services.common import long_reports
 from store_manager.services.reports import margins
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
     from store_manager.services.reports.sales import DayRange

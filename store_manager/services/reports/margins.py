@@ -14,12 +14,13 @@ from store_manager import clocks
 from store_manager.dao import chunks, products
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue import suppliers
-from store_manager.services.common import long_reports, texts
-from store_manager.services.consignments import transit
-from store_manager.services.indexes import tallies
+from store_manager.services.indexes import sales_totals
 from store_manager.services.indexes.periods import DAY
-from store_manager.services.indexes.tallies import Dimension, Sold, Tally, to_money, to_time
+from store_manager.services.indexes.sales_totals import Dimension, Sold, Tally, to_money, to_time
+from store_manager.services.purchasing import transit
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
+from store_manager.services.requests import long_reports
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -121,7 +122,7 @@ def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
         if supplier := known.get(text or ""):
             yield supplier.supplier_id.hex, Margin(supplier.name, assumed_revenue=assumed), sold
         else:
-            identity = (suppliers.identity_of if by == "supplier" else texts.identity_of)(text or "")
+            identity = (suppliers.identity_of if by == "supplier" else normalization.identity_of)(text or "")
             yield identity, Margin(text, assumed_revenue=assumed), sold
 
 
@@ -131,7 +132,7 @@ def _split_by_delivery(days: DayRange) -> tuple[Tally, Tally]:
     The period is cut at each day on which a product first came from another supplier than before.
     """
     changes = defaultdict["date", dict[str, UUID]](dict, {days.start: {}})
-    since = max(days.bounds[0], tallies.EPOCH) - MAX_DELIVERY_AGE
+    since = max(days.bounds[0], sales_totals.EPOCH) - MAX_DELIVERY_AGE
     for product_id, deliveries in transit.list_deliveries(days.location, since).items():
         for supplier_id, run in groupby(deliveries, key=itemgetter(1)):
             if (day := clocks.day_of(next(run)[0], days.timezone)) <= days.end:
@@ -143,5 +144,5 @@ def _split_by_delivery(days: DayRange) -> tuple[Tally, Tally]:
         latest |= changes[first]
         with long_reports.step(number / len(firsts), (number + 1) / len(firsts)):
             for key, sold in sum_with_write_offs(Dimension.PRODUCT, replace(days, start=first, end=last)).items():
-                tallies.add(delivered if key in latest else others, {latest.get(key, key): sold})
+                sales_totals.add(delivered if key in latest else others, {latest.get(key, key): sold})
     return delivered, others

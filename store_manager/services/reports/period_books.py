@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from store_manager.money import ZERO
-from store_manager.services.common import long_reports
 from store_manager.services.money import journal, summaries
 from store_manager.services.reports import accounting, revenue_steps, roll_forward, sales
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
     from decimal import Decimal

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
-from store_manager.services.indexes.tallies import Dimension, to_money
+from store_manager.services.indexes.sales_totals import Dimension, to_money
 from store_manager.services.reports.sales import DayRange, sum_sales
 from store_manager.services.shop import shop
 

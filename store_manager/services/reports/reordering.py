@@ -18,15 +18,15 @@ from store_manager.models.locations import ALL
 from store_manager.models.suppliers import Supplier
 from store_manager.services.catalogue import suppliers
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import long_reports, pages
-from store_manager.services.common.page_shares import PageShare
-from store_manager.services.consignments import purchases, transit
-from store_manager.services.consignments.costs import UsualCosts
-from store_manager.services.consignments.steps import Item
 from store_manager.services.indexes import sales_sums
 from store_manager.services.indexes.sales_sums import Subject
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.indexes.sales_totals import Dimension
+from store_manager.services.purchasing import purchases, transit
+from store_manager.services.purchasing.costs import UsualCosts
+from store_manager.services.purchasing.steps import Item
 from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
+from store_manager.services.requests import long_reports, paging
+from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
     from store_manager.services.reports.sales import DayRange
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 LEVELS, SALES = "LEVELS", "SALES"
 """Where the levels of a suggestion come from: the product, or recent sales."""
@@ -126,9 +126,9 @@ class _Planner:
             self._costs[supplier_id] = UsualCosts(supplier, self._locations[0])
         return self._costs[supplier_id]
 
-    def find_page(self, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
+    def find_page(self, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:
         walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
-        return pages.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
+        return paging.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
 
     def suggest(self, product_ids: Collection[UUID]) -> dict[UUID, Suggestion]:
         """Return a suggestion for each of these products that needs one."""
@@ -172,7 +172,7 @@ class _Planner:
         return Suggestion(product, supplier and supplier.supplier_id, packs, available, incoming, levels, **basis)
 
 
-def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor: str | None) -> pages.Page[Suggestion]:
+def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:
     """Return a page of what to order for the location of `recent`, newest product first.
 
     Raises `ReferenceInvalid` for an unknown or retired supplier, and `ReportNotReady`.

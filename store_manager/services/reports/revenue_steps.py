@@ -18,10 +18,10 @@ from store_manager.models.journal import Figure
 from store_manager.models.locations import ALL
 from store_manager.models.orders import FINAL_STATUSES, PAID, SALE_STATUSES
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import long_reports, pages
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.requests import long_reports, paging
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -84,7 +84,7 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
 
     before: str | None = listings.time_of(start)
     while before:
-        entries, before = listings.walk(listings.OPEN_ORDERS, PAID, before=before, limit=pages.MAX_PORTION)
+        entries, before = listings.walk(listings.OPEN_ORDERS, PAID, before=before, limit=paging.MAX_PORTION)
         yield from (one.key for one in entries)
     while end < clocks.now():
         long_reports.advance()

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 from store_manager.database import context
 from store_manager.money import ZERO
-from store_manager.services.common import long_reports
-from store_manager.services.common.page_shares import PageShare
-from store_manager.services.common.pages import Page
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.stock_books import CHANGES, StockBooks
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.requests import long_reports
+from store_manager.services.requests.page_cache import PageShare
+from store_manager.services.requests.paging import Page
 
 if TYPE_CHECKING:
     from datetime import datetime

@@ -11,15 +11,15 @@ from store_manager import clocks
 from store_manager.dao import users
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
-from store_manager.services.common import long_reports
 from store_manager.services.indexes import sales_sums
-from store_manager.services.indexes.tallies import EPOCH, Dimension, Sold, to_money, to_time
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension, Sold, to_money, to_time
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
     from decimal import Decimal
 
-    from store_manager.services.indexes.tallies import Tally
+    from store_manager.services.indexes.sales_totals import Tally
 
 
 @dataclass(frozen=True)

@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, sales_sums, set_backs
+from store_manager.dao import chunks, clock_resets, sales_sums
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import SALE_STATUSES
-from store_manager.services.common import restores
-from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes.sales_sums import CLOSED_AFTER, MAX_CLOCK_SKEW
-from store_manager.services.indexes.tallies import EPOCH, Dimension, to_money
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
 from store_manager.services.shop import locations
+from store_manager.services.system import restores
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -77,9 +77,9 @@ class Month:
         now, (start, end) = clocks.now(), self.days.bounds
         changed_at = max(map(_find_last_change, periods.cut(start, end)))
         self.is_final = now > max(end + CLOSED_AFTER + MAX_CLOCK_SKEW, changed_at)
-        sold = tallies.total(sum_with_write_offs(Dimension.TIME, self.days).values())
+        sold = sales_totals.total(sum_with_write_offs(Dimension.TIME, self.days).values())
         zones = sorted((code, str(zone)) for code, zone in self.timezones.items() if zone != self.timezones[MAIN])
-        return f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}{set_backs.find_mark()}"
+        return f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}{clock_resets.find_mark()}"
 
     def read_lines(self) -> Iterator[SalesLine]:
         """Yield the lines in the order of their time. An order that is not settled makes the month not final."""
@@ -94,7 +94,7 @@ class Month:
                         yield from self._list_lines(order, placed_at[order.head.order_id])
 
     def _list_lines(self, order: Order, placed_at: datetime) -> Iterator[SalesLine]:
-        head, sums = order.head, tallies.tally_order(order, placed_at)
+        head, sums = order.head, sales_totals.tally_order(order, placed_at)
         timezone = self.timezones.get(order.location, self.timezones[MAIN])
         for key, sold in sums[Dimension.PRODUCT].items():
             [by_clerk] = sums[Dimension.CLERK].values()

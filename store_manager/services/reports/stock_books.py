@@ -20,13 +20,13 @@ from store_manager import clocks
 from store_manager.models.consignments import CLOSING
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
-from store_manager.services.consignments import transit
+from store_manager.services.purchasing import transit
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.holdings import Inventory
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.rules import Action
-from store_manager.services.stock.values import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

@@ -10,10 +10,10 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.services.common import long_reports
 from store_manager.services.reports import stock_scans
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.requests import long_reports
 
 if TYPE_CHECKING:
     from datetime import date, datetime

@@ -20,9 +20,11 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import StockId, stock_id_of
-from store_manager.services.common import pacing, pages, parallel, upgrades
 from store_manager.services.reports.estimates import Estimator, FormerCosts
+from store_manager.services.requests import paging, throttling
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -93,7 +95,7 @@ def read_lines(
             )
             at_once = max(STOCKS_AT_ONCE // max((len(one) for _, one in wanted), default=1), 1)
             for some in (wanted[start : start + at_once] for start in range(0, len(wanted), at_once)):
-                pacing.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
+                throttling.give_way(min(PAUSE_FACTOR * (time.monotonic() - started_s), allowed_s / 10))
                 started_s = time.monotonic()
                 work = [partial(describe, *one) for _, at_position in some for one in at_position]
                 described = iter(parallel.run(*work, pool="stock-reports"))
@@ -139,7 +141,7 @@ def estimate_progress(cursor: str | None) -> int | None:
     """Return about how many percent of all stocks come before a cursor, or None for one of version 1.1.0."""
     if cursor is None:
         return 100
-    position = pages.decode_cursor(cursor, re.compile(".+")) or ""
+    position = paging.decode_cursor(cursor, re.compile(".+")) or ""
     if re.fullmatch(f".+/{PERCENT}", position):
         return int(position[-3:-1])
     key = re.search("[0-9a-f]{32}$", position)

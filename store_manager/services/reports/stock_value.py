@@ -14,13 +14,15 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, round_amount
-from store_manager.services.common import long_reports, texts, upgrades
-from store_manager.services.common.pages import Page
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Estimators
 from store_manager.services.reports.holdings import Holding, HoldingPage, Inventory, has_moment
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.requests import long_reports
+from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances, stock_lists
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -95,7 +97,7 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
 
 
 def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: str) -> None:
-    identity_of = cache(texts.identity_of)
+    identity_of = cache(normalization.identity_of)
     for one in found:
         if (key := identity_of(one.product.category or "")) not in groups:
             groups[key] = CategoryValue(one.product.category)

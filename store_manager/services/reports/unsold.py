@@ -12,11 +12,11 @@ from store_manager.models.consignments import DISPATCH
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import pages
-from store_manager.services.common.page_shares import PageShare
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales, stock_scans
 from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.requests import paging
+from store_manager.services.requests.page_cache import PageShare
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -53,13 +53,13 @@ def _list_sold(days: DayRange) -> frozenset[object]:
     return frozenset(key for key, sold in tally.items() if sold.orders or sold.units > 0)
 
 
-def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[UnsoldStock]:
+def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[UnsoldStock]:
     """Return a page of the stocks whose product was there on all these days, and was not sold.
 
     In the whole chain, a sale at any location counts, and so do the units of any and those in transit.
     Raises `ReportNotReady`.
     """
-    after, scope, since = pages.decode_cursor(cursor, stock_scans.CURSOR), Scope(days.location), days.bounds[0]
+    after, scope, since = paging.decode_cursor(cursor, stock_scans.CURSOR), Scope(days.location), days.bounds[0]
     if after is None:
         _sold.begin(days)
     sold = _sold.get(days, partial(_list_sold, days))
@@ -83,7 +83,7 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> pages.Page[U
         return UnsoldStock(estimator.product, stock.place.location, on_hand)
 
     lines, last = stock_scans.read_lines(scope, describe, after=after, limit=limit, keep=has_no_sale)
-    return pages.Page(lines, pages.encode_cursor(last) if last else None)
+    return paging.Page(lines, paging.encode_cursor(last) if last else None)
 
 
 class _Past(NamedTuple):

@@ -15,16 +15,17 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import products
 from store_manager.models.stocks import StockPlace
-from store_manager.services.common import pages, upgrades
-from store_manager.services.common.page_shares import PageShare
-from store_manager.services.common.pages import Page
-from store_manager.services.consignments import transit
-from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.indexes.sales_totals import EPOCH
+from store_manager.services.purchasing import transit
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
+from store_manager.services.requests import paging
+from store_manager.services.requests.page_cache import PageShare
+from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances, flows
 from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -109,14 +110,14 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
         report = _shared.get((scope, days, began_at), partial(WriteOffs, scope, days))
     else:
         began_at = clocks.now() if upgrades.TO_1_2.is_finished() else None  # 1.1.0 would refuse such a cursor
-        position, report = pages.decode_cursor(cursor, stock_scans.CURSOR), WriteOffs(scope, days)
+        position, report = paging.decode_cursor(cursor, stock_scans.CURSOR), WriteOffs(scope, days)
     describe, lost_incoming = report.describe, report.incoming
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit, keep=report.may_have_line)
     if lost_incoming and not last:  # a location has no stock of a product that never reached it
         heads = balances.find_many(lost_incoming, scope.location)
         unstocked = products.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
         lines += filter(None, (describe(None, Estimator(product)) for product in unstocked.values()))
-    return Page(lines, holdings.write_cursor(began_at, last) if began_at else last and pages.encode_cursor(last))
+    return Page(lines, holdings.write_cursor(began_at, last) if began_at else last and paging.encode_cursor(last))
 
 
 def _set_against_losses(sums: dict[Flow, Valued]) -> None:

@@ -10,14 +10,15 @@ from store_manager.database import context
 from store_manager.errors import Conflict, FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.access import callers
-from store_manager.services.common import texts, upgrades
 from store_manager.services.shop import shop
 from store_manager.services.shop.shop import Location, Shop
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from datetime import tzinfo
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 
 def resolve(text: str | None, param: str = "location", *, allows_closed: bool = False) -> str:
@@ -48,7 +49,7 @@ def _invalid_error(param: str, message: str) -> RequestInvalid:
 
 def clean_code(text: str) -> str:
     """Return the code that a text means: letter case and the spaces around it make no difference."""
-    return texts.trim(text).lower()
+    return normalization.trim(text).lower()
 
 
 def is_allowed(location: str) -> bool:
@@ -141,7 +142,10 @@ def change(text: str, changes: dict[str, Any]) -> Location:
 
 def _with_location(settings: Shop, location: Location) -> Shop:
     others = [one for one in settings.all_locations if one.location != location.location]
-    if any(texts.identity_of_category(one.name) == texts.identity_of_category(location.name) for one in others):
+    if any(
+        normalization.identity_of_category(one.name) == normalization.identity_of_category(location.name)
+        for one in others
+    ):
         raise field_error("name", "is the name of another location")
     if errors := list(shop.find_class_errors(settings, location)):
         raise RequestInvalid("The taxes of this location are not valid.", errors)

@@ -19,15 +19,17 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import ALL
 from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
 from store_manager.services.access import callers
-from store_manager.services.common import texts, upgrades, versions
 from store_manager.services.indexes import change_log
+from store_manager.services.requests import optimistic_locking
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
     from uuid import UUID
 
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.services.shop.savings import Offer
     from store_manager.services.shop.shop import Shop
 
@@ -77,7 +79,7 @@ def status_at(promotion: Promotion, at: datetime) -> str:
 
 def clean_code(typed: str) -> str:
     """Return a code in its stored form: letter case, accents and spaces make no difference."""
-    return texts.identity_of_category(typed).replace(" ", "")
+    return normalization.identity_of_category(typed).replace(" ", "")
 
 
 def find_offers(settings: Shop, at: datetime, location: str, codes: Iterable[str] = ()) -> list[Offer]:
@@ -171,7 +173,7 @@ def delete(promotion_id: UUID, version: int | None = None) -> None:
 def _get_own(promotion_id: UUID, settings: Shop, version: int | None) -> Listed:
     found = get(promotion_id, settings)
     _require_allowed(found.promotion)
-    versions.check_version(found.promotion.version, version)
+    optimistic_locking.check_version(found.promotion.version, version)
     return found
 
 

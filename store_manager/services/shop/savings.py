@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.models.shop import EACH, GROUP, SPEND
 from store_manager.money import ZERO, round_amount, share
-from store_manager.services.common import texts
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -35,8 +35,8 @@ def keys_of(categories: Iterable[str | None], families: Iterable[str | None], pr
     """Return the compared forms of what a promotion names, or of what a product belongs to."""
     return frozenset(
         [
-            *(("category", texts.identity_of_category(name)) for name in categories if name),
-            *(("family", texts.identity_of(name)) for name in families if name),
+            *(("category", normalization.identity_of_category(name)) for name in categories if name),
+            *(("family", normalization.identity_of(name)) for name in families if name),
             *(("product", key) for key in products),
         ]
     )
@@ -86,7 +86,7 @@ def offer_of(promotion: Promotion) -> Offer:
         promotion.price,
         promotion.minimum or ZERO,
         promotion.discounted or 0,
-        texts.identity_of_category(promotion.exclusion_group) if promotion.exclusion_group else None,
+        normalization.identity_of_category(promotion.exclusion_group) if promotion.exclusion_group else None,
     )
 
 

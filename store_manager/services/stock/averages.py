@@ -10,7 +10,7 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.shop import shop
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow, LateCost, Parts
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from store_manager.models.stocks import MovementColumns, Stock, StockPlace

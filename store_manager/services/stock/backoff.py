@@ -11,7 +11,7 @@ import random
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.services.stock.ledger_drains import MAX_REMEMBERED_PRODUCTS
+from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS
 
 if TYPE_CHECKING:
     from store_manager.models.stocks import StockId

@@ -44,25 +44,26 @@ from store_manager.models.stocks import (
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
-from store_manager.services.common import outcomes, upgrades
-from store_manager.services.common.versions import version_stale_error
 from store_manager.services.indexes import change_log, change_plans
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.optimistic_locking import version_stale_error
 from store_manager.services.stock.flows import ALREADY_SOLD
-from store_manager.services.stock.rules import Action, Balance, Decision, Finds, Operation, Refusal, decide
-from store_manager.services.stock.writers import (
+from store_manager.services.stock.group_commit import (
     CompletedOperation,
     StockWriters,
     await_completion,
     build_change,
     build_head,
 )
+from store_manager.services.stock.rules import Action, Balance, Decision, Finds, Operation, Refusal, decide
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
 
     from store_manager.models.products import Product
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 WRITERS = StockWriters()
 """The writers of this process."""

@@ -14,7 +14,7 @@ from uuid import UUID, uuid5
 
 from store_manager.models.stocks import MovementColumns
 from store_manager.money import ZERO
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Iterator, Mapping

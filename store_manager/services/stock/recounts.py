@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow, Parts
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

@@ -33,8 +33,8 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock
-    from store_manager.services.stock.values import Lot
-    from store_manager.services.stock.writers import CompletedOperation
+    from store_manager.services.stock.group_commit import CompletedOperation
+    from store_manager.services.stock.moving_average import Lot
 
 
 MAX_MOVEMENTS_SINCE_SALE = 5_000

@@ -13,10 +13,10 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.money import ZERO
-from store_manager.services.common.versions import is_expected
-from store_manager.services.stock import flows, recounts, values
+from store_manager.services.requests.optimistic_locking import is_expected
+from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import Flow, LateCost, Parts
-from store_manager.services.stock.values import Lot
+from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -324,7 +324,7 @@ def _with_value(before: Balance, decision: Decision) -> Decision:
     if operation.undo is not None:
         valued, parts = _value_undo(before, decision, operation.undo), operation.undo.parts
     elif operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
-        valued = values.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
+        valued = moving_average.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
         parts = flows.sum_late_costs(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
     elif _finds_units(decision) or (delta < 0 and _is_recount(operation)):
         valued, parts = _value_recount(before, decision)
@@ -361,29 +361,29 @@ def _signed(delta: int, moved: Decimal | None) -> Lot:
     return Lot(-delta, moved).negated() if delta < 0 else Lot(delta, moved)
 
 
-def _value_units(before: Balance, operation: Operation, delta: int) -> values.Valuation:
+def _value_units(before: Balance, operation: Operation, delta: int) -> moving_average.Valuation:
     product, given = operation.product, operation.value
     if product is not None and operation.unit_cost is not None:
         units = before.on_hand if operation.action is Action.REVALUE else delta
-        given = values.at_unit_cost(product, units, operation.unit_cost)
+        given = moving_average.at_unit_cost(product, units, operation.unit_cost)
     elif given is None and operation.action is Action.RECEIVE and (before.value is not None or not before.on_hand):
-        given = values.at_product_cost(product, delta)
+        given = moving_average.at_product_cost(product, delta)
     if operation.action is Action.REVALUE:
-        return values.Valuation(after=given, opening=given if before.value is None else None)
+        return moving_average.Valuation(after=given, opening=given if before.value is None else None)
     if delta > 0:
         if given is None and not before.on_hand and operation.average:
             given = operation.average.part(delta).value
-        return values.add(before.value, before.on_hand, delta, given, product)
+        return moving_average.add(before.value, before.on_hand, delta, given, product)
     if before.is_plain and given is not None and before.value is not None:
         given = None if -delta == before.on_hand else min(given, before.value)
-    return values.take(before.value, before.on_hand, -delta, given if delta else None)
+    return moving_average.take(before.value, before.on_hand, -delta, given if delta else None)
 
 
-def _value_undo(before: Balance, decision: Decision, undo: Undo) -> values.Valuation:
+def _value_undo(before: Balance, decision: Decision, undo: Undo) -> moving_average.Valuation:
     moved = decision.operation.value
     if undo.value_after is None and before.value is not None and decision.delta <= 0:
-        return values.Valuation(moved, None, opening=(moved or ZERO) - before.value)
-    return values.Valuation(moved, undo.value_after)
+        return moving_average.Valuation(moved, None, opening=(moved or ZERO) - before.value)
+    return moving_average.Valuation(moved, undo.value_after)
 
 
 def _finds_units(decision: Decision) -> bool:
@@ -396,14 +396,14 @@ def _finds_units(decision: Decision) -> bool:
     return operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF
 
 
-def _value_recount(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts | None]:
+def _value_recount(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts | None]:
     """Value units that were found, or are not there. They first take back what the latest recounts have changed."""
     stock, back = before, Parts()
     for flow, (units, value) in sorted(recounts.take_back(before.recounted or (), decision.delta).items()):
         if units > 0:
-            valued = values.add(stock.value, stock.on_hand, units, value, None)
+            valued = moving_average.add(stock.value, stock.on_hand, units, value, None)
         else:
-            valued = values.take_back(stock.value, stock.on_hand, -units, value and -value)
+            valued = moving_average.take_back(stock.value, stock.on_hand, -units, value and -value)
         back[flow] = _signed(units, valued.moved)
         stock = replace(stock, on_hand=stock.on_hand + units, value=valued.after)
     stock = replace(stock, missing=_add_missing(stock.missing, back), found=_add_found(stock.found, back))
@@ -418,7 +418,7 @@ def _value_recount(before: Balance, decision: Decision) -> tuple[values.Valuatio
     return valued._replace(moved=moved and abs(moved)), back | parts
 
 
-def _value_found(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts]:
+def _value_found(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts]:
     """Value units that were found. Missing ones come back at the value that left, and the others are a surplus.
 
     A count also shows that units which were sold ahead had been missing ones.
@@ -429,7 +429,7 @@ def _value_found(before: Balance, decision: Decision) -> tuple[values.Valuation,
     between = replace(before, on_hand=before.on_hand + back.units, value=first.after)
     second = _value_units(between, operation, delta - back.units)
     turned_up, surplus = Lot(back.units, first.moved), Lot(delta - back.units, second.moved)
-    valued = values.Valuation(turned_up.plus(surplus).value, second.after, first.opening)
+    valued = moving_average.Valuation(turned_up.plus(surplus).value, second.after, first.opening)
     parts = flows.add_parts({Flow.TURNED_UP: turned_up, Flow.SURPLUSES: surplus})
     if operation.action is Action.COUNT:
         rest = before.missing.plus(back.negated())
@@ -446,15 +446,15 @@ def _is_recount(operation: Operation) -> bool:
     return operation.action is Action.COUNT or (is_correction and not has_cause)
 
 
-def _value_not_found(before: Balance, decision: Decision) -> tuple[values.Valuation, Parts]:
+def _value_not_found(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts]:
     """Value units that are not there. Those of a surplus leave at the value that came, and the others are a loss."""
     operation, units = decision.operation, -decision.delta
     back = before.found.part(min(units, before.found.units))
-    first = values.take_back(before.value, before.on_hand, back.units, back.value)
-    second = values.take(first.after, before.on_hand - back.units, units - back.units)
+    first = moving_average.take_back(before.value, before.on_hand, back.units, back.value)
+    second = moving_average.take(first.after, before.on_hand - back.units, units - back.units)
     surplus, loss = Lot(back.units, first.moved), Lot(units - back.units, second.moved)
     parts = {Flow.SURPLUSES: surplus, flows.flow_of(operation.reason or operation.action, -units): loss}
-    return values.Valuation(surplus.plus(loss).value, second.after), flows.add_parts(flows.negate(parts))
+    return moving_average.Valuation(surplus.plus(loss).value, second.after), flows.add_parts(flows.negate(parts))
 
 
 def _with_found(before: Balance, decision: Decision) -> Decision:

@@ -20,12 +20,13 @@ from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, St
 from store_manager.money import round_to_step
 from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue.products import is_on_sale
-from store_manager.services.common import pages, parallel
-from store_manager.services.common.pages import Page
+from store_manager.services.requests import paging
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
+from store_manager.services.stock.group_commit import build_head
 from store_manager.services.stock.rules import Balance
-from store_manager.services.stock.writers import build_head
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -123,7 +124,7 @@ def _find_lines(
     walk: Callable[..., listings.Walk] | None = None,
 ) -> Page[StockLine]:
     """Return a page of the products on sale that `keep` accepts, which sees those that were retired, too."""
-    return pages.read_page(
+    return paging.read_page(
         walk or partial(listings.walk, listings.PRODUCTS, listings.ALL),
         partial(_read_lines, location),
         cursor=cursor,
@@ -148,11 +149,11 @@ def find_movements(
     product_id: UUID, *, limit: int, cursor: str | None, location: str = MAIN
 ) -> Page[StockMovement | LedgerMovement]:
     """Return a page of the movements of a product's stock, newest first. Raises `StockNotFound`."""
-    position = pages.decode_cursor(cursor, VERSION)
+    position = paging.decode_cursor(cursor, VERSION)
     stock = balances.get_shown(product_id, location)
     newest = stock.version
     before = newest + 1 if position is None else min(int(position), newest + 1)
     found = stocks.list_movements(stock, before=before, limit=limit)
     has_more = len(found) == limit and found[-1].sequence > 1
     shown = [movement.replace(product_id=product_id) for movement in found]
-    return Page(shown, pages.encode_cursor(str(found[-1].sequence)) if has_more else None)
+    return Page(shown, paging.encode_cursor(str(found[-1].sequence)) if has_more else None)

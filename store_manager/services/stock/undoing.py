@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.models.order_values import value_goods
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
-from store_manager.services.stock import balances, flows, late_costs, rules, writers
+from store_manager.services.stock import balances, cost_adjustments, flows, group_commit, rules
 from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.rules import Balance, Operation, Undo
-from store_manager.services.stock.values import Lot
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -35,9 +35,9 @@ def plan(stock: Stock, operation: Operation) -> Operation:
     decision, product_id = rules.decide(Balance.of(stock), operation, None), stock.place.product_id
     if decision.reserving:
         return operation
-    undo = writers.build_change(stock.stock_id, decision, clocks.now(), {}).movement
+    undo = group_commit.build_change(stock.stock_id, decision, clocks.now(), {}).movement
     after = stock.replace(on_hand=decision.after.on_hand, value=decision.after.value, version=undo.sequence)
-    replay = late_costs.replay_from(after, lambda _: chain([undo], balances.read_back(stock, since=None)), undo)
+    replay = cost_adjustments.replay_from(after, lambda _: chain([undo], balances.read_back(stock, since=None)), undo)
     [window] = replay.windows
     parts = flows.add_parts(flows.split(undo), flows.sum_late_costs(window.list_late_costs()))
     less = (
@@ -65,4 +65,4 @@ def book(place: StockPlace, operation: Operation) -> None:
     """Write the undo of a batch's line, and follow it. Raises as `balances.change_units`, and `VersionStale`."""
     balances.change_units(place.product_id, operation, place.location)
     if operation.quantity < 0:
-        late_costs.follow(place, balances.find_last_movement(place, operation.operation_id))
+        cost_adjustments.follow(place, balances.find_last_movement(place, operation.operation_id))

@@ -26,8 +26,8 @@ from store_manager.models.till_records import (
     RestoredTill,
     UploadedRecord,
 )
-from store_manager.services.common import leases, restores, upgrades
 from store_manager.services.shop import currencies, shop
+from store_manager.services.system import leases, restores, upgrades
 from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings, uploads
 from store_manager.services.till_records.records import Record
 

@@ -13,10 +13,10 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.models.gift_cards import LIMIT, NEW_CODE, OPENING, Card, CardOperation, CustomerAccount, GiftCard
 from store_manager.models.till_records import CARD_SHORT, LIMIT_RAISED
 from store_manager.money import ZERO
-from store_manager.services.common import upgrades
 from store_manager.services.indexes import change_plans
 from store_manager.services.money import accounts, card_bookings, gift_cards, money_changes, payouts
 from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
 from store_manager.services.till_records import lost_postings
 
 if TYPE_CHECKING:

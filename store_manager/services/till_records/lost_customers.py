@@ -15,7 +15,7 @@ from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
 from store_manager.models.till_records import EMAIL_TAKEN
 from store_manager.models.users import DELETED
 from store_manager.services.customers.users import USERS
-from store_manager.services.unique.resources import time_next_change
+from store_manager.services.unique_values.resources import time_next_change
 
 if TYPE_CHECKING:
     from collections.abc import Collection

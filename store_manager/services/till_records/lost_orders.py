@@ -23,7 +23,7 @@ from store_manager.services.indexes import change_log, order_listings, sales_sum
 from store_manager.services.money import bookings, gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
-from store_manager.services.stock import balances, flows, late_costs, reservations
+from store_manager.services.stock import balances, cost_adjustments, flows, reservations
 from store_manager.services.stock.rules import Action, Operation
 from store_manager.services.till_records import lost_cards, lost_postings
 
@@ -150,7 +150,7 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
             remarks.add(STOCK_FOUND)
     stock_replay.store_values(order, taken)
     for place in places:
-        late_costs.follow_since(place, since)
+        cost_adjustments.follow_since(place, since)
     order = order.replace(stock_values=(orders.find(order.head.order_id, serial=True) or order).head.stock_values)
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:

@@ -21,15 +21,15 @@ from store_manager.models.gift_cards import Card, CardOperation, GiftCard
 from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
 from store_manager.models.tills import CASH_MOVEMENT, Posting, Shift
 from store_manager.models.users import User
-from store_manager.services.common.till_notes import CardNote
 from store_manager.services.money import bookings, card_bookings, shifts
+from store_manager.services.requests.till_notes import CardNote
 from store_manager.services.till_records import seals
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
 
     from store_manager.models.base import StoreModel
-    from store_manager.services.common.till_notes import Note
+    from store_manager.services.requests.till_notes import Note
 
 RowT = TypeVar("RowT", bound="StoreModel")
 

@@ -14,11 +14,12 @@ from store_manager.errors import Conflict
 from store_manager.models.till_records import UNREADABLE, RestoredTill
 from store_manager.models.tills import Shift
 from store_manager.services.access import callers
-from store_manager.services.common import parallel, restores, upgrades
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
+from store_manager.services.system import restores, upgrades
 from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings
 from store_manager.services.till_records.records import Record
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

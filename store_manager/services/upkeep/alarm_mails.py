@@ -13,9 +13,9 @@ import structlog
 
 from store_manager import clocks
 from store_manager.models.mails import Mail
-from store_manager.services.common import alarms
 from store_manager.services.mail import messages, outbox, sending, smtp
 from store_manager.services.shop import shop
+from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

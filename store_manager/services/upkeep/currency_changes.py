@@ -18,11 +18,11 @@ from store_manager.models.consignments import ConsignmentRow
 from store_manager.models.facts import CURRENCY
 from store_manager.money import minor_unit
 from store_manager.services.catalogue import products, sample_products
-from store_manager.services.common import upgrades
-from store_manager.services.orders import finding
+from store_manager.services.orders import queries
 from store_manager.services.shop import currencies, shop
 from store_manager.services.shop.currencies import CHANGING, FIXED, OPEN, State
 from store_manager.services.stock import balances
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -133,7 +133,7 @@ def _read_finished(first: str = "") -> State:
 
 def _find_price() -> str | None:
     """Return a clause that names an amount in the store's currency, or None if it has only untouched samples."""
-    if finding.find_page(limit=1, cursor=None).items:
+    if queries.find_page(limit=1, cursor=None).items:
         return "the shop has a sale or an order"
     sample_ids = []
     for product in _list_products():

@@ -6,8 +6,8 @@ from functools import partial
 
 from store_manager.dao import conditional, products, scans
 from store_manager.services.catalogue import low_stock
-from store_manager.services.common import upgrades
 from store_manager.services.indexes import legacy_search
+from store_manager.services.system import upgrades
 
 REMINDER = (
     "The upgrade is not finished, so some new features wait. Once all servers run this version, run "

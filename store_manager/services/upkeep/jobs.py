@@ -14,14 +14,14 @@ import structlog
 from store_manager.errors import StoreError
 from store_manager.services.access import callers
 from store_manager.services.catalogue import supplier_names
-from store_manager.services.common import alarms, upgrades
 from store_manager.services.events import deliveries, watermark
-from store_manager.services.indexes import legacy_search, sales_sums, tallies
+from store_manager.services.indexes import legacy_search, sales_sums, sales_totals
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
 from store_manager.services.recovery import recovery
 from store_manager.services.shop import locations, regions, shop
-from store_manager.services.upkeep import alarm_mails, currency_changes, disks
+from store_manager.services.system import alarms, disks, upgrades
+from store_manager.services.upkeep import alarm_mails, currency_changes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -124,7 +124,7 @@ class _SalesSums:
     """Remembers until when this process has seen the sums of sales complete."""
 
     def __init__(self, settings: Settings) -> None:
-        self._settings, self._done = settings, tallies.EPOCH
+        self._settings, self._done = settings, sales_totals.EPOCH
 
     def catch_up(self) -> None:
         timezones = locations.list_timezones(regions.timezone_of(self._settings))

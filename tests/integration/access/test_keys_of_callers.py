@@ -10,8 +10,8 @@ from store_manager.errors import FieldError
 from store_manager.http import requests
 from store_manager.http.operations import REPLAYED
 from store_manager.services.money import card_bookings
-from tests.support import shops
-from tests.support.owners import sign_in
+from tests.support.shop import shops
+from tests.support.shop.owners import sign_in
 
 ID = "0f8fad5b-d9cb-469f-a165-70867728950e"
 ITEM = {"product_id": ID, "quantity": 2}

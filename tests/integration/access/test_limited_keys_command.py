@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from store_manager.cli import keys as command
 from store_manager.services.access import keys
-from tests.support.sites import unique_word
+from tests.support.browser.sites import unique_word
 
 
 @pytest.mark.parametrize("verb", ["create", "link"])

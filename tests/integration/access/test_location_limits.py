@@ -4,9 +4,9 @@ from uuid import uuid4
 
 import pytest
 
-from tests.support.locations import NORTH, SOUTH
-from tests.support.promotions import remove_promotions
-from tests.support.staff import PIN, Team, reopen
+from tests.support.shop.locations import NORTH, SOUTH
+from tests.support.shop.promotions import remove_promotions
+from tests.support.shop.staff import PIN, Team, reopen
 
 
 @pytest.fixture

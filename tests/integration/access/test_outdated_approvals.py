@@ -5,8 +5,8 @@ from functools import partial
 import pytest
 
 from store_manager.app import create_app
-from tests.support import shops
-from tests.support.staff import PIN, Team
+from tests.support.shop import shops
+from tests.support.shop.staff import PIN, Team
 
 
 class Till:

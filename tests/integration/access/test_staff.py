@@ -11,7 +11,7 @@ from store_manager.app import create_app
 from store_manager.dao import staff as staff_rows
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys, pins, staff
-from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, new_browser, reopen, sign_in
+from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, new_browser, reopen, sign_in
 
 
 @pytest.fixture(scope="module")

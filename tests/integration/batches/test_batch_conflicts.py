@@ -13,8 +13,8 @@ from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
 from store_manager.services.orders import imported_sales
 from store_manager.services.stock import balances
-from tests.support import shops
-from tests.support.statements import counted
+from tests.support.database.statements import counted
+from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -18,15 +18,15 @@ from store_manager.services.batches import records, runs, steps
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
 from store_manager.services.stock import balances, stock_lists
-from tests.support import shops
 from tests.support.crashes import crash_at_each_write
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from store_manager.database.connections import Database
     from store_manager.models import Product
-    from store_manager.services.common.idempotency_keys import IdempotencyKey
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.settings import Settings
 
 pytestmark = pytest.mark.usefixtures("database")

@@ -5,7 +5,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager.app import create_app
-from tests.support.locations import limit_caller
+from tests.support.shop.locations import limit_caller
 
 pytestmark = pytest.mark.usefixtures("chain")
 

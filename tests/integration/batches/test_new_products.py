@@ -10,22 +10,22 @@ from cassandra.cqlengine.connection import get_session
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.audit import claims as claim_checks
-from store_manager.audit.findings import GracePeriod, Severity
-from store_manager.audit.stocks import StockCheck
 from store_manager.dao import drafts, indexes, stocks, write_times
 from store_manager.dao import products as product_rows
 from store_manager.database.statements import Statement
 from store_manager.errors import BatchNotFound, SkuTaken
+from store_manager.maintenance.audit import claims as claim_checks
+from store_manager.maintenance.audit.findings import GracePeriod, Severity
+from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models import Product
 from store_manager.services.access import callers
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import copies, low_stock, products
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.stock import balances, stock_lists
-from tests.support import shops
 from tests.support.crashes import crash_at_each_write, crash_in
-from tests.support.shops import find_product, is_sold
+from tests.support.shop import shops
+from tests.support.shop.shops import find_product, is_sold
 
 pytestmark = pytest.mark.usefixtures("database")
 

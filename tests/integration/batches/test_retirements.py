@@ -5,7 +5,7 @@ import pytest
 from store_manager.errors import UpgradeUnfinished
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
-from tests.support import shops
+from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -24,12 +24,13 @@ from store_manager.errors import (
 from store_manager.models import Product
 from store_manager.models.claims import BARCODE, SKU
 from store_manager.services.catalogue import products
-from store_manager.services.common import pages, texts
-from store_manager.services.unique import claims
-from tests.support import shops
+from store_manager.services.requests import paging
+from store_manager.services.text import normalization
+from store_manager.services.unique_values import claims
 from tests.support.crashes import CrashError, crash, crash_in
+from tests.support.database.statements import counted
 from tests.support.races import follow_once
-from tests.support.statements import counted
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
@@ -249,7 +250,7 @@ def test_a_barcode_is_set_changed_and_cleared_and_free_again_each_time() -> None
         changed = products.change(product.product_id, {"barcode": barcode, "name": f"With {barcode}"}, None)
         assert (changed.barcode, changed.name) == (barcode, f"With {barcode}")
         if free is not None:
-            assert claim_rows.find(BARCODE, texts.identity_of_barcode(free)) is None
+            assert claim_rows.find(BARCODE, normalization.identity_of_barcode(free)) is None
             shops.new_product(barcode=free)
 
 
@@ -270,7 +271,7 @@ def test_a_product_whose_barcode_is_free_but_not_its_sku_gives_the_barcode_back(
     barcode, sku = new_barcode(), shops.new_product().sku
     with pytest.raises(SkuTaken):
         shops.new_product(sku=sku, barcode=barcode)
-    assert claim_rows.find(BARCODE, texts.identity_of_barcode(barcode)) is None
+    assert claim_rows.find(BARCODE, normalization.identity_of_barcode(barcode)) is None
 
 
 def test_a_product_of_the_previous_release_is_found_by_its_sku_and_keeps_it() -> None:
@@ -328,7 +329,7 @@ def test_a_page_is_empty_only_when_nothing_is_left() -> None:
     shops.at_once(4, lambda part: [indexes.add([table.row(scope, key, FIRST_DAY)]) for key in keys[part::4]])
     for wanted in ({keys[0]}, set()):
         with counted() as used:
-            page = pages.read_page(
+            page = paging.read_page(
                 partial(listings.walk, table, scope),
                 lambda found: {key: key for key in found},
                 cursor=None,

@@ -11,9 +11,9 @@ from store_manager.dao import products as rows
 from store_manager.models import Product
 from store_manager.schema.moves import copy_product_details
 from store_manager.services.catalogue import products
-from store_manager.services.common import upgrades
+from store_manager.services.system import upgrades
 from store_manager.services.upkeep import finishing_upgrades
-from tests.support import shops
+from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
 

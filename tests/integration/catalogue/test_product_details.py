@@ -11,15 +11,15 @@ import pytest
 from PIL import ExifTags, Image
 
 from store_manager import clocks
-from store_manager.audit.order_money import find_wrong_money
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
+from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import products
-from store_manager.services.indexes import tallies
+from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import lifecycle
-from store_manager.services.unique import claims
-from tests.support.counters import as_clerk, one, pick, stock_of
+from store_manager.services.unique_values import claims
+from tests.support.shop.sale_items import as_clerk, one, pick, stock_of
 
 
 def code():
@@ -244,9 +244,9 @@ def test_a_new_cost_changes_neither_margins_nor_the_value_of_the_stock(api):
     )
     values = {line["category"]: line for line in api.call("GET", "/stocks/reports/value")["categories"]}
     assert pick(values[category], "products without_cost at_cost at_price") == (2, 1, "30.00", "176.00")
-    sums = tallies.tally_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
-    assert list(sums["time"].values()) == [tallies.Sold(1, 2, 480_000, costed_revenue=160_000, cost=100_000)]
-    assert all(tallies.decode(tallies.encode(tally)) == tally for tally in sums.values())
+    sums = sales_totals.tally_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
+    assert list(sums["time"].values()) == [sales_totals.Sold(1, 2, 480_000, costed_revenue=160_000, cost=100_000)]
+    assert all(sales_totals.decode(sales_totals.encode(tally)) == tally for tally in sums.values())
 
 
 @pytest.mark.parametrize("role", ["clerk", "manager"])

@@ -7,7 +7,7 @@ import pytest
 
 from store_manager.app import create_app
 from store_manager.services.shop import shop
-from tests.support.tills import TillClient
+from tests.support.shop.tills import TillClient
 
 EXAMPLES = json.loads((Path(__file__).parents[2] / "support/scale_labels.json").read_text(encoding="utf-8"))
 USUAL = {"scale_label_layout": "FIVE_DIGITS", "scale_label_value": "QUANTITY"}

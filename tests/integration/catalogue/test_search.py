@@ -13,13 +13,13 @@ from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
 from store_manager.services.indexes import search
-from tests.support import shops
-from tests.support.statements import counted
+from tests.support.database.statements import counted
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from store_manager.services.common.pages import Page
+    from store_manager.services.requests.paging import Page
 
 pytestmark = pytest.mark.usefixtures("database")
 

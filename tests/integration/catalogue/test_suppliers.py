@@ -6,7 +6,7 @@ import pytest
 
 from store_manager.errors import ReferenceInvalid, SupplierExists
 from store_manager.services.catalogue import suppliers
-from tests.support import shops
+from tests.support.shop import shops
 
 
 @pytest.fixture

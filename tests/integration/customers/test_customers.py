@@ -16,12 +16,12 @@ from store_manager.errors import (
 )
 from store_manager.models import User
 from store_manager.models.claims import EMAIL
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import erasures, users
-from store_manager.services.unique import claims
-from tests.support import shops
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from store_manager.services.unique_values import claims
 from tests.support.crashes import crash_in
 from tests.support.races import follow_once
+from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -6,18 +6,18 @@ from unittest.mock import patch
 
 import pytest
 
-from store_manager.audit import runs as audit
-from store_manager.audit.findings import GracePeriod
 from store_manager.dao import claims, indexes, mails, users
 from store_manager.errors import DatabaseUnavailable
+from store_manager.maintenance.audit import runs as audit
+from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.services.customers import personal_data
 from store_manager.services.money import accounts
 from store_manager.services.recovery import recovery
-from tests.support.counters import new_item, pick
-from tests.support.dying_servers import AT_ONCE
-from tests.support.invoices import invoicing_shop
-from tests.support.mail_servers import SENDER, with_settings
+from tests.support.load.dying_servers import AT_ONCE
 from tests.support.races import follow_once
+from tests.support.servers.mail_servers import SENDER, with_settings
+from tests.support.shop.invoices import invoicing_shop
+from tests.support.shop.sale_items import new_item, pick
 
 
 class Customer:

@@ -13,22 +13,22 @@ from flask import Flask
 from flask_restx import Namespace
 from jsonschema import Draft4Validator
 
-from store_manager.backups import restoring, saving, tables
-from store_manager.backups.errors import BackupInvalid, RestoreRefused
-from store_manager.dao import copies, metadata
+from store_manager.dao import metadata, table_copies
 from store_manager.database.queries import param, prepare
 from store_manager.errors import OutcomeUnknown
 from store_manager.http import apis, openapi, requests
 from store_manager.http.representations import Input, Representation, fields_on_create, shown_fields
+from store_manager.maintenance.backups import restoring, saving, tables
+from store_manager.maintenance.backups.errors import BackupInvalid, RestoreRefused
 from store_manager.models import MODELS
 from store_manager.models.base import StoreModel
 from store_manager.schema import syncs
 from store_manager.schema.comparisons import plan
 from store_manager.schema.steps import Plan
-from store_manager.services.upkeep import backup_records
+from store_manager.services.system import backup_records
 from tests.support import backups
-from tests.support.column_types import CASES, Address, Point, Shelf, Specimen, Tally
-from tests.support.keyspaces import own_keyspace, used
+from tests.support.database.column_types import CASES, Address, Point, Shelf, Specimen, Tally
+from tests.support.database.keyspaces import own_keyspace, used
 
 ADDED = (Specimen, Tally, Shelf)
 ABSTRACT = {"Column", "BaseFloat", "BaseCollectionColumn", "BaseContainerColumn", "_PartitionKeysToken"}
@@ -138,7 +138,7 @@ def test_swagger_describes_each_type():
 
 
 def test_an_interrupted_restore_is_repeated_exactly(database, store, monkeypatch):
-    names, add = [model.__table_name__ for model in ADDED], copies.TableCopier.add_counts
+    names, add = [model.__table_name__ for model in ADDED], table_copies.TableCopier.add_counts
     before = backups.dump(database, store.settings, names)
     declare(monkeypatch, *ADDED)
 
@@ -148,7 +148,7 @@ def test_an_interrupted_restore_is_repeated_exactly(database, store, monkeypatch
 
     metadata.record(backup_records.RESTORING, "interrupted")
     with monkeypatch.context() as patch, pytest.raises(RestoreRefused, match="Run the restore again"):  # noqa: PT012
-        patch.setattr(copies.TableCopier, "add_counts", lose_the_response)
+        patch.setattr(table_copies.TableCopier, "add_counts", lose_the_response)
         restoring.Restore(database, store.settings, store.path).run(quiet)
     restoring.Restore(database, store.settings, store.path).run(quiet)
     assert backups.dump(database, store.settings, names) == before

@@ -17,8 +17,8 @@ from store_manager.database.connections import connect, open_database
 from store_manager.database.health import MAX_CLOCK_SKEW_S
 from store_manager.database.statements import Statement
 from store_manager.errors import DatabaseUnavailable, SchemaBehind
-from tests.support.relays import Relay
-from tests.support.skips import needs_loopback_network
+from tests.support.plugins.skips import needs_loopback_network
+from tests.support.servers.tcp_relays import Relay
 from tests.support.waiting import until
 
 if TYPE_CHECKING:

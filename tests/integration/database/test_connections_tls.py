@@ -15,7 +15,7 @@ import pytest
 from store_manager.database.connections import open_database
 from store_manager.database.statements import Statement
 from store_manager.errors import DatabaseUnavailable
-from tests.support.certificates import make_certificate
+from tests.support.hosting.certificates import make_certificate
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import indexes, listings
 from store_manager.database.queries import run_batch
-from tests.support.statements import counted
+from tests.support.database.statements import counted
 
 if TYPE_CHECKING:
     import pytest

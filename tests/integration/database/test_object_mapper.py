@@ -24,8 +24,8 @@ from store_manager.models import Product, Stock, StockMovement
 from store_manager.models.base import StoreModel, WriteRefused
 from store_manager.services.catalogue import products
 from store_manager.settings import to_environment
-from tests.support import shops
-from tests.support.schemas import drop_tables, make_table
+from tests.support.database.schemas import drop_tables, make_table
+from tests.support.shop import shops
 
 SHELL = [sys.executable, str(Path(sys.executable).with_name("store-manager")), "shell"]
 

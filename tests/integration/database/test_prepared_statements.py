@@ -26,8 +26,8 @@ from store_manager.models import MODELS
 from store_manager.models.base import StoreModel
 from store_manager.models.orders import CONFIRMED, PENDING, Order, OrderRow
 from store_manager.models.stocks import HEAD, MOVEMENT, NO_OPERATION, Stock, StockMovement
-from tests.support.schemas import drop_tables, make_table
-from tests.support.statements import counted
+from tests.support.database.schemas import drop_tables, make_table
+from tests.support.database.statements import counted
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

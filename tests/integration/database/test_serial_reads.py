@@ -9,7 +9,7 @@ from store_manager.dao import products
 from store_manager.database.replicas import Replicas
 from store_manager.database.statements import Kind, Statement
 from store_manager.errors import DatabaseUnavailable
-from tests.support import shops
+from tests.support.shop import shops
 
 
 @pytest.fixture

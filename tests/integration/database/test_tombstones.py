@@ -4,7 +4,7 @@ import re
 from decimal import Decimal
 from uuid import uuid4
 
-from store_manager.dao import copies, scans
+from store_manager.dao import scans, table_copies
 from store_manager.models import Product
 from store_manager.services.batches import runs
 
@@ -18,7 +18,7 @@ def test_scans_of_products_that_version_1_0_0_wrote_cause_no_warning(database, s
     try:
         assert {one.product_id for page in scans.scan_products() for one in page.items} >= set(ids)
         assert {one.product_id for page in scans.scan_keys(Product) for one in page.items} >= set(ids)
-        assert len(list(copies.TableCopier(Product, Product.columns_except(), is_owned=True).scan())) >= len(ids)
+        assert len(list(table_copies.TableCopier(Product, Product.columns_except(), is_owned=True).scan())) >= len(ids)
         assert "tombstone cells" not in caplog.text
     finally:
         database.raw.execute(f"DELETE FROM {table} WHERE product_id IN ({', '.join(map(str, ids))})")

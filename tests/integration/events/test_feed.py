@@ -10,17 +10,17 @@ from PIL import Image
 from store_manager import clocks
 from store_manager.dao import metadata, products, stocks
 from store_manager.services.catalogue import products as catalogue
-from store_manager.services.common import restores
-from store_manager.services.consignments import settling
 from store_manager.services.events import watermark
-from store_manager.services.orders import finishing
+from store_manager.services.orders import crash_recovery
+from store_manager.services.purchasing import settling
 from store_manager.services.stock import balances
-from tests.support.consignments import purchase
-from tests.support.counters import new_item
+from store_manager.services.system import restores
 from tests.support.crashes import crash_in
-from tests.support.invoices import BUYER, invoicing_shop
-from tests.support.locations import limit_caller
-from tests.support.receivers import advance_feed, skip_earlier_events
+from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
+from tests.support.shop.invoices import BUYER, invoicing_shop
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.purchasing import purchase
+from tests.support.shop.sale_items import new_item
 
 
 @pytest.fixture
@@ -117,7 +117,7 @@ def test_photos_offline_sales_expiry_and_undo_have_events_for_the_roles_that_may
     api.app.test_client().put(f"/products/{key}/photo", data=photo.getvalue(), content_type="image/png")
     sale = api.sell(item, sold_at=f"{(clocks.now() - timedelta(days=2)).isoformat()}Z")
     assert news() == {("PRODUCT", key, None), ("ORDER", sale["order_id"], "main"), stock}
-    finishing.expire(UUID(unpaid), placed_before=clocks.now())
+    crash_recovery.expire(UUID(unpaid), placed_before=clocks.now())
     assert news() == {("ORDER", unpaid, "main"), stock}
     api.sell(item, user_id=api.call("POST", "/users", name="Ann")["user_id"])
     advance_feed()

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from werkzeug.serving import make_server
 
-from tests.support.counters import new_item
-from tests.support.receivers import advance_feed, skip_earlier_events
+from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
+from tests.support.shop.sale_items import new_item
 
 GUIDE = Path(__file__).parents[3] / "docs" / "how-to" / "connect-a-web-shop.md"
 

@@ -15,14 +15,14 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import commits, metadata
 from store_manager.models.events import Event
-from store_manager.services.common import restores
 from store_manager.services.events import feed, http_sender
 from store_manager.services.events.deliveries import Deliveries
-from tests.support.certificates import make_certificate
-from tests.support.counters import new_item
-from tests.support.locations import limit_caller
-from tests.support.receivers import advance_feed, receiving, skip_earlier_events
-from tests.support.tills import TillClient
+from store_manager.services.system import restores
+from tests.support.hosting.certificates import make_certificate
+from tests.support.servers.webhook_receivers import advance_feed, receiving, skip_earlier_events
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.sale_items import new_item
+from tests.support.shop.tills import TillClient
 from tests.support.waiting import until
 
 LOOPBACK = ("127.0.0.1",)

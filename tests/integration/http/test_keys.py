@@ -18,9 +18,9 @@ from store_manager.errors import OutcomeUnknown
 from store_manager.http import requests
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import reservations
-from store_manager.services.unique import claims
-from tests.support import shops
+from store_manager.services.unique_values import claims
 from tests.support.crashes import CrashError, crash
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from flask import Flask

@@ -27,9 +27,9 @@ from store_manager import readiness
 from store_manager.schema.syncs import sync
 from store_manager.services.access import keys
 from store_manager.settings import Settings, format_value
-from tests.support import shops
-from tests.support.certificates import make_certificate
-from tests.support.relays import Relay
+from tests.support.hosting.certificates import make_certificate
+from tests.support.servers.tcp_relays import Relay
+from tests.support.shop import shops
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -433,7 +433,7 @@ def test_a_client_that_waits_for_a_slow_response_gets_it_and_a_silent_one_is_cut
             response = caller.getresponse()
             return response.status, response.read()
 
-    with service(settings, module="tests.support.slow_server") as (_, port):
+    with service(settings, module="tests.support.servers.slow_server") as (_, port):
         until(lambda: get(port, "/readyz")[0] == 200)
         assert b"1299" in ask(port, "POST", "/spreadsheets", b"sku,name,price\nTV,TV,1299")[1]
         assert ask(port, "GET", "/backup") == (200, b"backup")

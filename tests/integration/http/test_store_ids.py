@@ -4,8 +4,8 @@ from datetime import timedelta
 from uuid import uuid4
 
 from store_manager.dao import metadata
-from tests.support import shops
-from tests.support.staff import Team, reopen
+from tests.support.shop import shops
+from tests.support.shop.staff import Team, reopen
 
 
 def offline_sale(product_id):

@@ -1,7 +1,7 @@
 """Swagger's prefilled requests succeed on a store after its first start."""
 
 from store_manager.app import create_app
-from store_manager.samples import first_start
+from store_manager.services.samples import first_start
 from store_manager.services.upkeep import currency_changes
 
 TAGS = {"products", "stocks", "users", "orders", "sales"}

@@ -8,15 +8,15 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager.dao import mails, metadata
-from store_manager.services.common import leases, restores
 from store_manager.services.customers import personal_data
 from store_manager.services.mail import outbox
 from store_manager.services.mail.sending import Sender
-from tests.support.consignments import item, new_goods, new_supplier
-from tests.support.counters import new_item, pick
+from store_manager.services.system import leases, restores
 from tests.support.crashes import CrashError, crash_at_each_write
-from tests.support.locations import limit_caller
-from tests.support.mail_servers import mail_server, with_settings
+from tests.support.servers.mail_servers import mail_server, with_settings
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.purchasing import item, new_goods, new_supplier
+from tests.support.shop.sale_items import new_item, pick
 
 
 class Post:

@@ -7,8 +7,8 @@ from random import Random
 import pytest
 
 from store_manager import clocks
+from tests.support.shop.tills import pick
 from tests.support.stories import compare
-from tests.support.tills import pick
 
 pytestmark = pytest.mark.usefixtures("chain")
 

@@ -10,11 +10,11 @@ import pytest
 from store_manager import clocks
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import gift_cards, shifts
-from tests.support import shops
-from tests.support.cards import Books
-from tests.support.locations import NORTH, add_till, chain_of_shops
-from tests.support.tills import TillClient, configured_shop, pick
-from tests.support.traders import CARD, ON_ACCOUNT, Trader
+from tests.support.shop import shops
+from tests.support.shop.cards import Books
+from tests.support.shop.locations import NORTH, add_till, chain_of_shops
+from tests.support.shop.tills import TillClient, configured_shop, pick
+from tests.support.shop.trade_customers import CARD, ON_ACCOUNT, Trader
 
 
 @pytest.fixture(scope="module")

@@ -15,26 +15,26 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from store_manager import clocks
-from store_manager.audit import runs
-from store_manager.audit.findings import Finding, GracePeriod
-from store_manager.audit.tills import ShiftCheck
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
 from store_manager.dao import orders
 from store_manager.dao import shifts as shift_rows
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
+from store_manager.maintenance.audit.tills import ShiftCheck
 from store_manager.models.journal import Figure, Figures
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import bookings, books, gift_cards, journal, shifts
-from store_manager.services.orders import finishing, sales
+from store_manager.services.orders import crash_recovery, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.reports import accounting
 from store_manager.services.reports.sales import DayRange
-from tests.support import shops
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from tests.support.crashes import crash_at_each_write
-from tests.support.schemas import migrate
-from tests.support.tills import TillClient, configured_shop, pick
-from tests.support.times import at
+from tests.support.database.schemas import migrate
+from tests.support.plugins.times import at
+from tests.support.shop import shops
+from tests.support.shop.tills import TillClient, configured_shop, pick
 
 NO_GRACE = GracePeriod(timedelta(seconds=-1))
 _months = count(1)
@@ -217,7 +217,7 @@ def test_sales_that_crash_skip_no_number_and_lose_no_cent(counter, database, noo
         died = crash_at_each_write(database, (partial(sales.sell, basket, tenders, counter.till, key) for key in keys))
     close(counter.till)
     tried = [key.resource_id for key in keys[: died + 1]]
-    assert all(finishing.finish_placing(key, pending_before=clocks.now()) for key in tried)
+    assert all(crash_recovery.finish_placing(key, pending_before=clocks.now()) for key in tried)
 
     sold = sum(order.head.status == "FULFILLED" for order in orders.find_many(tried).values())
     assert 1 < sold < died

@@ -14,10 +14,10 @@ from store_manager.errors import RequestInvalid, UpgradeUnfinished
 from store_manager.services.money import gift_cards, journal, opening_balances
 from store_manager.services.money.opening_balances import Opening
 from store_manager.services.recovery import recovery
-from tests.support import shops
-from tests.support.cards import Books, audit, look_up
 from tests.support.crashes import CrashError
-from tests.support.tills import TillClient, pick
+from tests.support.shop import shops
+from tests.support.shop.cards import Books, audit, look_up
+from tests.support.shop.tills import TillClient, pick
 
 
 @pytest.fixture(scope="module")

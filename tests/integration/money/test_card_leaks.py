@@ -7,16 +7,16 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.audit.books import BookingCheck
-from store_manager.audit.findings import Finding
-from store_manager.audit.runs import run
-from store_manager.backups.rolling_forward import roll_forward
-from store_manager.services.common import upgrades
+from store_manager.maintenance.audit.books import BookingCheck
+from store_manager.maintenance.audit.findings import Finding
+from store_manager.maintenance.audit.runs import run
+from store_manager.maintenance.backups.rolling_forward import roll_forward
 from store_manager.services.money import gift_cards, methods
 from store_manager.services.reports import card_balances
-from tests.support.cards import NO_GRACE, Books, audit, look_up
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import TillClient, configured_shop, pick
+from store_manager.services.system import upgrades
+from tests.support.shop.cards import NO_GRACE, Books, audit, look_up
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import TillClient, configured_shop, pick
 from tests.support.upgrades import unfinished_upgrade
 
 CASH = {"method": "CASH"}

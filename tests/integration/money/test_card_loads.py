@@ -7,9 +7,9 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
-from tests.support.cards import Books, audit, look_up
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import TillClient, configured_shop, pick
+from tests.support.shop.cards import Books, audit, look_up
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import TillClient, configured_shop, pick
 
 CASH = {"method": "CASH"}
 UNTRACEABLE = [{}, {"reference": "Paid"}, {"method": "UNVERIFIED_GIFT_CARD"}, {"method": "unverified store credit"}]

@@ -4,8 +4,8 @@ from datetime import datetime
 
 from store_manager.services.reports import accounting
 from tests.support.hledger import hledger
-from tests.support.tills import TillClient, configured_shop
-from tests.support.times import at
+from tests.support.plugins.times import at
+from tests.support.shop.tills import TillClient, configured_shop
 
 MONTH = "from=2019-05-01&to=2019-05-31"
 """No other test takes money in it."""

@@ -7,14 +7,14 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.tills import ShiftCheck
 from store_manager.dao import orders as order_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.maintenance.audit.tills import ShiftCheck
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
-from tests.support.counters import CARD, as_clerk, balance_of, new_item, pick, stock_of
-from tests.support.tills import configured_shop
+from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, pick, stock_of
+from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")

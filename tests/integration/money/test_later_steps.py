@@ -7,8 +7,8 @@ import pytest
 from store_manager import clocks
 from store_manager.services.money import gift_cards, voids
 from store_manager.services.orders import corrections
-from tests.support.cards import audit
-from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick
+from tests.support.shop.cards import audit
+from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -12,10 +12,10 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import finishing, lifecycle, payment_entries, refunds, settling, sold_units
-from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
-from tests.support.receivers import advance_feed
-from tests.support.tills import configured_shop
+from store_manager.services.orders import crash_recovery, lifecycle, payment_entries, refunds, settling, sold_units
+from tests.support.servers.webhook_receivers import advance_feed
+from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
+from tests.support.shop.tills import configured_shop
 
 
 def elsewhere(act):
@@ -112,7 +112,7 @@ def test_an_offline_sale_waits_for_its_online_attempt_that_crashed_at_another_pr
     lost = api.send("POST", "/sales", key, items=[item], payments=[CARD])
     charged, offline = one(item, unit_price="10.00"), {"key": key, "sold_at": days_ago(0)}
     api.sell(charged, **offline, status=503)
-    assert finishing.finish_placing(UUID(lost.headers["Location"][-36:]), pending_before=clocks.now())
+    assert crash_recovery.finish_placing(UUID(lost.headers["Location"][-36:]), pending_before=clocks.now())
     assert (api.sell(charged, **offline)["total"], stock_of(item)) == ("10.00", (49, 0))
 
 

@@ -12,12 +12,12 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.order_money import find_wrong_money
+from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle
-from tests.support import shops
-from tests.support.counters import CARD, balance_of, new_item, pick, stock_of
-from tests.support.tills import configured_shop
+from tests.support.shop import shops
+from tests.support.shop.sale_items import CARD, balance_of, new_item, pick, stock_of
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

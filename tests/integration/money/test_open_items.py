@@ -7,13 +7,13 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.services.common import upgrades
 from store_manager.services.money import accounts, gift_cards, shifts
 from store_manager.services.orders import effects, lifecycle
+from store_manager.services.system import upgrades
 from store_manager.services.till_records.records import Record
-from tests.support.cards import Books
-from tests.support.tills import configured_shop, pick
-from tests.support.traders import CARD, Trader
+from tests.support.shop.cards import Books
+from tests.support.shop.tills import configured_shop, pick
+from tests.support.shop.trade_customers import CARD, Trader
 
 
 @pytest.fixture(scope="module")

@@ -7,13 +7,13 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.services.indexes import tallies
+from store_manager.services.indexes import sales_totals
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import finishing, lifecycle
+from store_manager.services.orders import crash_recovery, lifecycle
 from store_manager.services.shop import shop
-from tests.support import shops
-from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
-from tests.support.tills import configured_shop
+from tests.support.shop import shops
+from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -31,8 +31,8 @@ def refunds_of(order):
 
 def revenue_of(order):
     stored = lifecycle.get(UUID(order["order_id"]))
-    [sold] = tallies.tally_order(stored, stored.head.created_at)[tallies.Dimension.TIME].values()
-    return sold.units, tallies.to_money(sold.revenue)
+    [sold] = sales_totals.tally_order(stored, stored.head.created_at)[sales_totals.Dimension.TIME].values()
+    return sold.units, sales_totals.to_money(sold.revenue)
 
 
 @pytest.mark.usefixtures("till")
@@ -99,7 +99,7 @@ def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api):
         assert pick(partly, "status paid due") == ("CONFIRMED", "7.00", "3.00")
     api.on(order, "items", "PUT", items=[item, item], status=409)
     api.on(order, "payment", gift_card=code, status=409)
-    finishing.expire(UUID(order["order_id"]), placed_before=clocks.now() + timedelta(days=1))
+    crash_recovery.expire(UUID(order["order_id"]), placed_before=clocks.now() + timedelta(days=1))
     assert stock_of(item) == (50, 1)
     cancelled = api.on(order, verb="DELETE")
     assert (refunds_of(cancelled), cancelled["paid_back"]) == ([("CARD", "4.00"), ("GIFT_CARD", "3.00")], "7.00")

@@ -9,9 +9,9 @@ import pytest
 from PIL import Image
 
 from store_manager.services.mail.sending import Sender
-from tests.support.counters import new_item
-from tests.support.invoices import BUYER, GERMAN, invoicing_shop
-from tests.support.mail_servers import mail_server, with_settings
+from tests.support.servers.mail_servers import mail_server, with_settings
+from tests.support.shop.invoices import BUYER, GERMAN, invoicing_shop
+from tests.support.shop.sale_items import new_item
 
 MONTREAL = {"street": "12, rue Principale", "postcode": "H0H 0H0", "city": "Montréal", "country": "CA"}
 

@@ -11,10 +11,10 @@ from store_manager.models import CustomerAccount, GiftCard, PointsBalance
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import accounts, gift_cards, held_points, journal, opening_balances, points
 from store_manager.services.orders import corrections, lifecycle, settling
-from tests.support import shops
-from tests.support.cards import Books, audit
 from tests.support.crashes import CrashError
-from tests.support.tills import TillClient, configured_shop, pick
+from tests.support.shop import shops
+from tests.support.shop.cards import Books, audit
+from tests.support.shop.tills import TillClient, configured_shop, pick
 from tests.support.upgrades import unfinished_upgrade
 
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}

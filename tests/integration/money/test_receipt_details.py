@@ -4,9 +4,9 @@ from decimal import Decimal
 
 import pytest
 
-from tests.support import shops
-from tests.support.counters import CARD, new_item, one, taxes_of
-from tests.support.tills import configured_shop
+from tests.support.shop import shops
+from tests.support.shop.sale_items import CARD, new_item, one, taxes_of
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -3,7 +3,7 @@
 import pytest
 
 from store_manager.controllers.money.receipts import write_quantity
-from tests.support.tills import configured_shop
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.mark.parametrize(

@@ -14,8 +14,8 @@ from store_manager.errors import DatabaseUnavailable, InsufficientBalance
 from store_manager.services.access import callers
 from store_manager.services.money import gift_cards, shifts
 from store_manager.services.shop import presets, shop
-from tests.support import shops
-from tests.support.tills import TillClient, configured_shop, pick
+from tests.support.shop import shops
+from tests.support.shop.tills import TillClient, configured_shop, pick
 
 
 @pytest.fixture

@@ -16,23 +16,24 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.audit import runs as audit
-from store_manager.audit.findings import Finding, GracePeriod
 from store_manager.dao import intents
 from store_manager.dao import orders as order_rows
 from store_manager.errors import BarcodeTaken, StoreError
+from store_manager.maintenance.audit import runs as audit
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.services.catalogue import products
-from store_manager.services.common import parallel
-from store_manager.services.orders import finishing, handovers, lifecycle
+from store_manager.services.orders import crash_recovery, fulfilments, lifecycle
 from store_manager.services.orders import items as order_items
-from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
-from store_manager.services.stock import balances, ledger_drains, reservations
-from tests.support import crashes, shops
+from store_manager.services.stock import balances, ledger_archive, reservations
+from store_manager.utils import parallel
+from tests.support import crashes
 from tests.support.crashes import CrashError, crash_in
-from tests.support.dying_servers import AT_ONCE, Shop
-from tests.support.keyspaces import own_keyspace, reset, used
+from tests.support.database.keyspaces import own_keyspace, reset, used
+from tests.support.load.dying_servers import AT_ONCE, Shop
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -40,7 +41,7 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.models.products import Product
     from store_manager.settings import Settings
-    from tests.support.places import Place
+    from tests.support.database.cassandra_fixtures import Place
 
 
 @pytest.fixture(scope="module")
@@ -106,8 +107,8 @@ def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatc
         acts: list[Callable[[], object]] = [
             partial(order_items.change, order_id, [Item(product_id, units)]),
             partial(lifecycle.pay, order_id, None, None),
-            *[partial(handovers.hand_over, order_id, [item])] * 2,
-            *[partial(handovers.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
+            *[partial(fulfilments.hand_over, order_id, [item])] * 2,
+            *[partial(fulfilments.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
         ]
         with crashes.running(shop.database, dice.randint(3, 15)), suppress(CrashError, StoreError):
             dice.choice(acts)()
@@ -124,7 +125,7 @@ def test_recovering_an_order(shop: Shop, where: object, name: str) -> None:
             placing = shop.placing()
             with crash_in(where, name):
                 placing()
-            yield partial(finishing.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
+            yield partial(crash_recovery.finish_placing, shop.last, pending_before=clocks.now() + timedelta(hours=1))
 
     shop.crash_at_each_write(recovering())
     assert set(shop.recover()) == {"VOID" if name == "insert" else "REJECTED"}
@@ -194,7 +195,7 @@ def adjust_and_drain(product_id: UUID) -> None:
     """Change a stock, so that its movements are copied to the ledger, and once more, so that they leave."""
     with pytest.MonkeyPatch.context() as planted:  # no sooner: the movements of the preparation must stay
         for name, value in (("MIN_MOVEMENTS", 3), ("DRAIN_SIZE", 3), ("MIN_AGE", timedelta(0))):
-            planted.setattr(ledger_drains, name, value)
+            planted.setattr(ledger_archive, name, value)
         # Each further shard that a random id chooses costs a write, and the test counts them.
         planted.setattr(intents.INTENTS, "shards", 1)
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

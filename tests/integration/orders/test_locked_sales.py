@@ -8,8 +8,8 @@ import pytest
 
 from store_manager import clocks
 from store_manager.models.orders import number_of
-from store_manager.services.common.idempotency_keys import derive_id
-from tests.support.staff import Team, reopen
+from store_manager.services.requests.idempotency_keys import derive_id
+from tests.support.shop.staff import Team, reopen
 from tests.support.upgrades import unfinished_upgrade
 
 

@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager.app import create_app
-from tests.support import shops
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from uuid import UUID

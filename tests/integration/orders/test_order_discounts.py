@@ -6,10 +6,10 @@ from uuid import UUID
 import pytest
 
 from store_manager.services.catalogue import products
-from tests.support import shops
-from tests.support.counters import as_clerk, new_item, one, pick, taxes_of
-from tests.support.staff import PIN, Team, reopen
-from tests.support.tills import configured_shop
+from tests.support.shop import shops
+from tests.support.shop.sale_items import as_clerk, new_item, one, pick, taxes_of
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

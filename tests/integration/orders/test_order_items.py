@@ -26,8 +26,8 @@ from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.stock import reservations
-from tests.support import shops
-from tests.support.ledgers import balance
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance
 
 if TYPE_CHECKING:
     from store_manager.models import Product

@@ -36,20 +36,21 @@ from store_manager.errors import (
 from store_manager.models import Product
 from store_manager.models.orders import Order
 from store_manager.services.catalogue import products
-from store_manager.services.common import outcomes, parallel
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.customers import erasures
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import finding, lifecycle, pending, placing
+from store_manager.services.orders import lifecycle, pending, placing, queries
 from store_manager.services.orders.items import change as change_items
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations, stock_lists
-from store_manager.services.stock.writers import StockWriters
-from tests.support import shops
-from tests.support.ledgers import balance
-from tests.support.statements import counted
+from store_manager.services.stock.group_commit import StockWriters
+from store_manager.utils import parallel
+from tests.support.database.statements import counted
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -232,14 +233,14 @@ def test_orders_are_listed_newest_first_by_user_day_and_status() -> None:
     product, user = shops.new_product(50), shops.new_user()
     placed = [place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(5)]
     lifecycle.cancel(placed[1])
-    first = finding.find_page(user_id=user.user_id, limit=3, cursor=None)
-    rest = finding.find_page(user_id=user.user_id, limit=3, cursor=first.next)
+    first = queries.find_page(user_id=user.user_id, limit=3, cursor=None)
+    rest = queries.find_page(user_id=user.user_id, limit=3, cursor=first.next)
     assert [order.head.order_id for order in [*first.items, *rest.items]] == placed[::-1]
     assert rest.next is None
-    cancelled = finding.find_page(user_id=user.user_id, status="CANCELLED", limit=9, cursor=None)
+    cancelled = queries.find_page(user_id=user.user_id, status="CANCELLED", limit=9, cursor=None)
     assert [order.head.order_id for order in cancelled.items] == [placed[1]]
-    oldest = finding.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=None)
-    newest = finding.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=oldest.next)
+    oldest = queries.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=None)
+    newest = queries.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=oldest.next)
     assert [order.head.order_id for order in [*oldest.items, *newest.items]] == placed
     assert newest.next is None
 
@@ -251,9 +252,9 @@ def test_orders_are_listed_from_one_time_on_and_before_another(*, oldest_first: 
     between = placed[1].created_at, placed[3].created_at
     expected = [head.order_id for head in (placed[1:3] if oldest_first else placed[2:0:-1])]
     for user_id in (user.user_id, None):
-        page = finding.find_page(user_id=user_id, placed=between, oldest_first=oldest_first, limit=100, cursor=None)
+        page = queries.find_page(user_id=user_id, placed=between, oldest_first=oldest_first, limit=100, cursor=None)
         assert [order.head.order_id for order in page.items if order.head.user_id == user.user_id] == expected
-    assert finding.find_page(placed=(between[0], between[0]), limit=9, cursor=None).items == []
+    assert queries.find_page(placed=(between[0], between[0]), limit=9, cursor=None).items == []
 
 
 UNUSED_DAYS = (datetime.fromisoformat("2011-01-01") + timedelta(days=days) for days in count(step=30))
@@ -303,7 +304,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
     around = long_ago - timedelta(days=12), long_ago + timedelta(days=12)
     for oldest_first in (False, True):
         with counted() as stats:
-            page = finding.find_page(status="PAID", placed=around, oldest_first=oldest_first, limit=1, cursor=None)
+            page = queries.find_page(status="PAID", placed=around, oldest_first=oldest_first, limit=1, cursor=None)
         assert [order.head.order_id for order in page.items] == [waiting]
         assert stats.statements == 3, "the directory, the day, the order"
 
@@ -313,7 +314,7 @@ def test_a_cancelled_order_is_found_at_once_behind_all_that_came_after_it(long_a
     cancelled, *_ = (place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(7))
     lifecycle.cancel(cancelled)
     with counted() as stats:
-        page = finding.find_page(
+        page = queries.find_page(
             status="CANCELLED", placed=(long_ago, long_ago + timedelta(days=1)), limit=1, cursor=None
         )
     assert [order.head.order_id for order in page.items] == [cancelled]
@@ -336,7 +337,7 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 
     def find_pending() -> tuple[list[str], int]:
         with counted() as stats:
-            page = finding.find_page(status="PENDING", placed=a_day, limit=2, cursor=None)
+            page = queries.find_page(status="PENDING", placed=a_day, limit=2, cursor=None)
         assert page.next is None
         return [f"/orders/{order.head.order_id}" for order in page.items], stats.statements
 
@@ -363,7 +364,7 @@ def test_a_day_that_was_forgotten_is_announced_again_by_the_next_row(long_ago: d
 
 
 def searched(typed: str, **filters: Any) -> list[UUID]:
-    return [order.head.order_id for order in finding.find_page(search=typed, limit=9, cursor=None, **filters).items]
+    return [order.head.order_id for order in queries.find_page(search=typed, limit=9, cursor=None, **filters).items]
 
 
 def test_an_order_is_found_by_its_number_and_so_is_another_one_with_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -394,14 +395,14 @@ def test_orders_are_found_by_words_of_their_buyers() -> None:
     assert searched(shops.new_key()) == []
     seen, cursor = [], None
     while not seen or cursor:
-        page = finding.find_page(search=typed, limit=2, cursor=cursor)
+        page = queries.find_page(search=typed, limit=2, cursor=cursor)
         seen += [order.head.order_id for order in page.items]
         cursor = page.next
     assert seen == placed[::-1]
 
 
 def test_a_search_that_fits_too_many_buyers_asks_for_another_word(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(finding, "MAX_USERS", 1)
+    monkeypatch.setattr(queries, "MAX_USERS", 1)
     name = shops.new_key()
     for _ in range(2):
         shops.new_user(name=name)
@@ -430,7 +431,7 @@ def test_a_rejected_order_is_not_listed_but_its_row_tells() -> None:
     product, user = shops.new_product(0), shops.new_user()
     with pytest.raises(StockShort):
         place(user.user_id, (product.product_id, 1))
-    assert finding.find_page(user_id=user.user_id, limit=9, cursor=None).items == []
+    assert queries.find_page(user_id=user.user_id, limit=9, cursor=None).items == []
 
 
 def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_listed(
@@ -440,7 +441,7 @@ def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_l
     monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     with pytest.raises(StockShort):
         placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY)
-    assert finding.find_page(user_id=user.user_id, limit=5, cursor=None).items == []
+    assert queries.find_page(user_id=user.user_id, limit=5, cursor=None).items == []
     assert balance(product.product_id) == (1, 0)
 
 
@@ -453,7 +454,7 @@ def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch:
 def test_a_listing_row_without_its_order_is_left_out() -> None:
     user_id, now = uuid4(), clocks.system_time().replace(tzinfo=None)
     indexes.add([listing_rows.USER_ORDERS.row(str(user_id), uuid4(), now)])
-    assert finding.find_page(user_id=user_id, limit=9, cursor=None).items == []
+    assert queries.find_page(user_id=user_id, limit=9, cursor=None).items == []
 
 
 def test_a_status_is_changed_once_however_often_the_change_is_sent() -> None:

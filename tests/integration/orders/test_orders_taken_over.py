@@ -12,12 +12,12 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, FULFILLED, REJECTED, Order
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import lifecycle, pending, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations
-from tests.support import shops
 from tests.support.crashes import crash_in
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping

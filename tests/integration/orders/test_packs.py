@@ -5,10 +5,10 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from tests.support.counters import CARD
-from tests.support.locations import limit_caller
-from tests.support.promotions import remove_promotions
-from tests.support.tills import configured_shop, pick
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.promotions import remove_promotions
+from tests.support.shop.sale_items import CARD
+from tests.support.shop.tills import configured_shop, pick
 
 pytestmark = pytest.mark.usefixtures("database")
 

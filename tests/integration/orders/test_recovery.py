@@ -18,17 +18,17 @@ from store_manager.dao import recovery as marks
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFound, OutcomeUnknown, ReferenceInvalid
 from store_manager.models.intents import Scope
-from store_manager.services.common import parallel
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import finding, lifecycle, placing, settling
+from store_manager.services.orders import lifecycle, placing, queries, settling
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations
-from tests.support import shops
+from store_manager.utils import parallel
 from tests.support.crashes import crash_in
-from tests.support.ledgers import balance
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -198,7 +198,7 @@ def test_an_order_that_a_restored_snapshot_lacks_is_in_no_list() -> None:
     Intent(Scope.PLACING, order_id, now).write()
     indexes.add([listings.ORDERS.row(listings.ALL, order_id, now)])
     assert order_id in recover()
-    assert order_id not in {order.head.order_id for order in finding.find_page(limit=20, cursor=None).items}
+    assert order_id not in {order.head.order_id for order in queries.find_page(limit=20, cursor=None).items}
 
 
 def test_the_end_of_an_order_that_a_restored_snapshot_lacks_is_no_work_for_ever() -> None:

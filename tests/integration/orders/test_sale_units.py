@@ -8,23 +8,32 @@ from itertools import count
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.findings import Code
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, KeySpent, OrderGivenUp, StockShort, StoreError
+from store_manager.maintenance.audit.findings import Code
 from store_manager.models.locations import MAIN
 from store_manager.models.order_values import value_goods
 from store_manager.services.batches import runs
 from store_manager.services.money import books, gift_cards
-from store_manager.services.orders import finishing, handovers, lifecycle, payment_entries, placing, sales, sold_units
+from store_manager.services.orders import (
+    crash_recovery,
+    fulfilments,
+    lifecycle,
+    payment_entries,
+    placing,
+    sales,
+    sold_units,
+)
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.stock import balances, rules
-from tests.support import audits, crashes, shops
+from tests.support import audits, crashes
 from tests.support.crashes import CrashError, crash_in
-from tests.support.keyspaces import own_keyspace, used
-from tests.support.ledgers import balance, movements_of
-from tests.support.money_shops import new_key
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance, movements_of
+from tests.support.shop.money_shops import new_key
 from tests.support.upgrades import unfinished_upgrade
 
 CARD = Tender("CARD")
@@ -59,7 +68,7 @@ class Sale:
         return self
 
     def recover(self):
-        assert finishing.finish_placing(self.order_id, pending_before=clocks.now() + timedelta(hours=1))
+        assert crash_recovery.finish_placing(self.order_id, pending_before=clocks.now() + timedelta(hours=1))
         return self.read()
 
     def read(self):
@@ -81,8 +90,8 @@ def drain(monkeypatch, product_id):
     last = balances.get(product_id).version
     with monkeypatch.context() as quick:
         for name, value in {"MIN_AGE": timedelta(0), "MIN_MOVEMENTS": 2, "DRAIN_SIZE": 2, "PAUSE_S": 0.0}.items():
-            quick.setattr(f"store_manager.services.stock.ledger_drains.{name}", value)
-        quick.setattr("store_manager.services.stock.ledger_drains.MIN_VERSIONS_BETWEEN", 0)
+            quick.setattr(f"store_manager.services.stock.ledger_archive.{name}", value)
+        quick.setattr("store_manager.services.stock.ledger_archive.MIN_VERSIONS_BETWEEN", 0)
         while balances.get(product_id).drained < last:
             for delta in (1, -1):
                 balances.adjust(product_id, {"delta": delta, "reason": "CORRECTION"})
@@ -198,10 +207,10 @@ def test_a_late_plain_write_does_not_settle_a_later_change():
     sale = Sale(product_id := new_product()).send()
     assert order_rows.find(sale.head.order_id).head.settled
     with crash_in(books, "record_booking"):
-        handovers.return_items(sale.head.order_id, [ReturnedItem(product_id, 1)])
+        fulfilments.return_items(sale.head.order_id, [ReturnedItem(product_id, 1)])
     order_rows.mark_sale_settled(sale)
     assert lifecycle.get(sale.head.order_id, serial=True).head.settled is False
-    assert finishing.finish_change(sale.head.order_id)
+    assert crash_recovery.finish_change(sale.head.order_id)
 
 
 def test_during_an_upgrade_a_sale_reserves_and_stays_such_a_sale_afterwards():
@@ -234,7 +243,7 @@ def test_an_order_keeps_the_value_that_left_although_its_calls_die():
     order_id = placing.place(None, [Item(product_id, 1), Item(product_id, 3)], "CAD").head.order_id
     lifecycle.pay(order_id, "CARD", None)
     with crash_in(order_rows, "mark_settled"):
-        handovers.hand_over(order_id, [Item(product_id, 2)])
+        fulfilments.hand_over(order_id, [Item(product_id, 2)])
     deliver(product_id, 6, "3.00")
     lifecycle.fulfil(order_id)
     sale.send()

@@ -9,15 +9,15 @@ from cassandra.cqlengine.connection import get_session
 
 from store_manager import clocks
 from store_manager.database import context
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import lifecycle, sales
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
-from tests.support import shops
-from tests.support.counters import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
-from tests.support.statements import counted
-from tests.support.tills import configured_shop
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from tests.support.database.statements import counted
+from tests.support.shop import shops
+from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

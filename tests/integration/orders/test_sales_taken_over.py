@@ -12,8 +12,8 @@ from store_manager.services.orders import payment_entries, sales, sold_units
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.stock import reservations
-from tests.support.money_shops import CASH, TOTAL, Shop, new_key
-from tests.support.tills import configured_shop
+from tests.support.shop.money_shops import CASH, TOTAL, Shop, new_key
+from tests.support.shop.tills import configured_shop
 
 
 @pytest.fixture

@@ -8,10 +8,10 @@ from structlog.testing import capture_logs
 from store_manager import clocks
 from store_manager.dao import changes, shifts
 from store_manager.errors import DatabaseUnavailable
-from tests.support.counters import as_clerk
-from tests.support.locations import NORTH, chain_of_shops, limit_caller
-from tests.support.printers import PULSE, printer_of
-from tests.support.tills import TillClient, configured_shop
+from tests.support.servers.printers import PULSE, printer_of
+from tests.support.shop.locations import NORTH, chain_of_shops, limit_caller
+from tests.support.shop.sale_items import as_clerk
+from tests.support.shop.tills import TillClient, configured_shop
 
 
 @pytest.fixture

@@ -13,12 +13,12 @@ from store_manager import clocks
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.order_money import Terms
 from store_manager.services.access import callers
-from store_manager.services.indexes import tallies
+from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import locations
-from tests.support.counters import new_item, one, pick
-from tests.support.locations import NORTH, limit_caller
-from tests.support.tills import TillClient
+from tests.support.shop.locations import NORTH, limit_caller
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.tills import TillClient
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -104,7 +104,7 @@ def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
     sale = shop.sell_at(datetime(2022, 4, 9, 12), new_item(), by=manager("Ada"))
     own = lifecycle.get(UUID(sale["order_id"]))
     imported = own.replace(terms=Terms(imported_number="1001").encode())
-    sold = [tallies.tally_order(order, clocks.now())[tallies.Dimension.CLERK] for order in (own, imported)]
+    sold = [sales_totals.tally_order(order, clocks.now())[sales_totals.Dimension.CLERK] for order in (own, imported)]
     assert [entry.label for tally in sold for entry in tally.values()] == ["Ada", None]
 
 

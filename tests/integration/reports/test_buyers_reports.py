@@ -14,12 +14,12 @@ import pytest
 from store_manager.dao import sales_sums as sum_rows
 from store_manager.database.context import deadline
 from store_manager.errors import ReportNotReady
-from store_manager.services.common import long_reports, pacing
 from store_manager.services.reports import sales
+from store_manager.services.requests import long_reports, throttling
 from store_manager.services.shop import locations
-from tests.support.counters import new_item, one, pick
-from tests.support.locations import NORTH, limit_caller
-from tests.support.tills import TillClient
+from tests.support.shop.locations import NORTH, limit_caller
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.tills import TillClient
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -142,7 +142,7 @@ def test_a_report_pauses_while_a_sale_is_served(monkeypatch):
     is_selling, is_sold = threading.Event(), threading.Event()
 
     def sell():
-        with pacing.writing():
+        with throttling.writing():
             is_selling.set()
             is_sold.wait(60)
 
@@ -153,7 +153,7 @@ def test_a_report_pauses_while_a_sale_is_served(monkeypatch):
     is_sold.set()
     with deadline(30):
         report()
-    with pacing.writing(), deadline(30):  # as a draft of reorder suggestions: it does not wait for itself
+    with throttling.writing(), deadline(30):  # as a draft of reorder suggestions: it does not wait for itself
         report()
 
 

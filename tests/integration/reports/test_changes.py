@@ -11,21 +11,21 @@ import pytest
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.audit import runs
-from store_manager.audit.changes import ChangeCheck
-from store_manager.audit.findings import Code, Finding, GracePeriod
 from store_manager.dao import changes as change_rows
 from store_manager.dao import conditional, metadata
 from store_manager.dao import orders as order_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.dao.listings import position_of
 from store_manager.errors import DatabaseUnavailable
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.changes import ChangeCheck
+from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 from store_manager.models import Change
 from store_manager.services.catalogue import products
 from store_manager.services.indexes import busy_days, change_log
-from store_manager.services.orders import finishing, settling
-from tests.support.owners import made, sign_in
-from tests.support.receivers import advance_feed
+from store_manager.services.orders import crash_recovery, settling
+from tests.support.servers.webhook_receivers import advance_feed
+from tests.support.shop.owners import made, sign_in
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -109,7 +109,7 @@ def test_what_a_crash_left_to_recovery_keeps_the_name_of_who_asked_for_it(
         planted.setattr(settling, "apply_effects", lambda *_: None)
         made(marie.delete(f"/orders/{order_id}"))
 
-    assert finishing.finish_ending(UUID(order_id))
+    assert crash_recovery.finish_ending(UUID(order_id))
 
     last = made(marie.get(f"/stocks/{product_id}/movements"))["movements"][0]
     assert (last["reason"], last["created_by"]) == ("RELEASED", "Marie")

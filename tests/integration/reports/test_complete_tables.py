@@ -17,7 +17,7 @@ from store_manager.services.reports import stock_scans, stock_value
 from tests.support.effect_operations import OPERATIONS, prepare
 from tests.support.effects import CASES
 from tests.support.effects.shop import Shop
-from tests.support.owners import sign_in
+from tests.support.shop.owners import sign_in
 from tests.support.spreadsheets import CSV, rows_of
 
 PAGED = {name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]}

@@ -8,10 +8,10 @@ import pytest
 from store_manager.app import create_app
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
-from tests.support.counters import pick
-from tests.support.locations import chain_of_shops
+from tests.support.plugins.times import at
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.sale_items import pick
 from tests.support.stories import SEEDS, Shop, compare
-from tests.support.times import at
 
 DECEMBER, JANUARY = "from=2019-12-01&to=2019-12-31", "from=2020-01-01&to=2020-01-31"
 EVENT_AT = "2019-12-31T15:00:00Z"

@@ -9,20 +9,20 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from store_manager.audit import runs
-from store_manager.audit.findings import Finding, GracePeriod
-from store_manager.audit.sales import SalesSumCheck
 from store_manager.dao import sales_sums as sum_rows
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
+from store_manager.maintenance.audit.sales import SalesSumCheck
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.sales import LARGE, LargeSalesSum, LocationSum, SalesSum
-from store_manager.services.indexes import periods, sales_sums, tallies
-from store_manager.services.indexes.tallies import Dimension, Sold
+from store_manager.services.indexes import periods, sales_sums, sales_totals
+from store_manager.services.indexes.sales_totals import Dimension, Sold
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.shop import locations
-from tests.support.counters import new_item, one
-from tests.support.locations import NORTH, SOUTH
-from tests.support.tills import TillClient
+from tests.support.shop.locations import NORTH, SOUTH
+from tests.support.shop.sale_items import new_item, one
+from tests.support.shop.tills import TillClient
 
 pytestmark = pytest.mark.usefixtures("chain")
 
@@ -96,7 +96,7 @@ def test_the_sums_of_the_last_release_are_taken_over_until_it_notes_a_change(sho
     day = periods.containing(datetime(shops.year, 3, 9))[1]
     # These differ from the orders, so that the report shows its source.
     former = {shops.key: Sold(1, 20, 1, ["A", "B"]), f"{NORTH}/{shops.key}": Sold(1, 30, 1, ["A", "B"])}
-    [tally], row = tallies.encode(former), {"length": "day", "start": day.start, "part": 0, "summed_at": day.end}
+    [tally], row = sales_totals.encode(former), {"length": "day", "start": day.start, "part": 0, "summed_at": day.end}
     SalesSum.create(**row, span=day.span, dimension="product", parts=0, tally=LARGE if is_large else tally)
     if is_large:
         LargeSalesSum.create(**row, dimension="product 2", part_group=0, parts=1, tally=tally)
@@ -127,7 +127,7 @@ def test_the_audit_finds_each_kind_of_wrong_sum_with_one_reading_of_the_orders(s
     orders = watch(monkeypatch, "find_orders")
     assert (audit(), orders.call_count) == (set(), 1)
     _, day, quarter_hour = periods.containing(datetime(shops.year, 3, 31, 12))
-    [wrong] = tallies.encode({shops.key: Sold(1, 20, 1, ["A", "B"])})
+    [wrong] = sales_totals.encode({shops.key: Sold(1, 20, 1, ["A", "B"])})
     plant(SOUTH, "product", day, tally=wrong)
     plant(NORTH, "product", quarter_hour, tally=wrong)
     plant(ALL, "time", quarter_hour, locations={ALL, MAIN})

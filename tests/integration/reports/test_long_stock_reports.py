@@ -13,13 +13,13 @@ from store_manager import clocks
 from store_manager.dao import caches, consignments, former_costs, scans, stocks
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, ReportNotReady
-from store_manager.services.common import long_reports, pacing
 from store_manager.services.reports import estimates, stock_journal, stock_scans, stock_value
 from store_manager.services.reports.sales import DayRange
-from tests.support import shops
-from tests.support.consignments import transfer
-from tests.support.counters import new_item, one
-from tests.support.stockrooms import Stockroom
+from store_manager.services.requests import long_reports, throttling
+from tests.support.shop import shops
+from tests.support.shop.purchasing import transfer
+from tests.support.shop.sale_items import new_item, one
+from tests.support.shop.stock_api import Stockroom
 
 pytestmark = pytest.mark.usefixtures("database")
 
@@ -155,10 +155,10 @@ def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch):
 
 def test_a_report_gives_way_while_a_sale_is_being_written(app, monkeypatch):
     api, item, commit, is_free = Stockroom(app), new_item(on_hand=5), stocks.commit, []
-    monkeypatch.setattr(stocks, "commit", lambda *given: is_free.append(pacing.give_way(0)) or commit(*given))
+    monkeypatch.setattr(stocks, "commit", lambda *given: is_free.append(throttling.give_way(0)) or commit(*given))
     api.sell(one(item))
-    assert (set(is_free), pacing.give_way(0)) == ({False}, True)
+    assert (set(is_free), throttling.give_way(0)) == ({False}, True)
     pauses = []
-    monkeypatch.setattr(pacing, "give_way", pauses.append)
+    monkeypatch.setattr(throttling, "give_way", pauses.append)
     api.call("GET", "/stocks/reports/value")
     assert pauses

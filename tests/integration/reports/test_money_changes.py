@@ -8,8 +8,8 @@ import pytest
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.money import opening_balances
-from tests.support.counters import new_item, one, pick
-from tests.support.tills import configured_shop
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.tills import configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

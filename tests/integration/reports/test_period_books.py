@@ -8,15 +8,15 @@ from decimal import Decimal
 import pytest
 
 from store_manager.app import create_app
-from store_manager.services.indexes.tallies import Dimension
+from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales
-from tests.support import shops
-from tests.support.consignments import item, new_goods, new_supplier, purchase, transfer
 from tests.support.hledger import hledger
-from tests.support.locations import chain_of_shops, limit_caller
-from tests.support.stockrooms import Stockroom
-from tests.support.tills import configured_shop
-from tests.support.times import at
+from tests.support.plugins.times import at
+from tests.support.shop import shops
+from tests.support.shop.locations import chain_of_shops, limit_caller
+from tests.support.shop.purchasing import item, new_goods, new_supplier, purchase, transfer
+from tests.support.shop.stock_api import Stockroom
+from tests.support.shop.tills import configured_shop
 
 OLD, NEW = "from=2019-01-01&to=2019-12-31", "from=2020-01-01&to=2020-12-31"
 

@@ -7,9 +7,9 @@ from uuid import uuid4
 import pytest
 
 from store_manager.services.indexes import sales_sums
-from tests.support import shops
-from tests.support.locations import limit_caller
-from tests.support.tills import TillClient, pick
+from tests.support.shop import shops
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.tills import TillClient, pick
 
 
 @pytest.fixture

@@ -11,9 +11,9 @@ from store_manager import clocks
 from store_manager.models import JournalSum
 from store_manager.models.sales import SalesSum
 from store_manager.services.indexes import periods
-from tests.support import shops
-from tests.support.counters import new_item, one, pick
-from tests.support.tills import TillClient, configured_shop
+from tests.support.shop import shops
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.tills import TillClient, configured_shop
 
 pytestmark = pytest.mark.usefixtures("database")
 

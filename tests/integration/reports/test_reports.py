@@ -23,20 +23,21 @@ from store_manager.database.context import statements
 from store_manager.errors import DatabaseUnavailable, RequestInvalid, StoreError
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.sales import PARTS_PER_GROUP, LocationSum
-from store_manager.services.common import leases, outcomes
-from store_manager.services.indexes import periods, sales_sums, tallies
+from store_manager.services.indexes import periods, sales_sums, sales_totals
 from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.sales_sums import Subject
-from store_manager.services.indexes.tallies import Dimension
-from store_manager.services.orders import finishing, handovers, lifecycle, placing
-from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.indexes.sales_totals import Dimension
+from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing
+from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import accounting, sales
 from store_manager.services.reports.sales import DayRange
+from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
-from tests.support import shops
-from tests.support.statements import counted
-from tests.support.times import at
+from store_manager.services.system import leases
+from tests.support.database.statements import counted
+from tests.support.plugins.times import at
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from store_manager.models.orders import Order
@@ -142,7 +143,7 @@ def test_a_cancellation_that_a_crash_interrupts_is_in_the_report_after_recovery(
             crash.setattr(place, name, lambda *_: (_ for _ in ()).throw(DatabaseUnavailable("gone")))
         with pytest.raises(StoreError):
             lifecycle.cancel(order.head.order_id)
-    assert finishing.finish_ending(order.head.order_id)
+    assert crash_recovery.finish_ending(order.head.order_id)
     assert units_of(whole(year)) == {}
 
 
@@ -207,8 +208,8 @@ def test_the_background_makes_what_reports_will_need(year: int) -> None:
 
 def test_sums_of_any_size_are_kept(year: int) -> None:
     name = "é" * 200
-    large = {UUID(int=number).hex: tallies.Sold(1, 1, 1, [name, name]) for number in range(2_500)}
-    small = {"a": tallies.Sold(1, 1, 1)}
+    large = {UUID(int=number).hex: sales_totals.Sold(1, 1, 1, [name, name]) for number in range(2_500)}
+    small = {"a": sales_totals.Sold(1, 1, 1)}
     start = datetime(year, 5, 1)
     found = [
         (periods.Period(Length.DAY, start + timedelta(days=day)), large if day == 2 else small) for day in range(9)
@@ -220,16 +221,16 @@ def test_sums_of_any_size_are_kept(year: int) -> None:
     assert sum(len(row.tally) for row in shared) < 1_000, "a month of large sums would fill the partition"
 
 
-def read_stored(period: periods.Period, location: str = ALL) -> tallies.Tally:
+def read_stored(period: periods.Period, location: str = ALL) -> sales_totals.Tally:
     stored = sales_sums.Reading(period.start, period.end).read_stored(Subject(location, Dimension.PRODUCT), [period])
-    return tallies.decode(part for _, parts in stored for part in parts)
+    return sales_totals.decode(part for _, parts in stored for part in parts)
 
 
 def test_a_large_sum_is_whole_or_missing(year: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(tallies, "ENTRIES_PER_PART", 1)
+    monkeypatch.setattr(sales_totals, "ENTRIES_PER_PART", 1)
     day = periods.Period(Length.DAY, datetime(year, 5, 1))
-    sold: tallies.Tally = {f"{key:02}": tallies.Sold(1, 1, 1) for key in range(PARTS_PER_GROUP + 1)}
-    rows = [sum_rows.NewSum(Subject(ALL, Dimension.PRODUCT).place_of(day), tallies.encode(sold))]
+    sold: sales_totals.Tally = {f"{key:02}": sales_totals.Sold(1, 1, 1) for key in range(PARTS_PER_GROUP + 1)}
+    rows = [sum_rows.NewSum(Subject(ALL, Dimension.PRODUCT).place_of(day), sales_totals.encode(sold))]
     sum_rows.keep(rows, summed_at=day.end)
     assert read_stored(day) == sold
     monkeypatch.setattr(sum_rows, "run_batch", lambda _: None)  # the parts are written, but not the row that names them
@@ -277,7 +278,7 @@ def test_takings_count_on_the_day_on_which_money_changed_hands(year: int) -> Non
     with at(second):
         lifecycle.pay(kept, "CASH", None)
         lifecycle.fulfil(kept)
-        handovers.return_items(kept, [ReturnedItem(product.product_id, 1)])
+        fulfilments.return_items(kept, [ReturnedItem(product.product_id, 1)])
         lifecycle.cancel(cancelled)
         lifecycle.cancel(unpaid)
 

@@ -12,16 +12,16 @@ from store_manager.app import create_app
 from store_manager.dao import stock_heads, stocks
 from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.common import upgrades
-from store_manager.services.common.pages import encode_cursor
 from store_manager.services.reports import accounting, roll_forward, stock_scans, stock_value
 from store_manager.services.reports.roll_forward import FIGURES
-from tests.support.consignments import item, new_goods, purchase, transfer
-from tests.support.counters import pick
+from store_manager.services.requests.paging import encode_cursor
+from store_manager.services.system import upgrades
 from tests.support.hledger import hledger
-from tests.support.locations import chain_of_shops
-from tests.support.stockrooms import Stockroom
-from tests.support.times import at
+from tests.support.plugins.times import at
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import item, new_goods, purchase, transfer
+from tests.support.shop.sale_items import pick
+from tests.support.shop.stock_api import Stockroom
 
 URL = "/stocks/reports/roll-forward"
 JUNE = "from=2019-06-01&to=2019-06-30"

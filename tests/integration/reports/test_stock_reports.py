@@ -9,16 +9,16 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.findings import GracePeriod
-from store_manager.audit.stock_books import StockBooksCheck
-from store_manager.services.common import upgrades
-from store_manager.services.consignments import transfers
-from store_manager.services.consignments.steps import Item
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.services.purchasing import transfers
+from store_manager.services.purchasing.steps import Item
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import flows
-from tests.support import shops
-from tests.support.counters import new_item, one, pick
-from tests.support.stockrooms import Stockroom
+from store_manager.services.system import upgrades
+from tests.support.shop import shops
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.stock_api import Stockroom
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")

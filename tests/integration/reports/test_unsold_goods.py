@@ -9,9 +9,9 @@ from uuid import UUID
 import pytest
 
 from store_manager.services.indexes import sales_sums
-from tests.support.consignments import transfer
-from tests.support.counters import new_item, one, pick
-from tests.support.stockrooms import Stockroom
+from tests.support.shop.purchasing import transfer
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.stock_api import Stockroom
 
 pytestmark = pytest.mark.usefixtures("database", "chain")
 

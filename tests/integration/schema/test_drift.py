@@ -19,7 +19,8 @@ from store_manager.models import Product, RecoveryCheckpoint
 from store_manager.schema.comparisons import plan
 from store_manager.schema.errors import SchemaRefused
 from store_manager.schema.syncs import sync
-from tests.support.drifts import (
+from tests.support.database.cassandra_fixtures import sync_new_keyspace
+from tests.support.database.drifts import (
     DRIFTS,
     KEYSPACE_DRIFTS,
     MADE_ANYWAY,
@@ -30,8 +31,7 @@ from tests.support.drifts import (
     make_model,
     shelf,
 )
-from tests.support.places import sync_new_keyspace
-from tests.support.schemas import new_keyspace, run_cli
+from tests.support.database.schemas import new_keyspace, run_cli
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -16,13 +16,13 @@ import pytest
 from store_manager.database.connections import Database, open_database
 from store_manager.models import Product
 from store_manager.settings import Settings, to_environment
+from tests.support.database.cassandra_fixtures import sync_new_keyspace
 from tests.support.documents import read_blocks
-from tests.support.places import sync_new_keyspace
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from tests.support.places import Place
+    from tests.support.database.cassandra_fixtures import Place
 
 ROOT = Path(__file__).parents[3]
 PAGE = ROOT / "docs" / "how-to" / "deploy-a-schema-change.md"

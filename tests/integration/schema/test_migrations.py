@@ -27,8 +27,8 @@ from store_manager.schema.errors import (
 )
 from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
-from tests.support.keyspaces import truncate, used
-from tests.support.schemas import new_keyspace
+from tests.support.database.keyspaces import truncate, used
+from tests.support.database.schemas import new_keyspace
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

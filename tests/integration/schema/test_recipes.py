@@ -15,9 +15,9 @@ from store_manager.models.exposure import writable
 from store_manager.schema import advice, fills, migrations
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
+from tests.support.database.cassandra_fixtures import sync_new_keyspace
+from tests.support.database.schemas import new_keyspace, run_cli
 from tests.support.documents import find_unsaid, read_blocks
-from tests.support.places import sync_new_keyspace
-from tests.support.schemas import new_keyspace, run_cli
 
 PAGE = Path(__file__).parents[3] / "docs" / "how-to" / "change-a-column.md"
 

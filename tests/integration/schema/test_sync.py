@@ -21,7 +21,14 @@ from store_manager.schema.steps import Plan, Step
 from store_manager.schema.syncs import SyncResult, describe_progress, sync
 from store_manager.schema.tables import declared_tables
 from tests.support import shipped
-from tests.support.schemas import SMALL, find_ids, new_keyspace, run_cli, sync_at_once, write_and_read_every_column
+from tests.support.database.schemas import (
+    SMALL,
+    find_ids,
+    new_keyspace,
+    run_cli,
+    sync_at_once,
+    write_and_read_every_column,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -11,12 +11,12 @@ from store_manager.schema import own_tables
 from store_manager.schema.migrations import read_migrations
 from store_manager.schema.packaged import PACKAGED
 from store_manager.services.catalogue import products, suppliers
-from store_manager.services.consignments import finding, purchases
-from store_manager.services.consignments.steps import Item
+from store_manager.services.purchasing import purchases, queries
+from store_manager.services.purchasing.steps import Item
 from store_manager.services.stock import stock_lists
 from store_manager.settings import to_environment
-from tests.support import shops
-from tests.support.keyspaces import own_keyspace, used
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.shop import shops
 
 
 def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, settings, cassandra, tmp_path):
@@ -50,5 +50,5 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
         assert found.product_id == product.product_id
         low = stock_lists.find_low(below=None, limit=5, cursor=None).items
         assert [line.product.product_id for line in low] == [cheese.product_id, product.product_id]
-        [listed] = finding.list_open(PURCHASE_ORDER, "main")
+        [listed] = queries.list_open(PURCHASE_ORDER, "main")
         assert listed.head.consignment_id == ordered.head.consignment_id

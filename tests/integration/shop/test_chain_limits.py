@@ -7,9 +7,9 @@ import pytest
 from store_manager import clocks
 from store_manager.http import fields
 from store_manager.services.money import gift_cards
-from tests.support.counters import new_item, pick
-from tests.support.locations import NORTH, SOUTH, add_till, limit_caller
-from tests.support.stockrooms import Stockroom
+from tests.support.shop.locations import NORTH, SOUTH, add_till, limit_caller
+from tests.support.shop.sale_items import new_item, pick
+from tests.support.shop.stock_api import Stockroom
 
 pytestmark = pytest.mark.usefixtures("chain")
 

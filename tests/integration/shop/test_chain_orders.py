@@ -11,8 +11,8 @@ from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances
-from tests.support.counters import CARD, new_item, one, taxes_of
-from tests.support.locations import NORTH, SOUTH, add_till, limit_caller
+from tests.support.shop.locations import NORTH, SOUTH, add_till, limit_caller
+from tests.support.shop.sale_items import CARD, new_item, one, taxes_of
 
 pytestmark = pytest.mark.usefixtures("till", "chain")
 

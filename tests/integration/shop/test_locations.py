@@ -4,7 +4,7 @@ import pytest
 
 from store_manager.errors import RequestInvalid
 from store_manager.services.shop import locations
-from tests.support.locations import limit_caller
+from tests.support.shop.locations import limit_caller
 
 
 @pytest.mark.usefixtures("chain")

@@ -8,14 +8,14 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.order_money import find_wrong_money
-from store_manager.backups import tables
 from store_manager.dao import shop_versions
+from store_manager.maintenance.audit.order_money import find_wrong_money
+from store_manager.maintenance.backups import tables
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import promotions, shop
-from tests.support import shops
-from tests.support.counters import as_clerk, new_item, one, pick, taxes_of
-from tests.support.locations import limit_caller
+from tests.support.shop import shops
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.sale_items import as_clerk, new_item, one, pick, taxes_of
 
 pytestmark = pytest.mark.usefixtures("till")
 

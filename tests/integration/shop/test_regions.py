@@ -11,11 +11,11 @@ from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.http.contexts import EXTENSION
 from store_manager.models.facts import CURRENCY
 from store_manager.money import CURRENCIES
-from store_manager.samples import first_start, pictures
 from store_manager.services.catalogue import products
+from store_manager.services.samples import first_start, pictures
 from store_manager.services.shop import currencies
 from store_manager.services.upkeep import currency_changes
-from tests.support.keyspaces import clear, own_keyspace, used
+from tests.support.database.keyspaces import clear, own_keyspace, used
 from tests.support.upgrades import unfinished_upgrade
 
 LAMP = {"sku": "OWN-1", "name": "Lamp", "price": 10}

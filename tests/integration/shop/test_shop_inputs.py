@@ -3,7 +3,7 @@
 import pytest
 
 from store_manager import clocks
-from tests.support.counters import CARD, balance_of, new_item
+from tests.support.shop.sale_items import CARD, balance_of, new_item
 
 pytestmark = pytest.mark.usefixtures("database")
 

@@ -6,9 +6,9 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from tests.support import shops
-from tests.support.consignments import item, purchase
-from tests.support.locations import chain_of_shops
+from tests.support.shop import shops
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import item, purchase
 from tests.support.stories import SEEDS, compare
 
 

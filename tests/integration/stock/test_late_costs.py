@@ -8,17 +8,17 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.findings import Code, GracePeriod
-from store_manager.audit.stock_books import StockBooksCheck
+from store_manager.maintenance.audit.findings import Code, GracePeriod
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.models.stocks import StockPlace
-from store_manager.services.common import upgrades
 from store_manager.services.recovery import recovery
 from store_manager.services.reports.roll_forward import FIGURES
-from store_manager.services.stock import balances, consignment_moves, late_costs, windows
-from store_manager.services.stock.replays import Window
-from tests.support.consignments import held, item, new_goods, purchase, transfer
-from tests.support.counters import pick
-from tests.support.locations import chain_of_shops
+from store_manager.services.stock import balances, consignment_moves, cost_adjustments, replay_windows
+from store_manager.services.stock.cost_replay import Window
+from store_manager.services.system import upgrades
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
+from tests.support.shop.sale_items import pick
 from tests.support.stories import Shop
 from tests.support.upgrades import unfinished_upgrade
 
@@ -79,7 +79,7 @@ def test_freight_reaches_goods_in_transit_and_lost_ones_on_its_own_day(shop, tra
 
 
 def test_freight_that_is_always_billed_after_the_next_delivery_reads_only_its_own_time(shop, travel, monkeypatch):
-    monkeypatch.setattr(windows, "MAX_MOVEMENTS", 12)
+    monkeypatch.setattr(replay_windows, "MAX_MOVEMENTS", 12)
     first = order = shop.buy(10, 4)
     for _ in range(4):
         travel.by(hours=1)
@@ -151,7 +151,7 @@ def test_a_delivery_without_an_order_gets_its_right_cost_and_an_empty_stock_reme
     place = StockPlace(UUID(shop.product_id))
     delivery = balances.find_last_movement(place, UUID(shop.adjust(shop.units(1), 10, unit_cost=400)["movement_id"]))
     shop.sell(shop.units(10))
-    assert [late_costs.correct_delivery(place, delivery, Decimal("40.00")) for _ in range(2)] == [True, False]
+    assert [cost_adjustments.correct_delivery(place, delivery, Decimal("40.00")) for _ in range(2)] == [True, False]
     assert books(shop) == {"purchases": 40, "cost_of_sales": -40}
     assert shop.count(1)["value"] == "4.00"
 
@@ -184,14 +184,14 @@ def test_two_deliveries_share_what_two_sales_took_ahead(shop):
     shop.sell(shop.units(1))
     sell_ahead(shop, 3)
     sell_ahead(shop, 3)
-    with patch.object(late_costs, "follow"):  # one replay then meets both deliveries
+    with patch.object(cost_adjustments, "follow"):  # one replay then meets both deliveries
         shop.buy(2, 10)
     order = shop.buy(8, 10)
     assert books(shop, order) == {"purchases": 104, "cost_of_sales": -64, "closing": 40}
 
 
 def test_a_delivery_leaves_its_sales_alone_if_other_shops_have_moved_too_much_since(shop, monkeypatch):
-    monkeypatch.setattr(windows, "MAX_MOVEMENTS", 8)
+    monkeypatch.setattr(replay_windows, "MAX_MOVEMENTS", 8)
     shop.buy(1, 4)
     shop.sell(shop.units(1))
     sell_ahead(shop, 3)
@@ -208,7 +208,7 @@ def test_the_audit_finds_and_finishes_a_delivery_whose_cost_has_not_reached_its_
     shop.buy(1, 4)
     shop.sell(shop.units(1))
     sell_ahead(shop, 3)
-    with patch.object(late_costs, "follow"):
+    with patch.object(cost_adjustments, "follow"):
         order = shop.buy(10, 7)
     [finding] = audit(shop)
     assert finding.code is Code.VALUE_UNEXPLAINED
@@ -271,7 +271,7 @@ def test_the_audit_finds_and_finishes_a_late_cost_that_has_not_arrived(shop, tra
     travel.by(hours=1)
     order = shop.buy(10, 4)
     transfer(shop, shop.units(5)).sent()
-    with patch.object(late_costs, stops_at, return_value=False):
+    with patch.object(cost_adjustments, stops_at, return_value=False):
         order.post("freight", freight=20)
     [finding] = audit(shop)
     assert finding.code is Code.VALUE_UNEXPLAINED

@@ -12,15 +12,16 @@ from store_manager.dao import indexes, listings
 from store_manager.dao import low_stock as rows
 from store_manager.database import context
 from store_manager.services.catalogue import low_stock, products
-from store_manager.services.common import parallel, upgrades
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations, stock_lists
+from store_manager.services.system import upgrades
 from store_manager.services.upkeep import finishing_upgrades
-from tests.support import shops
-from tests.support.statements import counted
-from tests.support.stockrooms import Stockroom
+from store_manager.utils import parallel
+from tests.support.database.statements import counted
+from tests.support.shop import shops
+from tests.support.shop.stock_api import Stockroom
 from tests.support.upgrades import unfinished_upgrade
 
 if TYPE_CHECKING:

@@ -4,9 +4,9 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.services.stock import writers
+from store_manager.services.stock import group_commit
 from store_manager.services.stock.rules import Action, Operation
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 from tests.support.stateful.books import note_moment
 from tests.support.stories import SEEDS, Shop, compare
 
@@ -164,5 +164,5 @@ def test_a_late_cost_keeps_a_confirmed_surplus_apart_from_a_reversed_one(app):
 def test_two_counts_in_one_write_store_no_flow_that_the_last_release_lacks(app):
     stock_up(shop := Shop(app), 10)
     counts = [Operation(Action.COUNT, uuid4(), quantity) for quantity in (0, 20)]
-    done, head, _ = writers._commit_operations(UUID(shop.product_id), counts, None, None)
+    done, head, _ = group_commit._commit_operations(UUID(shop.product_id), counts, None, None)
     assert ([list(one.movement.flows) for one in done], head.flows) == ([[], ["turned_up"]], {})

@@ -7,20 +7,20 @@ from uuid import UUID, uuid4
 import pytest
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.audit.findings import Code, GracePeriod
-from store_manager.audit.stocks import StockCheck
 from store_manager.database.statements import Statement
 from store_manager.errors import Conflict
 from store_manager.http import access
+from store_manager.maintenance.audit.findings import Code, GracePeriod
+from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.catalogue import low_stock
-from store_manager.services.common import upgrades
 from store_manager.services.stock import balances, reservations
-from tests.support import shops
-from tests.support.counters import new_item, one, pick
-from tests.support.locations import limit_caller
-from tests.support.stockrooms import Stockroom
+from store_manager.services.system import upgrades
+from tests.support.shop import shops
+from tests.support.shop.locations import limit_caller
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.stock_api import Stockroom
 
 pytestmark = pytest.mark.usefixtures("database")
 

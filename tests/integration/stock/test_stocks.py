@@ -23,13 +23,12 @@ from store_manager.errors import (
 from store_manager.models.claims import KEY, SKU
 from store_manager.models.stocks import DONE_TTL_S, Stock, StockMovement
 from store_manager.services.catalogue import products
-from store_manager.services.common.idempotency_keys import IdempotencyKey
 from store_manager.services.orders import placing
 from store_manager.services.orders.placing import Item
-from store_manager.services.stock import balances, ledger_drains, reservations, stock_lists
-from store_manager.services.stock import writers as stock_writers
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from store_manager.services.stock import balances, group_commit, ledger_archive, reservations, stock_lists
 from store_manager.services.stock.rules import Action, Operation
-from tests.support import shops
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
@@ -159,11 +158,11 @@ def test_an_operation_happens_once_however_often_it_is_asked_for() -> None:
 
 def test_two_processes_that_write_one_product_lose_nothing() -> None:
     """Two sets of writers share nothing, as two processes do."""
-    product, writers = shops.new_product(30), (stock_writers.StockWriters(), stock_writers.StockWriters())
+    product, writers = shops.new_product(30), (group_commit.StockWriters(), group_commit.StockWriters())
 
     def buy(number: int) -> bool:
         operation = Operation(Action.RESERVE, uuid4(), 1)
-        done = stock_writers.await_completion(writers[number % 2].submit(product.product_id, operation))
+        done = group_commit.await_completion(writers[number % 2].submit(product.product_id, operation))
         return done.decision.refusal is None
 
     assert shops.at_once(40, buy).count(True) == 30
@@ -172,7 +171,7 @@ def test_two_processes_that_write_one_product_lose_nothing() -> None:
 
 
 def test_a_lost_race_costs_no_serial_read_and_the_next_batch_does_not_lose(monkeypatch: pytest.MonkeyPatch) -> None:
-    product_id, writers = shops.new_product(30).product_id, stock_writers.StockWriters()
+    product_id, writers = shops.new_product(30).product_id, group_commit.StockWriters()
     spies = {name: Mock(wraps=getattr(stock_rows, name)) for name in ("commit", "find", "find_operations")}
     for name, spy in spies.items():
         monkeypatch.setattr(stock_rows, name, spy)
@@ -180,7 +179,7 @@ def test_a_lost_race_costs_no_serial_read_and_the_next_batch_does_not_lose(monke
     for action in (Action.RESERVE, Action.FULFIL):
         writers.prefetch_heads([product_id])
         balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})  # by another process
-        assert stock_writers.await_completion(writers.submit(product_id, Operation(action, key, 1))).decision.changes
+        assert group_commit.await_completion(writers.submit(product_id, Operation(action, key, 1))).decision.changes
     assert spies["commit"].call_count == 2 + 3
     assert not any(call.kwargs.get("serial") for spy in spies.values() for call in spy.call_args_list)
     assert sums(product_id) == (31, 0)
@@ -211,7 +210,7 @@ def test_a_reservation_that_is_released_while_it_waits_holds_nothing(monkeypatch
         return find(*args, **options)  # type: ignore[arg-type]
 
     monkeypatch.setattr(stock_rows, "find", find_later)
-    writers, reservation = stock_writers.StockWriters(), reservations.operation_id_of(order_id, product.product_id)
+    writers, reservation = group_commit.StockWriters(), reservations.operation_id_of(order_id, product.product_id)
     operations = [
         Operation(Action.ADJUST, uuid4(), 1, reason="RECEIVED"),  # the writer begins with it, and the others gather
         Operation(Action.RESERVE, reservation, 2, order_id=order_id),
@@ -220,7 +219,7 @@ def test_a_reservation_that_is_released_while_it_waits_holds_nothing(monkeypatch
     ]
     futures = [writers.submit(product.product_id, operation) for operation in operations]
     gate.set()
-    assert [stock_writers.await_completion(future).decision.refusal for future in futures] == [None] * 4
+    assert [group_commit.await_completion(future).decision.refusal for future in futures] == [None] * 4
     stock = balances.get(product.product_id)
     assert (stock.on_hand, stock.reserved) == (6, 1)
 
@@ -252,10 +251,10 @@ def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_old_movements_leave_for_the_ledger_and_nothing_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(0))
-    monkeypatch.setattr(ledger_drains, "MIN_MOVEMENTS", 20)
-    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 10)
-    monkeypatch.setattr(ledger_drains, "MIN_VERSIONS_BETWEEN", 5)
+    monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(0))
+    monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 20)
+    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 10)
+    monkeypatch.setattr(ledger_archive, "MIN_VERSIONS_BETWEEN", 5)
     product, order_ids = shops.new_product(100), []
     while balances.get(product.product_id).drained < 20:
         order_ids.append(uuid4())

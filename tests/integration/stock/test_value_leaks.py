@@ -9,20 +9,20 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.findings import GracePeriod
-from store_manager.audit.stocks import StockCheck
 from store_manager.dao import orders, stocks
 from store_manager.errors import OutcomeUnknown
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.orders import FULFILMENT
-from store_manager.services.common import upgrades
-from store_manager.services.indexes.tallies import EPOCH
+from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.orders import stock_replay
 from store_manager.services.recovery import recovery
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import balances, flows
-from tests.support import shops
-from tests.support.counters import new_item, one, pick
-from tests.support.stockrooms import Stockroom
+from store_manager.services.system import upgrades
+from tests.support.shop import shops
+from tests.support.shop.sale_items import new_item, one, pick
+from tests.support.shop.stock_api import Stockroom
 from tests.support.upgrades import unfinished_upgrade
 from tests.support.waiting import until
 

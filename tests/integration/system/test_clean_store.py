@@ -5,8 +5,9 @@ from datetime import timedelta
 from decimal import Decimal
 
 from store_manager import clocks
-from store_manager.services.common import parallel
-from tests.support import keyspaces, shops
+from store_manager.utils import parallel
+from tests.support.database import keyspaces
+from tests.support.shop import shops
 from tests.support.waiting import until
 
 

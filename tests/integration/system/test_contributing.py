@@ -17,8 +17,8 @@ from structlog.testing import capture_logs
 
 from store_manager.app import create_app
 from store_manager.settings import to_environment
-from tests.support import shops
-from tests.support.keyspaces import own_keyspace
+from tests.support.database.keyspaces import own_keyspace
+from tests.support.shop import shops
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -93,8 +93,8 @@ from datetime import timedelta
 from uuid import uuid4
 
 from store_manager.app import create_app
-from store_manager.audit import runs
-from store_manager.audit.findings import Finding, GracePeriod
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.dao import indexes
 from store_manager.services.catalogue.aisles import INDEXED, Aisle
 
@@ -219,5 +219,5 @@ def test_the_page_names_functions_where_they_are() -> None:
 
 def test_the_kind_of_document_that_the_page_shows_is_the_real_one() -> None:
     [shown] = re.findall(r"```py\n(TRANSFERS = .*?)```", PAGE, re.DOTALL)
-    real = (ROOT / "store_manager/services/consignments/transfers.py").read_text(encoding="utf-8")
+    real = (ROOT / "store_manager/services/purchasing/transfers.py").read_text(encoding="utf-8")
     assert set(shown.splitlines()) <= set(real.splitlines())

@@ -8,10 +8,10 @@ import pytest
 
 from store_manager.dao import leases as lease_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.services.common import leases
 from store_manager.services.money import journal
-from store_manager.services.stock import balances, ledger_drains
-from tests.support import shops
+from store_manager.services.stock import balances, ledger_archive
+from store_manager.services.system import leases
+from tests.support.shop import shops
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -45,11 +45,11 @@ def test_the_work_is_done_if_nobody_can_tell_who_has_the_lease(monkeypatch, erro
 
 
 def test_only_one_of_the_processes_that_sell_a_product_copies_it_to_the_ledger(monkeypatch):
-    monkeypatch.setattr(ledger_drains, "MIN_AGE", timedelta(seconds=-1))
-    monkeypatch.setattr(ledger_drains, "DRAIN_SIZE", 1)
+    monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(seconds=-1))
+    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 1)
     monkeypatch.setattr(leases, "TERM_S", 60)
     head = balances.get(shops.new_product(5).product_id)
-    first, second = ledger_drains.Drains(), ledger_drains.Drains()
+    first, second = ledger_archive.Drains(), ledger_archive.Drains()
 
     def copies(process):
         process._copy(head, is_shared=True)

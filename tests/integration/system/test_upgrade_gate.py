@@ -10,8 +10,8 @@ from store_manager.dao import metadata
 from store_manager.database.context import statements
 from store_manager.database.stats import StatementStats
 from store_manager.errors import OutcomeUnknown, UpgradeUnfinished
-from store_manager.services.common import upgrades
-from store_manager.services.common.upgrades import TO_1_1, TO_1_2, UPGRADES
+from store_manager.services.system import upgrades
+from store_manager.services.system.upgrades import TO_1_1, TO_1_2, UPGRADES
 from tests.support.upgrades import unfinished_upgrade
 
 each_upgrade = pytest.mark.parametrize("upgrade", UPGRADES, ids=lambda upgrade: upgrade.release)

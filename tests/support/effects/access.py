@@ -6,7 +6,7 @@ from store_manager import clocks
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
 from tests.support.effects import Call, Refused, case
-from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen
+from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen
 
 
 def as_owner(shop):

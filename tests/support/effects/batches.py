@@ -7,7 +7,7 @@ from openpyxl import Workbook
 from store_manager import clocks
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.catalogue import product_values, user_values
-from tests.support.supplier_invoices import Billed, SupplierInvoice
+from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
 from tests.support.waiting import until
 
 

@@ -2,7 +2,7 @@
 
 from tests.support.effects import Call, case
 from tests.support.effects.batches import batch, by_each_name, in_lines
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 
 
 def at_north(shop, kind, line, vary):

@@ -2,7 +2,7 @@
 
 from tests.support.effects import FAR_AHEAD, Call, Refused, case
 from tests.support.effects.suppliers import supplier
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 
 DRAFT = {"note": "Back door", "expected_on": FAR_AHEAD}
 NOTE = {"note": "Back door"}

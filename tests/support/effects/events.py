@@ -3,7 +3,7 @@
 from store_manager.dao import webhooks
 from store_manager.services.events import feed, http_sender
 from tests.support.effects import Call, case
-from tests.support.receivers import advance_feed, skip_earlier_events
+from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
 
 
 @case("list_events")

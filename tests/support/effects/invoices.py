@@ -7,9 +7,9 @@ from store_manager.services.shop import shop as shop_settings
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.locations import in_chain
 from tests.support.effects.promotions import promote
-from tests.support.invoices import BUYER, IBAN, SELLER
-from tests.support.locations import NORTH
-from tests.support.mail_servers import SENDER, with_settings
+from tests.support.servers.mail_servers import SENDER, with_settings
+from tests.support.shop.invoices import BUYER, IBAN, SELLER
+from tests.support.shop.locations import NORTH
 
 OTHER = {"street": "1, quai Vert", "postcode": "1000", "city": "Bruxelles", "country": "BE", "tax_number": "BE1"}
 OTHER["province"] = "Brabant"

@@ -3,7 +3,7 @@
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.reports import day
 from tests.support.effects.tills import open_till, refunded_sale
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 
 LATE_AFTER = "2020-01-01T00:00Z"
 

@@ -4,8 +4,8 @@ from tests.support.effects import Call, Refused, case
 from tests.support.effects.access import as_owner, with_team
 from tests.support.effects.sales import flagged_sale, plain_call, shared_case
 from tests.support.effects.tills import open_till, sell
-from tests.support.locations import NORTH, chain_of_shops
-from tests.support.staff import PIN
+from tests.support.shop.locations import NORTH, chain_of_shops
+from tests.support.shop.staff import PIN
 
 DETAILS = {
     "name": "Harbour",

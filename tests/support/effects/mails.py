@@ -2,7 +2,7 @@
 
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.suppliers import supplier
-from tests.support.mail_servers import SENDER, with_settings
+from tests.support.servers.mail_servers import SENDER, with_settings
 
 
 def mails_of_sale(shop):

@@ -3,8 +3,8 @@
 from tests.support.effects import FAR_AHEAD, LONG_AGO, Call, Refused, case
 from tests.support.effects.sales import plain_call, shared_case, yesterday
 from tests.support.effects.tills import sell
-from tests.support.locations import NORTH, chain_of_shops
-from tests.support.promotions import remove_promotions
+from tests.support.shop.locations import NORTH, chain_of_shops
+from tests.support.shop.promotions import remove_promotions
 
 TENTH = {"name": "Tenth", "kind": "each", "percent": 10}
 PAIR = {"name": "Pair", "kind": "group", "parts": [{"count": 2}], "percent": 50, "discounted": 1}

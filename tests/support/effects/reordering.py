@@ -2,7 +2,7 @@
 
 from tests.support.effects import Call, Refused, case
 from tests.support.effects.suppliers import supplier
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 
 
 def prepare(shop):

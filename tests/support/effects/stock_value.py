@@ -7,7 +7,7 @@ from unittest.mock import patch
 from store_manager import clocks
 from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.reports import day
-from tests.support.locations import chain_of_shops
+from tests.support.shop.locations import chain_of_shops
 
 NORTH = {"?location": "north"}
 

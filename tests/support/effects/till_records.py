@@ -1,11 +1,11 @@
 """The uploads and waivers of tills after a restore."""
 
 from store_manager.dao import metadata
-from store_manager.services.common import restores
 from store_manager.services.customers import erasures
-from tests.support import shops
+from store_manager.services.system import restores
 from tests.support.effects import Call, Refused, case
-from tests.support.tills import configured_shop
+from tests.support.shop import shops
+from tests.support.shop.tills import configured_shop
 
 
 def restored_till(shop):

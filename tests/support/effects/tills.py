@@ -3,12 +3,12 @@
 from datetime import timedelta
 
 from store_manager import clocks
-from store_manager.services.common.pages import encode_cursor
+from store_manager.services.requests.paging import encode_cursor
 from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.orders import one_unit
 from tests.support.effects.reports import day
-from tests.support.printers import PULSE, printer_of
-from tests.support.tills import configured_shop
+from tests.support.servers.printers import PULSE, printer_of
+from tests.support.shop.tills import configured_shop
 
 OTHER_PRINTER = {"?printer": Refused(value="other", code="PRINTER_NOT_SET_UP")}
 EXEMPTION = {"tax_exemption": "Certificate 2", "exempt_from": "QST"}

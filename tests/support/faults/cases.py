@@ -17,17 +17,17 @@ from store_manager.dao import mails, scans
 from store_manager.models import GiftCard
 from store_manager.models.shop import LoyaltyRule
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, Approval
-from store_manager.samples import pictures
-from store_manager.services.common import restores
+from store_manager.services.samples import pictures
+from store_manager.services.system import restores
 from store_manager.services.till_records import uploads
 from tests.support import effects
 from tests.support.effect_operations import DOCUMENT, prepare
 from tests.support.effects import Call, access, accounts, consignments, events, invoices, promotions, sales, suppliers
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
-from tests.support.staff import OTHER_PIN, PIN, WRONG_PIN, new_browser, sign_in
-from tests.support.supplier_invoices import Billed, SupplierInvoice
-from tests.support.tills import configured_shop
+from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, new_browser, sign_in
+from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
+from tests.support.shop.tills import configured_shop
 
 
 class Operation(NamedTuple):

@@ -22,9 +22,10 @@ from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import pins
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import photos
-from store_manager.services.common import leases, long_reports
+from store_manager.services.requests import long_reports
+from store_manager.services.system import leases
 from store_manager.services.upkeep import jobs
-from tests.support import keyspaces
+from tests.support.database import keyspaces
 from tests.support.faults.tables import Tables
 from tests.support.faults.wires import Wire
 

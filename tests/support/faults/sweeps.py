@@ -14,8 +14,8 @@ from dataclasses import dataclass
 
 from store_manager import clocks
 from store_manager.database.statements import Kind
-from store_manager.services.common import identity
 from store_manager.services.shop import currencies
+from store_manager.services.system import store_id
 from tests.support.effect_operations import ROUTES, prepare
 from tests.support.effects.shop import Shop
 from tests.support.faults import half_states
@@ -46,7 +46,7 @@ def sweep(server, name, faults):
     server.restart({}, PREPARED)
     server.clock.step = clocks.TICK
     currencies.fix(currencies.DEFAULT)
-    identity.read_id()
+    store_id.read_id()
     with Shop(server.app.test_client()) as shop:
         shop.server = server
         case = _PreparedCase(server, name, shop)

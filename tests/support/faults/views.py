@@ -5,10 +5,10 @@ from collections import Counter, defaultdict
 from functools import partial
 from itertools import product
 
-from store_manager.audit import runs
-from store_manager.audit.findings import Finding, GracePeriod
-from tests.support.dying_servers import AT_ONCE
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from tests.support.effect_operations import DOCUMENT
+from tests.support.load.dying_servers import AT_ONCE
 
 MINUTE = 12
 """When each state is looked at: after all steps of a trial."""

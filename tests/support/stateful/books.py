@@ -8,7 +8,7 @@ from datetime import timedelta
 from uuid import uuid4
 
 from store_manager import clocks
-from tests.support.owners import made
+from tests.support.shop.owners import made
 from tests.support.stateful.amounts import cents
 from tests.support.stateful.goods import LOCATIONS, MAIN
 from tests.support.waiting import until

@@ -11,12 +11,12 @@ from uuid import uuid4
 from store_manager import clocks
 from store_manager.app import create_app
 from tests.integration.reports.test_changes import made
-from tests.support.locations import chain_of_shops
-from tests.support.staff import PIN, Team, reopen
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.staff import PIN, Team, reopen
+from tests.support.shop.tills import configured_shop
 from tests.support.stateful.amounts import cents
 from tests.support.stateful.goods import Lot
 from tests.support.stateful.oracle import POINTS_PER_100_CENTS, REFUNDS, Holdings, Oracle, Request
-from tests.support.tills import configured_shop
 
 MOVES_NOTHING = {
     "check_availability",

@@ -21,15 +21,15 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import consignments, orders
-from store_manager.services.consignments import settling
-from store_manager.services.orders import finishing
+from store_manager.services.orders import crash_recovery
+from store_manager.services.purchasing import settling
 from tests.support.crashes import CrashError
-from tests.support.owners import made, sign_in
+from tests.support.shop.owners import made, sign_in
+from tests.support.shop.tills import configured_shop
 from tests.support.stateful import books
 from tests.support.stateful.amounts import RefusedError, cents
 from tests.support.stateful.goods import LOCATIONS, MAIN, NORTH, Lot, Purchase, Transfer
 from tests.support.stateful.model import ACCOUNT, CREDIT, GIFT_CARD, POINTS, POINTS_PER_100_CENTS, Product, Shop
-from tests.support.tills import configured_shop
 
 PRICES = ("3.37", "19.99", "0.10", "7.45", "0.01")
 COSTS, UNIT_COSTS = ("1.13", "0.07", "12.50"), ("0.3333", "2.035", "17.00", "0.00")
@@ -255,7 +255,7 @@ class StoreMachine(RuleBasedStateMachine):
     def interrupt_sale(self, caller, request):
         """Let the same sale die before its decision. Recovery must give back its units, their value and its debits."""
         order = self.crash(caller, request | {"headers": {}}, orders, "complete_sale")
-        finishing.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
+        crash_recovery.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
 
     def interrupt_step(self, caller, request):
         """Let a step die before or after it moves the stock. Recovery or the repeated request finishes it."""

@@ -15,13 +15,14 @@ import pytest
 from click.testing import CliRunner
 from prometheus_client.metrics import MetricWrapperBase
 
-from store_manager import __version__, metrics
+from store_manager import __version__
 from store_manager.cli import main
 from store_manager.database import node_settings
 from store_manager.database.statements import Kind
-from store_manager.node import safety
-from store_manager.node.nodes import SMALL_HEAP, initial_nodes
-from store_manager.node.scheduling import TIMER_SLACK_NS
+from store_manager.hosting.node import safe_settings
+from store_manager.hosting.node.nodes import SMALL_HEAP, initial_nodes
+from store_manager.hosting.node.scheduling import TIMER_SLACK_NS
+from store_manager.http import metrics
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.upkeep.jobs import list_jobs
 from store_manager.settings import Settings
@@ -262,12 +263,12 @@ def test_nodes_of_ones_own_are_told_to_be_set_as_those_of_the_lab_and_of_compose
     ],
 )
 def test_every_recipe_has_the_settings_that_keep_data_safe(recipe: str, line: str) -> None:
-    for name, value in safety.SETTINGS.items():
+    for name, value in safe_settings.SETTINGS.items():
         assert line.format(name, as_property(value)) in read(recipe)
 
 
 def test_health_recommends_the_same_settings() -> None:
-    assert all(safe[0] == as_property(safety.SETTINGS[name]) for name, (safe, _) in node_settings.RULES.items())
+    assert all(safe[0] == as_property(safe_settings.SETTINGS[name]) for name, (safe, _) in node_settings.RULES.items())
 
 
 def test_containers_get_the_timer_slack_and_the_shrinking_heap_of_the_lab() -> None:

@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from store_manager.services.common.barcodes import identities_of_scan, read_one
-from store_manager.services.common.texts import identity_of_barcode
+from store_manager.services.text.barcodes import identities_of_scan, read_one
+from store_manager.services.text.normalization import identity_of_barcode
 
 repeatable = settings(derandomize=True, max_examples=50)
 

@@ -8,8 +8,8 @@ from PIL import Image
 
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import photos
-from store_manager.services.common import child_processes
-from tests.support.skips import needs_linux
+from store_manager.utils import child_processes
+from tests.support.plugins.skips import needs_linux
 
 
 def save(image, kind, **options):

@@ -4,9 +4,9 @@ from io import BytesIO
 
 from PIL import Image
 
-from store_manager.samples import pictures
-from store_manager.samples.catalogue import list_articles
 from store_manager.services.catalogue.sample_products import PRODUCTS
+from store_manager.services.samples import pictures
+from store_manager.services.samples.catalogue import list_articles
 
 
 def test_each_sample_product_has_a_small_picture_that_only_its_variants_share():

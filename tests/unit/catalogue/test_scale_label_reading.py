@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager.services.common import scale_labels
-from store_manager.services.common.barcodes import is_gtin
+from store_manager.services.text import scale_labels
+from store_manager.services.text.barcodes import is_gtin
 
 
 def with_check_digit(digits):

@@ -6,8 +6,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from store_manager.services.common.phones import readings_of_person, words_of_phone
-from store_manager.services.common.texts import (
+from store_manager.services.text.normalization import (
     clean_barcode,
     clean_email,
     fold,
@@ -17,7 +16,8 @@ from store_manager.services.common.texts import (
     identity_of_email,
     trim,
 )
-from store_manager.services.common.words import END, Words, drop_signs, readings_of, readings_of_product, words_of
+from store_manager.services.text.phones import readings_of_person, words_of_phone
+from store_manager.services.text.words import END, Words, drop_signs, readings_of, readings_of_product, words_of
 
 repeatable = settings(derandomize=True, max_examples=100)
 

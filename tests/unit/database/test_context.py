@@ -11,7 +11,7 @@ from store_manager.database import context
 from store_manager.database.context import StatementContext, deadline, remaining_s, statements
 from store_manager.database.statements import Kind
 from store_manager.database.stats import StatementResult, StatementStats
-from tests.support.statements import counted
+from tests.support.database.statements import counted
 
 
 def rest() -> float:

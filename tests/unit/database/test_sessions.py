@@ -19,7 +19,7 @@ from store_manager.database.replicas import MAX_FAILURES, RESET_AFTER_S, TRIAL_I
 from store_manager.database.sessions import LOOK_AGAIN_S, PreparingSession, Rows
 from store_manager.database.statements import Kind, Statement
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
-from tests.support.statements import counted
+from tests.support.database.statements import counted
 
 if TYPE_CHECKING:
     from collections.abc import Callable

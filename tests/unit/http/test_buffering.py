@@ -15,11 +15,11 @@ from unittest.mock import Mock
 import pytest
 from werkzeug.wsgi import ClosingIterator
 
+from store_manager.hosting.server import buffering
+from store_manager.hosting.server import main as server
+from store_manager.hosting.server.buffering import Turns, take_turns
+from store_manager.hosting.server.sockets import cut_off_if_silent
 from store_manager.http.overload import make_refuser
-from store_manager.server import buffering
-from store_manager.server import main as server
-from store_manager.server.buffering import Turns, take_turns
-from store_manager.server.sockets import cut_off_if_silent
 from store_manager.settings import Settings
 from tests.support.waiting import PATIENCE_S, until
 

@@ -10,15 +10,15 @@ from unittest.mock import Mock
 import pytest
 from werkzeug.test import create_environ, run_wsgi_app
 
-from store_manager.controllers.batches.spreadsheets import LIMITS
+from store_manager.controllers.spreadsheets.spreadsheets import LIMITS
 from store_manager.errors import ProductNotFound
+from store_manager.hosting.server import sockets
+from store_manager.hosting.server.buffering import take_turns
 from store_manager.http.operations import max_file_bytes
-from store_manager.server import sockets
-from store_manager.server.buffering import take_turns
+from store_manager.services.spreadsheets import imports, reading
+from store_manager.services.spreadsheets.options import Target
 from store_manager.settings import Settings
-from store_manager.spreadsheets import imports, reading
-from store_manager.spreadsheets.options import Target
-from tests.support.skips import needs_linux
+from tests.support.plugins.skips import needs_linux
 
 MAX_BODY_BYTES = Settings().max_body_bytes
 

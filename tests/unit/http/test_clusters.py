@@ -8,13 +8,14 @@ from uuid import UUID
 
 import pytest
 
+from store_manager.controllers.ring import cluster
 from store_manager.database.failures import TOO_FEW_ALIVE, Failure
 from store_manager.database.tracing import TracedStatement
 from store_manager.models import Product
-from store_manager.ring import cluster_api, traces
-from store_manager.ring.surveys import NodeState, NodeSurvey, PeerView, Survey
-from store_manager.ring.topology import KeyLocation, Member, Range, Ring
-from store_manager.ring.traces import Access, NodeEvent, Outcome, ReplicaTrace, Trace, TraceRecord
+from store_manager.services.ring import traces
+from store_manager.services.ring.node_status import NodeState, NodeSurvey, PeerView, Survey
+from store_manager.services.ring.topology import KeyLocation, Member, Range, Ring
+from store_manager.services.ring.traces import Access, NodeEvent, Outcome, ReplicaTrace, Trace, TraceRecord
 
 ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
 ONE, TWO, THREE = "127.0.0.1", "127.0.0.2", "127.0.0.3"
@@ -58,14 +59,14 @@ def trace(outcome: Outcome, failure: Failure | None = None, product: Product | N
 def follow(monkeypatch: pytest.MonkeyPatch) -> Mock:
     function: Mock = create_autospec(traces.follow, return_value=trace(Outcome.ANSWERED, product=Product(name="Mouse")))
     monkeypatch.setattr(traces, "follow", function)
-    monkeypatch.setattr(cluster_api, "read_ring", lambda *_: None)
+    monkeypatch.setattr(cluster, "read_ring", lambda *_: None)
     return function
 
 
 def test_a_survey_is_answered_with_tokens_as_text_that_no_javascript_rounds(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(cluster_api, "survey", lambda *_: SURVEY)
+    monkeypatch.setattr(cluster, "survey", lambda *_: SURVEY)
 
     answered = client.get("/cluster").json
 

@@ -33,7 +33,7 @@ from store_manager.models import LedgerMovement, OrderRow, Product, Stock, Stock
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, writable
 from store_manager.models.orders import Order
-from store_manager.services.common.pages import Page
+from store_manager.services.requests.paging import Page
 from store_manager.services.stock.stock_lists import StockLine
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from store_manager.errors import Conflict
 from store_manager.services.catalogue import products
 from store_manager.services.customers import users
-from store_manager.services.orders import finding, lifecycle
+from store_manager.services.orders import lifecycle, queries
 from store_manager.services.reports import sales
 from store_manager.services.stock import balances, stock_lists
 
@@ -47,7 +47,7 @@ def every_service_refuses(monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(*_: Any, **__: Any) -> None:
         raise Conflict("A service was asked.")
 
-    for service in (finding, lifecycle, products, sales, balances, stock_lists, users):
+    for service in (queries, lifecycle, products, sales, balances, stock_lists, users):
         for name, function in inspect.getmembers(service, inspect.isfunction):
             if function.__module__ == service.__name__:
                 monkeypatch.setattr(service, name, refuse)

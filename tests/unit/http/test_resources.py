@@ -16,16 +16,16 @@ from store_manager.models import OrderRow, Stock, User
 from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, Order
 from store_manager.services.catalogue import products
-from store_manager.services.common.idempotency_keys import derive_id
-from store_manager.services.common.pages import Page
-from store_manager.services.common.versions import EXISTING
 from store_manager.services.customers import erasures, users
-from store_manager.services.orders import finding, handovers, lifecycle, placing
+from store_manager.services.orders import fulfilments, lifecycle, placing, queries
 from store_manager.services.orders import items as order_items
-from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import Spender
+from store_manager.services.requests.idempotency_keys import derive_id
+from store_manager.services.requests.optimistic_locking import EXISTING
+from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances
 from tests.support.mocked_services import ID, NOW, ORDER, PRODUCT, ROW, serve
 
@@ -143,7 +143,7 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
     context: StoreContext = store_app.extensions[EXTENSION]
     in_toronto = replace(context, settings=replace(context.settings, store_timezone="America/Toronto"))
     monkeypatch.setitem(store_app.extensions, EXTENSION, in_toronto)
-    find_page = serve(monkeypatch, finding, "find_page", Page([ORDER], None))
+    find_page = serve(monkeypatch, queries, "find_page", Page([ORDER], None))
 
     filters = f"search=jane&user_id={ID}&day=2026-11-22&status=PAID&sort=oldest"
     assert client.get(f"/orders?{filters}").status_code == 200
@@ -193,7 +193,7 @@ def test_some_units_are_handed_over_or_all_by_the_key_that_older_versions_knew(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hand_over, fulfil = (
-        serve(monkeypatch, handovers, "hand_over", ORDER),
+        serve(monkeypatch, fulfilments, "hand_over", ORDER),
         serve(monkeypatch, lifecycle, "fulfil", ORDER),
     )
 
@@ -210,7 +210,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
     items = (HandoverItem(0, ID, 1, restock=True, refund=Decimal("29.99")),)
     handover = Handover(1, RETURNED, 3, NOW, "Marie", items, "Too small")
     head = OrderRow(**vars(ROW) | {"status": FULFILLED, "transfers": {1: handover.encode()}})
-    take_back = serve(monkeypatch, handovers, "return_items", Order((head,)))
+    take_back = serve(monkeypatch, fulfilments, "return_items", Order((head,)))
 
     answered = client.post(f"/orders/{ID}/returns", json={"items": [{"product_id": str(ID), "quantity": 1}]})
 
@@ -238,7 +238,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True, "line": 0, "refund": "29.99"}],
         }
     ]
-    serve(monkeypatch, finding, "find_page", Page([Order((head,))], None))
+    serve(monkeypatch, queries, "find_page", Page([Order((head,))], None))
     table = client.get("/orders?limit=1", headers={"Accept": "text/csv"}).text
     assert f"2026-11-22T12:00:00.000Z Marie 29.99 Too small {ID} 1 True" in table
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from store_manager.models.batches import KINDS
-from store_manager.samples import first_start
+from store_manager.services.samples import first_start
 
 if TYPE_CHECKING:
     from flask import Flask

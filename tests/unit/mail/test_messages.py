@@ -14,8 +14,8 @@ from store_manager.errors import SettingError
 from store_manager.models.mails import Mail
 from store_manager.services.mail import messages, smtp
 from store_manager.settings import Settings
-from tests.support.certificates import make_certificate
-from tests.support.mail_servers import SENDER, Inbox, mail_server
+from tests.support.hosting.certificates import make_certificate
+from tests.support.servers.mail_servers import SENDER, Inbox, mail_server
 
 PIECES = ["Roy, Zoé", "\r\nBcc: x@example.org", '"', "<a@b.ca>", "=?utf-8?q?=0D=0AX:_y?=", "\\", "(", ";", "é" * 50]
 PIECES += ["\u2028", "\x00", " ", "Ann", "李", "a" * 90, "\n\n"]

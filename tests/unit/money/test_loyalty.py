@@ -7,9 +7,9 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.audit.order_money import find_wrong_money
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
+from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.models import Product, User
 from store_manager.models.handovers import RETURNED, Handover
 from store_manager.models.order_money import REFUND

@@ -19,14 +19,14 @@ from hypothesis import strategies as st
 from store_manager import clocks
 from store_manager.errors import StoreError
 from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
-from store_manager.services.indexes import tallies
-from store_manager.services.orders import finishing, handovers, lifecycle
+from store_manager.services.indexes import sales_totals
+from store_manager.services.orders import crash_recovery, fulfilments, lifecycle
 from store_manager.services.orders import items as order_items
-from store_manager.services.orders.handovers import ReturnedItem
+from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import reservations
 from tests.support.crashes import CrashError
-from tests.support.memory_store import ON_HAND, MemoryStore
+from tests.support.database.memory_store import ON_HAND, MemoryStore
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -74,11 +74,11 @@ class Shop(MemoryStore):
         acts: list[Callable[[], object]] = [
             *[lambda: lifecycle.pay(order_id, None, None)] * 3,
             *[lambda: order_items.change(order_id, items)] * 4,
-            *[lambda: handovers.hand_over(order_id, [Item(ordered, 1)])] * 4,
-            *[lambda: handovers.return_items(order_id, [returned], refund=refund)] * 4,
+            *[lambda: fulfilments.hand_over(order_id, [Item(ordered, 1)])] * 4,
+            *[lambda: fulfilments.return_items(order_id, [returned], refund=refund)] * 4,
             lambda: lifecycle.fulfil(order_id),
             lambda: lifecycle.cancel(order_id),
-            lambda: finishing.finish_change(order_id),
+            lambda: crash_recovery.finish_change(order_id),
             lambda: self.change_stock(*self.dice.choice(self.sent)),
         ]
         self.writes_left = self.dice.choice([None, self.dice.randint(0, 12)])
@@ -109,12 +109,12 @@ def check_money(order: Order) -> None:
     for line in order.present_lines:
         assert 0 <= line.returned <= line.handed_over <= line.row.quantity
         assert 0 <= line.refunded <= line.returned * line.row.unit_price
-    sold = tallies.tally_order(order, order.head.created_at)
-    [whole] = sold[tallies.Dimension.TIME].values() or [tallies.Sold(0, 0, 0)]
+    sold = sales_totals.tally_order(order, order.head.created_at)
+    [whole] = sold[sales_totals.Dimension.TIME].values() or [sales_totals.Sold(0, 0, 0)]
     units, amount = whole.units, whole.revenue
     assert units == sum(line.row.quantity - line.returned for line in order.present_lines)
-    assert tallies.to_money(amount) == order.head.order_total - order.refunded
-    by_product = sold[tallies.Dimension.PRODUCT].values()
+    assert sales_totals.to_money(amount) == order.head.order_total - order.refunded
+    by_product = sold[sales_totals.Dimension.PRODUCT].values()
     assert (units, amount) == (sum(one.units for one in by_product), sum(one.revenue for one in by_product))
 
 
@@ -131,7 +131,7 @@ def test_stock_and_money_add_up_whatever_is_changed_handed_over_returned_and_can
             shop.act()
         shop.sleeping = MAX_SLEEPING
         for order_id in shop.orders:
-            assert finishing.finish_change(order_id)
+            assert crash_recovery.finish_change(order_id)
         for product_id, operation in shop.dice.sample(shop.sent, len(shop.sent)):
             shop.change_stock(product_id, operation)
         shop.check()

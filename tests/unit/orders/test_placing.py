@@ -8,12 +8,12 @@ import pytest
 from store_manager import clocks
 from store_manager.errors import StockShort
 from store_manager.models.orders import CONFIRMED, REJECTED, VOID
-from store_manager.services.common.idempotency_keys import IdempotencyKey
-from store_manager.services.orders import finishing, placing
+from store_manager.services.orders import crash_recovery, placing
 from store_manager.services.orders.placing import Item
+from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import reservations
 from tests.support.crashes import CrashError
-from tests.support.memory_store import ON_HAND, MemoryStore
+from tests.support.database.memory_store import ON_HAND, MemoryStore
 
 ORDER_ID = UUID(int=100)
 CRASH_POINTS = range(8)
@@ -53,7 +53,7 @@ def test_a_repeated_request_finishes_an_interrupted_order_and_reserves_once(stor
 @pytest.mark.parametrize("point", CRASH_POINTS)
 def test_recovery_releases_an_interrupted_order_unless_it_was_confirmed(store, point):
     place_and_crash(store, point, 2, 3)
-    assert finishing.finish_placing(ORDER_ID, pending_before=clocks.now() + timedelta(minutes=1))
+    assert crash_recovery.finish_placing(ORDER_ID, pending_before=clocks.now() + timedelta(minutes=1))
     status = {CRASH_POINTS[0]: VOID, CRASH_POINTS[-1]: CONFIRMED}.get(point, REJECTED)
     assert store.orders[ORDER_ID].head.status == status
     assert reserved(store) == ([2, 3, 0] if status == CONFIRMED else [0, 0, 0])

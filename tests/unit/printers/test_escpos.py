@@ -7,7 +7,7 @@ import pytest
 
 from store_manager.errors import RequestInvalid
 from store_manager.services.printers import escpos
-from tests.support.printers import PULSE
+from tests.support.servers.printers import PULSE
 
 FIXED = [
     bytes.fromhex(one)

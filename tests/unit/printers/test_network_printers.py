@@ -8,7 +8,7 @@ import pytest
 from store_manager.errors import PrinterBusy, PrinterSilent, PrinterUnreachable
 from store_manager.services.printers import connections, escpos
 from store_manager.settings.printers import PRINTERS, parse_printers
-from tests.support.printers import Printer
+from tests.support.servers.printers import Printer
 from tests.support.waiting import until
 
 

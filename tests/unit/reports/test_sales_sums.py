@@ -10,9 +10,9 @@ from decimal import Decimal
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager.services.indexes import periods, tallies
+from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes.periods import QUARTER_HOUR, Length
-from store_manager.services.indexes.tallies import Sold
+from store_manager.services.indexes.sales_totals import Sold
 
 MOMENTS = st.datetimes(datetime(1970, 1, 1), datetime(2199, 12, 31))
 SOLD = st.tuples(st.integers(0, 2**70), st.none() | st.tuples(st.text(), st.text()).map(list))
@@ -46,8 +46,8 @@ def test_each_period_contains_its_moment_and_is_made_of_its_parts(moment: dateti
 
 
 @given(TALLIES)
-def test_a_stored_tally_comes_back_whatever_its_size(tally: tallies.Tally) -> None:
-    assert tallies.decode(tallies.encode(tally)) == tally
+def test_a_stored_tally_comes_back_whatever_its_size(tally: sales_totals.Tally) -> None:
+    assert sales_totals.decode(sales_totals.encode(tally)) == tally
 
 
 def test_a_tally_is_stored_as_the_releases_store_it() -> None:
@@ -61,26 +61,26 @@ def test_a_tally_is_stored_as_the_releases_store_it() -> None:
         "c": Sold(1, 2, 30, ["K", "Keys"], costed_revenue=20, cost=7, written_off=0),
         "d": Sold(1, 2, 30, ["Spring"], saving=5),
     }
-    assert tallies.decode([stored]) == tally
-    assert tallies.encode(tally) == [stored]
+    assert sales_totals.decode([stored]) == tally
+    assert sales_totals.encode(tally) == [stored]
 
 
 def test_a_large_tally_is_stored_in_parts_that_do_not_depend_on_its_order() -> None:
-    tally: tallies.Tally = {number: Sold(1, 2, 3, None) for number in range(5_000)}
-    parts = tallies.encode(tally)
+    tally: sales_totals.Tally = {number: Sold(1, 2, 3, None) for number in range(5_000)}
+    parts = sales_totals.encode(tally)
     assert len(parts) == 3
-    assert parts == tallies.encode(dict(reversed(tally.items())))
-    assert tallies.decode(parts) == tally
+    assert parts == sales_totals.encode(dict(reversed(tally.items())))
+    assert sales_totals.decode(parts) == tally
 
 
 def test_sums_add_up_and_the_later_name_stays() -> None:
-    tally: tallies.Tally = {}
-    tallies.add(tally, {"a": Sold(1, 2, 299_900, ["M", "Mouse"])})
-    tallies.add(tally, {"a": Sold(1, 1, 100_000, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])})
+    tally: sales_totals.Tally = {}
+    sales_totals.add(tally, {"a": Sold(1, 2, 299_900, ["M", "Mouse"])})
+    sales_totals.add(tally, {"a": Sold(1, 1, 100_000, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])})
     assert tally == {"a": Sold(2, 3, 399_900, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])}
-    assert tallies.to_money(399_900) == Decimal("39.99")
+    assert sales_totals.to_money(399_900) == Decimal("39.99")
 
 
 def test_a_quarter_hour_comes_back_from_its_number() -> None:
     start = datetime(2026, 11, 22, 12, 15)
-    assert tallies.to_time((start + timedelta(minutes=14) - tallies.EPOCH) // QUARTER_HOUR) == start
+    assert sales_totals.to_time((start + timedelta(minutes=14) - sales_totals.EPOCH) // QUARTER_HOUR) == start

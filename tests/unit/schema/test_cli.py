@@ -39,7 +39,7 @@ def test_an_error_of_the_store_is_one_line_on_standard_error_and_status_1(failin
 
 
 def test_a_verb_that_this_installation_was_made_without_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(sys.modules, "store_manager.lab", None)
+    monkeypatch.setitem(sys.modules, "store_manager.hosting.lab", None)
     monkeypatch.delitem(sys.modules, "store_manager.cli.lab", raising=False)
     result = CliRunner().invoke(cli.main, ["lab", "status"])
     assert result.exit_code == 1

@@ -18,7 +18,7 @@ from store_manager.schema.steps import Plan, Safety, Step
 from store_manager.schema.table_options import DEFAULTS
 from store_manager.schema.tables import declared_tables, table_id
 from store_manager.settings import Settings
-from tests.support.drifts import DRIFTS, KEYSPACE_DRIFTS, describe_as_markdown
+from tests.support.database.drifts import DRIFTS, KEYSPACE_DRIFTS, describe_as_markdown
 
 SETTINGS = Settings(cassandra_keyspace="store", cassandra_replication_factor=3)
 

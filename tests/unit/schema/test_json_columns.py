@@ -12,7 +12,7 @@ from store_manager.models.handovers import Handover, HandoverItem
 from store_manager.models.journal import Figure
 from store_manager.models.order_money import JsonValue
 from store_manager.services.batches.lines import Problem
-from store_manager.services.indexes import tallies
+from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import pending
 from store_manager.services.shop import shop
 from store_manager.services.stock.reservations import ShortProduct
@@ -81,7 +81,7 @@ def test_every_member_of_a_json_array_keeps_its_place():
     item = ["line", "product_id", "quantity", "restock", "refund", "taxes"]
     assert handover == ["kind", "version", "at", "by", [item], "note", "step_key", "location"], ADVICE
 
-    [tally] = tallies.encode({"key": with_own_names(tallies.Sold, revenue=1)})
+    [tally] = sales_totals.encode({"key": with_own_names(sales_totals.Sold, revenue=1)})
     further = ["key", "costed_revenue", "cost", "written_off", "saving"]
     assert json.loads(tally) == [["key"], ["orders"], ["units"], [1], ["label"], further], ADVICE
     assert Problem._fields == ("code", "message", "details"), ADVICE

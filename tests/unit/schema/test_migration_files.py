@@ -31,7 +31,7 @@ from store_manager.schema.packaged import PACKAGED
 from store_manager.schema.runner import StepRunner, SyncOptions
 from store_manager.schema.tables import table_id
 from store_manager.settings import Settings
-from tests.support.schemas import MIGRATIONS
+from tests.support.database.schemas import MIGRATIONS
 
 if TYPE_CHECKING:
     from store_manager.schema.steps import Step

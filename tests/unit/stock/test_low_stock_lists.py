@@ -18,9 +18,9 @@ from store_manager.models.locations import MAIN
 from store_manager.models.products import RETIRED, Product
 from store_manager.models.stocks import StockPlace
 from store_manager.services.catalogue import low_stock
-from store_manager.services.common import parallel
 from store_manager.services.stock import stock_lists
-from tests.support.statements import counted
+from store_manager.utils import parallel
+from tests.support.database.statements import counted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

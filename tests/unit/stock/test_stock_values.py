@@ -7,9 +7,9 @@ from uuid import uuid4
 import pytest
 
 from store_manager.models import Product, StockMovement
-from store_manager.services.stock import flows, values
+from store_manager.services.stock import flows, moving_average
+from store_manager.services.stock.group_commit import build_change
 from store_manager.services.stock.rules import Action, Balance, Finds, Operation, Reservation, decide, decide_all
-from store_manager.services.stock.writers import build_change
 
 
 def product_of(cost=None, currency="USD", price_per=1):
@@ -55,7 +55,7 @@ def test_the_worked_examples(name):
         units, before, more = int(text), stocks.get(location, Balance()), {}
         if kind in ("arrive", "return", "lose"):
             left, value = out[int(given)]
-            more["value"] = values.share_of(value, units, left)
+            more["value"] = moving_average.share_of(value, units, left)
             out[int(given)] = left - units, value - more["value"]
         elif given != "-":
             more["unit_cost"] = given

@@ -1,6 +1,6 @@
 """Recovery, the feed and backups know every kind of intent."""
 
-from store_manager.backups.following import REPLACED
+from store_manager.maintenance.backups.incremental_copy import REPLACED
 from store_manager.models.intents import Scope
 from store_manager.services.recovery.intent_kinds import KINDS
 

@@ -15,7 +15,7 @@ from store_manager import clocks
 from store_manager.cli import main
 from store_manager.cli.settings import settings as command
 from store_manager.errors import SettingError
-from store_manager.server import main as server
+from store_manager.hosting.server import main as server
 from store_manager.settings import SETTINGS, Settings, load, to_environment
 from store_manager.settings.reference import describe_as_env, describe_as_markdown
 from store_manager.settings.replication import replication_warnings

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import store_manager
 from store_manager.schema.packaged import PACKAGED
-from store_manager.services.common import upgrades
+from store_manager.services.system import upgrades
 
 
 def test_each_upgrade_has_a_later_migration_than_the_one_before_and_a_fact_of_its_own():

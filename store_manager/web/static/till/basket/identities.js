@@ -1,4 +1,4 @@
-// The forms in which families and categories are compared, as in `services/common/texts.py`. A test compares the two.
+// The forms in which families and categories are compared, as in `services/text/normalization.py`. A test compares the two.
 
 /** @type {Record<string, string>} */
 const PLAIN_LETTERS = { œ: "oe", æ: "ae", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i", "×": "x" };

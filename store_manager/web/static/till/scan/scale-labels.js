@@ -1,4 +1,4 @@
-// Reads the labels that scales print, as `services/common/scale_labels.py` does.
+// Reads the labels that scales print, as `services/text/scale_labels.py` does.
 
 import { cleanBarcode, isGs1Label, isGtin } from "./codes.js";
 

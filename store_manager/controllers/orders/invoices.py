@@ -1,0 +1,246 @@
+"""`/invoices`, and quotes on paper. The use cases are in `store_manager.services.orders.invoices`."""
+
+from __future__ import annotations
+
+import re
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from flask import Response
+from flask_restx import Namespace
+
+from store_manager.controllers.money.money_fields import text
+from store_manager.controllers.money.receipts import POLICY, PRINT_OPTIONS
+from store_manager.controllers.orders import invoice_documents
+from store_manager.controllers.orders.order_inputs import BASKET_EXAMPLE, read_basket
+from store_manager.controllers.orders.orders import QUOTE_NEW
+from store_manager.errors import (
+    Conflict,
+    GiftCardNotFound,
+    InvoiceDetailsMissing,
+    InvoiceExists,
+    NotFound,
+    OrderNotFound,
+    OrderStateConflict,
+    ReferenceInvalid,
+    UpgradeUnfinished,
+    field_error,
+)
+from store_manager.http.contexts import store
+from store_manager.http.fields import FlagField, IdField, TextField, WholeField
+from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.pagination import page_of, page_query
+from store_manager.http.representations import Input, Query, Representation, given_field, shown_fields
+from store_manager.models.invoices import EXEMPTION_KINDS, Invoice
+from store_manager.services.access.roles import CLERK
+from store_manager.services.orders import invoices
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+ns = Namespace("invoices", path="/", description="Invoices, credit notes and quotes")
+
+INVOICE = Representation(
+    "Invoice",
+    {
+        "number": text("Its number: the series and the sequence", "2026-11-0007", required=True),
+        **shown_fields(Invoice),
+        "is_cancellation": FlagField(description="Whether it only cancels the one in `corrects`", required=True),
+        "has_xml": FlagField(
+            description="Whether EN 16931 can express it: each line has at most one tax",
+            attribute=lambda invoice: invoice_documents.find_xml_obstacle(invoice) is None,
+            required=True,
+        ),
+    },
+)
+INVOICE_PAGE = page_of("InvoicePage", "invoices", INVOICE)
+_BUYER = given_field(Invoice.column("buyer"), required=False)
+_BUYER.description = "The buyer; by default, the order's customer. A credit note has the buyer of its invoice"
+INVOICE_NEW = Input(
+    "InvoiceNew",
+    {
+        "entry": WholeField(description="The number of a refund; by default, the sale", limits={"minimum": 1}),
+        "buyer": _BUYER,
+        "buyer_order_number": text("The number of the buyer's own order", "PO-4711", 100, nullable=True),
+        "exemption_kind": text(
+            "Why an exempt sale has no VAT, if it is one of these",
+            "EXPORT",
+            limits={"enum": list(EXEMPTION_KINDS)},
+            nullable=True,
+        ),
+    },
+    example={
+        "buyer": {"name": "Garage Roy", "street": "8, rue Neuve", "postcode": "69002", "city": "Lyon", "country": "FR"}
+    },
+)
+INVOICE_QUERY = page_query(
+    "InvoiceQuery",
+    {
+        "order_id": IdField(description="Only those of this order"),
+        "month": text("Only those of this month's series", "2026-11"),
+    },
+)
+_PRINT_OPTIONS = {
+    "paper": TextField(
+        description="The paper; by default, that of the shop's country", limits={"enum": list(invoice_documents.PAPERS)}
+    ),
+    "lang": PRINT_OPTIONS["lang"],
+}
+PRINT_QUERY = Query("InvoicePrintQuery", _PRINT_OPTIONS)
+QUOTE_PRINT = Input("QuotePrint", {**QUOTE_NEW.model, **_PRINT_OPTIONS}, example=BASKET_EXAMPLE)
+
+NUMBER = {
+    "number": {
+        "description": "The number of the invoice or credit note",
+        "type": "string",
+        "in": "path",
+        "required": True,
+        "x-example": "2026-11-0007",
+    }
+}
+_reading = partial(Contract, needs=CLERK, refuses=(NotFound,), reads=READS_OTHER)
+
+
+def _answer_issued(invoice: Invoice, is_new: bool) -> Response:  # noqa: FBT001 - as the use cases return them
+    return answer(INVOICE, invoice, status=201 if is_new else 200, location=f"/invoices/{invoice.number}")
+
+
+def _answer_page(invoice: Invoice, language: str | None, paper: str | None) -> Response:
+    language = language or invoice.language
+    headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
+    return Response(invoice_documents.render_page(invoice, language, paper), headers=headers, mimetype="text/html")
+
+
+@ns.route("/orders/<order_id>/invoices")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class OrderInvoices(StoreResource):
+    """The invoice and the credit notes of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "issue_invoice",
+            {
+                201: Answer("The new invoice or credit note", INVOICE, located=True),
+                200: Answer("The one that was issued before", INVOICE, located=True),
+            },
+            body=INVOICE_NEW,
+            body_is_optional=True,
+            needs=CLERK,
+            refuses=(
+                OrderNotFound,
+                NotFound,
+                OrderStateConflict,
+                InvoiceDetailsMissing,
+                InvoiceExists,
+                UpgradeUnfinished,
+            ),
+            writes=True,
+        ),
+    )
+    def post(self, order_id: UUID, body: dict[str, Any]) -> Response:
+        """Issue the invoice of a sale, or the credit note of a refund.
+
+        It books nothing, and never changes. Each sale or refund has only one until that is cancelled, so
+        the request is safe to repeat.
+        """
+        return _answer_issued(*invoices.issue(order_id, store().timezone, **body))
+
+
+@ns.route("/invoices/<number>/cancellation")
+@ns.doc(params=NUMBER)
+class InvoiceCancellation(StoreResource):
+    """The cancellation of an invoice."""
+
+    @operation(
+        ns,
+        Contract(
+            "cancel_invoice",
+            {
+                201: Answer("The document that cancels it", INVOICE, located=True),
+                200: Answer("The one that has cancelled it before", INVOICE, located=True),
+            },
+            needs=CLERK,
+            refuses=(NotFound, Conflict, UpgradeUnfinished),
+            writes=True,
+        ),
+    )
+    def post(self, number: str) -> Response:
+        """Cancel an invoice by a credit note, or a credit note by an invoice.
+
+        It moves neither money nor stock, and is safe to repeat. Afterwards, the sale or refund can get a new document.
+        The credit notes of an invoice have to be cancelled before it.
+        """
+        return _answer_issued(*invoices.cancel(number, store().timezone))
+
+
+@ns.route("/invoices")
+class Invoices(StoreResource):
+    """All invoices and credit notes."""
+
+    @operation(ns, _reading("list_invoices", {200: Answer("A page", INVOICE_PAGE)}, query=INVOICE_QUERY, refuses=()))
+    def get(self, query: dict[str, Any]) -> Response:
+        """List invoices and credit notes, newest first."""
+        if query["month"] and not re.fullmatch(r"[0-9]{4}-(0[1-9]|1[0-2])", query["month"]):
+            raise field_error("month", "must be a month such as 2026-11")
+        return answer(INVOICE_PAGE, invoices.find_page(**query))
+
+
+@ns.route("/invoices/<number>")
+@ns.doc(params=NUMBER)
+class OneInvoice(StoreResource):
+    """An invoice as data."""
+
+    @operation(ns, _reading("get_invoice", {200: Answer("The invoice or credit note", INVOICE)}))
+    def get(self, number: str) -> Response:
+        """Read an invoice or a credit note."""
+        return answer(INVOICE, invoices.get(number))
+
+
+@ns.route("/invoices/<number>.html")
+@ns.doc(params=NUMBER)
+class PrintedInvoice(StoreResource):
+    """An invoice as a page."""
+
+    @operation(ns, _reading("print_invoice", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
+    def get(self, number: str, query: dict[str, Any]) -> Response:
+        """Show an invoice or a credit note as a page to print."""
+        return _answer_page(invoices.get(number), query["lang"], query["paper"])
+
+
+@ns.route("/invoices/<number>.xml")
+@ns.doc(params=NUMBER)
+class InvoiceXml(StoreResource):
+    """An invoice for other programs."""
+
+    @operation(
+        ns,
+        _reading(
+            "export_invoice", {200: Answer("The file")}, refuses=(NotFound, Conflict), media_type="application/xml"
+        ),
+    )
+    def get(self, number: str) -> Response:
+        """Save an invoice or a credit note as XML by EN 16931, in the syntax CII."""
+        invoice = invoices.get(number)
+        headers = {"Content-Disposition": f'attachment; filename="{invoice.number}.xml"'}
+        return Response(invoice_documents.render_xml(invoice), headers=headers, mimetype="application/xml")
+
+
+@ns.route("/orders/quote.html")
+class PrintedQuote(StoreResource):
+    """A quote as a page."""
+
+    @operation(
+        ns,
+        Contract(
+            "print_quote",
+            {200: Answer("The page")},
+            body=QUOTE_PRINT,
+            needs=CLERK,
+            refuses=(ReferenceInvalid, GiftCardNotFound),
+            media_type="text/html",
+        ),
+    )
+    def post(self, body: dict[str, Any]) -> Response:
+        """Show a basket with today's prices as a page to print. This stores and reserves nothing."""
+        return _answer_page(invoices.quote(read_basket(body)), body.get("lang"), body.get("paper"))

@@ -1,0 +1,1 @@
+"""The endpoints for receipt printers and cash drawers."""

@@ -1,0 +1,127 @@
+"""The fields and queries that transfers and purchase orders share."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from store_manager.controllers.money.money_fields import list_of
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import field_error
+from store_manager.http.fields import CostField, DayField, IdField, TextField, WholeField
+from store_manager.http.operations import Contract
+from store_manager.http.representations import Fields, Input, Representation, shown_fields
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.consignments import MAX_LINES, STATUSES, ConsignmentRow
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.indexes.consignment_listings import OPEN
+from store_manager.services.orders.numbers import read_number
+from store_manager.services.purchasing import queries
+from store_manager.services.purchasing.steps import Item
+
+if TYPE_CHECKING:
+    from store_manager.models.consignments import Consignment
+    from store_manager.services.requests.paging import Page
+
+UNITS = {"minimum": 1, "maximum": MAX_QUANTITY}
+THOUSANDS = {"kg": "g", "l": "ml", "m": "mm"}
+PRODUCT = {
+    "product_id": IdField(description="The product", required=True),
+    "unit": TextField(
+        description="What the item's numbers count, if not pieces; by default the product's `unit`. It must fit that",
+        limits={"enum": [*THOUSANDS.values(), *THOUSANDS]},
+        example="kg",
+    ),
+}
+NOTE = {"note": TextField(description="Any text", limits={"maxLength": 500}, nullable=True, example="Back door")}
+DRAFT_FIELDS = {**NOTE, "expected_on": DayField(description="The day on which the goods should arrive", nullable=True)}
+CLOSING = Input("ConsignmentClosing", NOTE)
+
+FILTERS = {
+    "status": TextField(
+        description="Only those with this status; OPEN is DRAFT or SENT", limits={"enum": [*STATUSES, OPEN]}
+    ),
+    "location": LocationField("Only those that concern this location"),
+    "number": TextField(description="Only the one with this number", limits={"minLength": 1, "maxLength": 100}),
+}
+
+step_contract = partial(Contract, needs=MANAGER, writes=True, if_match=True, keyed=True)
+
+
+def items_field(item: Input, description: str, *, required: bool = True) -> Fields:
+    """Return the list of items in a request."""
+    description += ". The items of one product add up"
+    return {"items": list_of(item, description, required=required, min_items=1, max_items=MAX_LINES)}
+
+
+def read_items(body: dict[str, Any]) -> list[Item]:
+    """Take the items out of a body."""
+    return [Item(**_in_base_unit(item)) for item in body.pop("items", ())]
+
+
+def _in_base_unit(item: dict[str, Any]) -> dict[str, Any]:
+    if item.get("unit") not in THOUSANDS:
+        return item
+    counts = {name: item[name] * 1000 for name in item.keys() & {"quantity", "pack_size", "free", "damaged"}}
+    if counts.get("pack_size", 0) > MAX_QUANTITY:
+        raise field_error("items", f"must have packs of at most {MAX_QUANTITY} units")
+    return item | counts | {"unit": THOUSANDS[item["unit"]]}
+
+
+def goods_fields(name: str, description: str, *, source: str | None = None) -> Fields:
+    """Return the units and the value of one of a line's sums."""
+    source = source or name
+    return {
+        name: WholeField(attribute=f"{source}.units", description=description, required=True, example=4),
+        f"{name}_value": CostField(
+            attribute=f"{source}.value", description="Their value; null if unknown", required=True, nullable=True
+        ),
+    }
+
+
+def line_fields(*more: str) -> Fields:
+    """Return what a line keeps of its product, its quantity, and more of its columns."""
+    return shown_fields(
+        ConsignmentRow, only=("product_id", "sku", "name", "unit", "price_per", "quantity", *more), under="row"
+    )
+
+
+def represent(name: str, id_name: str, own: Fields, line: Fields, step: Fields, item: Fields) -> Representation:
+    """Return the representation of a kind of consignment, with its own fields in each part."""
+    step_item = Representation(
+        f"{name}StepItem", shown_fields(ConsignmentRow, only=("product_id", "quantity", "requested", "value")) | item
+    )
+    of_step = shown_fields(
+        ConsignmentRow, only=("step", "action", "location", "made_at", "made_by", "note"), under="row"
+    )
+    of_step |= step | {"items": list_of(step_item, "What it moved, or declared lost")}
+    shared = (
+        "status",
+        "currency",
+        "expected_on",
+        "note",
+        "created_at",
+        "updated_at",
+        "closed_at",
+        "version",
+        "settled",
+    )
+    fields = {
+        id_name: IdField(attribute="head.consignment_id", description="Its id", required=True),
+        "number": TextField(description="The number by which people name it", example="7KQ4-M2XD", required=True),
+        **own,
+        **shown_fields(ConsignmentRow, only=shared, under="head"),
+        "created_by": shown_fields(ConsignmentRow, only=("made_by",), under="head")["made_by"],
+        "items": list_of(Representation(f"{name}Line", line), "One for each product", attribute="line_list"),
+        "steps": list_of(Representation(f"{name}Step", of_step), "What was done after the draft, oldest first"),
+    }
+    return Representation(name, fields, version="head.version")
+
+
+def find_page(kind: str, query: dict[str, Any]) -> Page[Consignment]:
+    """Return the page that a query with the `FILTERS` asks for."""
+    typed = query.pop("number")
+    number = typed and read_number(typed)
+    if typed and not number:
+        raise field_error("number", "must have eight letters or digits, such as 7KQ4-M2XD")
+    return queries.find_page(kind, number=number, **query)

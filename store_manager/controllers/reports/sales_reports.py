@@ -1,0 +1,422 @@
+"""`/orders/reports`: sales reports. The use cases are in `store_manager.services.reports.sales`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import date, timedelta
+from typing import TYPE_CHECKING, Any
+
+from flask_restx import Namespace
+from flask_restx import fields as restx
+
+from store_manager import clocks
+from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
+from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
+from store_manager.http.access import require_operation
+from store_manager.http.contexts import store
+from store_manager.http.fields import (
+    SEES_COST,
+    CostField,
+    DayField,
+    IdField,
+    MoneyField,
+    TextField,
+    TimeField,
+    WholeField,
+)
+from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
+from store_manager.http.pagination import limit_field
+from store_manager.http.representations import Query, Representation
+from store_manager.models.locations import ALL, MAIN
+from store_manager.services.access.roles import MANAGER
+from store_manager.services.reports import accounting, comparisons, sales
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.requests.paging import Page
+from store_manager.services.shop import locations
+
+if TYPE_CHECKING:
+    from flask import Response
+
+DEFAULT_DAYS = 30
+"""How many days a report covers by default, today included."""
+
+ns = Namespace("reports", path="/orders/reports", description="Sales reports")
+
+_LOCATION = LocationField("The location, whose time zone applies; by default `main`. `all` is the whole chain")
+_DAYS = {
+    "from": DayField(attribute="start", description=f"First day; by default, the report covers {DEFAULT_DAYS} days"),
+    "to": DayField(attribute="end", description="Last day; by default, today"),
+    "location": _LOCATION,
+}
+REPORT_QUERY = Query("ReportQuery", {**_DAYS, **limit_field("entries")})
+DAYS_QUERY = Query("DaysQuery", _DAYS)
+DAY_SALES = Representation(
+    "DaySales",
+    {
+        "day": DayField(description="The day on which the orders were placed", required=True),
+        "orders": WholeField(description="The number of orders", example=3, required=True),
+        "quantity": WholeField(description="Units sold", example=12, required=True),
+        "revenue": MoneyField(description="Total of the orders", example="359.88", required=True),
+    },
+)
+BEST_SELLER = Representation(
+    "BestSeller",
+    {
+        "product_id": IdField(description="The product", required=True),
+        "sku": TextField(description="Its SKU when it was ordered", example="MOUSE-7", required=True),
+        "name": TextField(description="Its name when it was ordered", example="Gamer mouse", required=True),
+        "quantity": WholeField(description="Units sold", example=12, required=True),
+        "revenue": MoneyField(description="Total of the sold units", example="359.88", required=True),
+        "unit": TextField(description="What `quantity` counts; null for pieces", required=True, nullable=True),
+    },
+)
+SPENDER = Representation(
+    "Spender",
+    {
+        "user_id": IdField(description="The user", required=True),
+        "name": TextField(
+            description="The user's name; null after the user was deleted",
+            example="Jane Doe",
+            required=True,
+            nullable=True,
+        ),
+        "orders": WholeField(description="The number of orders", example=3, required=True),
+        "total": MoneyField(description="Total of the orders", example="179.94", required=True),
+    },
+)
+
+TAKINGS = Representation(
+    "Takings",
+    {
+        "day": DayField(attribute="start", description="The day", required=True),
+        "currency": TextField(description="ISO 4217 code of all amounts", example="CAD", required=True),
+        "methods": restx.List(
+            restx.Nested(METHOD_TAKINGS.model),
+            attribute="entries",
+            required=True,
+            description="Each payment method, in alphabetical order",
+        ),
+    },
+    rows=("methods",),
+)
+TAKINGS_QUERY = Query(
+    "TakingsQuery", {"day": DayField(description="The day; by default, today"), "location": _LOCATION}
+)
+
+
+@dataclass(frozen=True)
+class Report:
+    """The entries of a report, with the days that it covers."""
+
+    start: date
+    end: date
+    currency: str
+    entries: Any
+    next: str | None = None
+
+
+def report_of(name: str, collection: str, entry: Representation, order: str = "The highest first") -> Representation:
+    """Return the representation of a report on some days."""
+    entries = restx.List(restx.Nested(entry.model), attribute="entries", required=True, description=order)
+    return Representation(
+        name,
+        {
+            "from": DayField(attribute="start", description="First day", required=True),
+            "to": DayField(attribute="end", description="Last day", required=True),
+            "currency": TextField(description="ISO 4217 code of all amounts", example="CAD", required=True),
+            collection: entries,
+        },
+        rows=(collection,),
+    )
+
+
+BEST_SELLERS = report_of("BestSellers", "best_sellers", BEST_SELLER)
+SALES_BY_DAY = report_of("SalesByDay", "days", DAY_SALES, "Each day with sales, the first one first")
+HIGHEST_SPENDERS = report_of("HighestSpenders", "highest_spenders", SPENDER)
+TAXES = Representation(
+    "TaxReport",
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        **summary_fields("entries."),
+        "untaxed": amount("The sales to which no tax applies, less returns", attribute="entries.untaxed"),
+    },
+    rows=("taxes",),
+)
+JOURNAL_LINE = Representation(
+    "JournalLine",
+    {
+        "date": DayField(attribute="day", description="The local day", required=True),
+        "document": text(
+            "An order's entry, a payout, a closing, a day, or a day's stock", "order/7KQ4-M2XD/1", required=True
+        ),
+        "account": text("The account", "sales", required=True),
+        "account_number": text("Its number in the shop's settings", "4000", required=True, nullable=True),
+        "debit": amount("The debit", example="0.00"),
+        "credit": amount("The credit"),
+        "booked_on": DayField(
+            description="The later day on which an offline sale or a count was booked. A day's whole money has none",
+            required=True,
+            nullable=True,
+        ),
+    },
+)
+JOURNAL = Representation(
+    "Journal",
+    {
+        "lines": list_of(JOURNAL_LINE, "Oldest first", attribute="entries"),
+        "currency": TAXES.model["currency"],
+        "next": text("The `cursor` of the next page; null at the end", "MjAyNi0xMi0yNQ", required=True, nullable=True),
+    },
+    rows=("lines",),
+)
+JOURNAL.last_columns = ("booked_on",)
+_PER = TextField(
+    description=f"Each document (at most {accounting.MAX_DOCUMENTS:,}), or each day (at most {accounting.MAX_DAYS})",
+    limits={"enum": ["document", "day"]},
+    default="document",
+)
+_CURSOR = TextField(
+    description=f"To read more documents in pages: `{accounting.FIRST_PAGE}`, then the `next` value of each page",
+    limits={"minLength": 1, "maxLength": 500},
+)
+INCLUDE = TextField(
+    description=f"`stock` adds a document for each day and location (to the last page). It needs `{SEES_COST}`",
+    limits={"enum": ["stock"]},
+)
+LATE_AFTER = TimeField(
+    description="Only the late bookings that reached the store after this time, such as that of an export"
+)
+JOURNAL_QUERY = Query(
+    "JournalQuery", {**_DAYS, "per": _PER, "cursor": _CURSOR, "include": INCLUDE, "late_after": LATE_AFTER}
+)
+
+_FIGURES = {
+    "orders": DAY_SALES.model["orders"],
+    "quantity": DAY_SALES.model["quantity"],
+    "revenue": amount("After discounts and returns, without taxes"),
+    "margin": CostField(description="The revenue whose cost is known, less that cost", required=True, nullable=True),
+    "takings": amount("What was paid there by any method, less what was paid back"),
+    "taxes": amount("The taxes that were collected there, less those that were paid back"),
+}
+LOCATION_FIGURES = Representation(
+    "LocationFigures",
+    {
+        "location": LocationField("The location; `all` in the total", required=True),
+        "name": text("Its name; null in the total", "North shop", required=True, nullable=True),
+        **_FIGURES,
+    },
+)
+COMPARISON = Representation(
+    "LocationComparison",
+    {
+        **{name: SALES_BY_DAY.model[name] for name in ("from", "to", "currency")},
+        "locations": list_of(LOCATION_FIGURES, "Each location, then their total", attribute="entries"),
+    },
+    rows=("locations",),
+)
+COMPARISON_QUERY = Query("LocationComparisonQuery", {name: _DAYS[name] for name in ("from", "to")})
+
+
+def days_of(query: dict[str, Any]) -> DayRange:
+    """Return the days and the location that a query names, or the default ones. Raises `OperationNotAllowed`."""
+    location = ALL if query["location"] == ALL else locations.resolve(query["location"], allows_closed=True)
+    locations.require_allowed(location)
+    return days_at(location, query)
+
+
+def days_at(location: str, query: dict[str, Any]) -> DayRange:
+    """Return the days that a query names, or the default ones, in a location's time zone."""
+    timezone = locations.timezone_of(MAIN if location == ALL else location, store().timezone)
+    last: date = query["end"] or clocks.day_of(clocks.now(), timezone)
+    first = query["start"] or last - min(timedelta(days=DEFAULT_DAYS - 1), last - date.min)
+    return DayRange(first, last, timezone, location)
+
+
+def includes_stock(query: dict[str, Any]) -> bool:
+    """Tell whether a journal is to include the stock. Raises `OperationNotAllowed` if the caller may not see costs."""
+    if query["include"]:
+        require_operation(SEES_COST)
+    return bool(query["include"])
+
+
+def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
+    """Return the response with the entries of a report."""
+    return answer(representation, Report(days.start, days.end, store().currency, entries, cursor))
+
+
+@ns.route("/sales-by-day")
+class SalesByDayReport(StoreResource):
+    """The sales of each day."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_sales_by_day",
+            {200: Answer("The sales of each day", SALES_BY_DAY)},
+            query=DAYS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the number of orders, the units and the revenue of each day, in the location's time zone.
+
+        Confirmed, paid and fulfilled orders count. Days without any are left out.
+        """
+        days = days_of(query)
+        return answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
+
+
+@ns.route("/locations")
+class LocationsReport(StoreResource):
+    """The locations side by side."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_locations",
+            {200: Answer("The figures of each location", COMPARISON)},
+            query=COMPARISON_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Compare the sales, margins, takings and taxes of the locations.
+
+        Each location counts the days of its own time zone. The last entry is the total of the others. A caller who is
+        limited to locations gets only those.
+        """
+        days = days_at(ALL, query | {"end": query["end"] or comparisons.find_latest_day(store().timezone)})
+        return answer_report(COMPARISON, days, comparisons.compare(days, store().timezone, store().currency))
+
+
+@ns.route("/best-sellers")
+class BestSellersReport(StoreResource):
+    """The best-selling products."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_best_sellers",
+            {200: Answer("The best-selling products", BEST_SELLERS)},
+            query=REPORT_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the products with the most units sold.
+
+        Confirmed, paid and fulfilled orders count.
+        """
+        days = days_of(query)
+        return answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
+
+
+@ns.route("/highest-spenders")
+class HighestSpendersReport(StoreResource):
+    """The users who spent the most."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_highest_spenders",
+            {200: Answer("The users who spent the most", HIGHEST_SPENDERS)},
+            query=REPORT_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the users who spent the most.
+
+        Confirmed, paid and fulfilled orders count.
+        """
+        days = days_of(query)
+        return answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
+
+
+@ns.route("/takings")
+class TakingsReport(StoreResource):
+    """The takings of a day."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_takings",
+            {200: Answer("The takings by payment method", TAKINGS)},
+            query=TAKINGS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show what was paid on a day by each method, such as cash, to compare it with the till.
+
+        Money counts on the day on which it was paid or paid back, also for orders of another day.
+        """
+        days = days_of({**query, "start": None, "end": query["day"]})
+        days = replace(days, start=days.end)
+        return answer_report(TAKINGS, days, accounting.summarise(days).methods)
+
+
+@ns.route("/taxes")
+class TaxReport(StoreResource):
+    """The taxes of a period."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_taxes",
+            {200: Answer("The taxes", TAXES)},
+            query=DAYS_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the taxes that were collected and paid back, by tax and rate.
+
+        A sale counts on the day on which it was fully paid, and a refund on its own day.
+        """
+        days = days_of(query)
+        return answer_report(TAXES, days, accounting.summarise(days))
+
+
+@ns.route("/journal")
+class JournalReport(StoreResource):
+    """The double-entry journal."""
+
+    @operation(
+        ns,
+        Contract(
+            "report_journal",
+            {200: Answer("The journal", JOURNAL)},
+            query=JOURNAL_QUERY,
+            needs=MANAGER,
+            refuses=(ReportNotReady,),
+            reads=READS_REPORT,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """Show the debits and credits of sales, refunds, payouts and closings.
+
+        Each document balances. A journal is never truncated: one that is too long is refused, or read in pages.
+        """
+        days, with_stock, late_after = days_of(query), includes_stock(query), query["late_after"]
+        if query["per"] == "document":
+            page = accounting.journal_per_document(days, query["cursor"], late_after)
+        elif query["cursor"]:
+            raise RequestInvalid("A journal of days has no pages.", [FieldError("cursor", "needs `per=document`")])
+        else:
+            page = Page(accounting.journal_per_day(days, late_after), None)
+        lines = accounting.add_stock(page.items, days, late_after) if with_stock and not page.next else page.items
+        return answer_report(JOURNAL, days, lines, page.next)

@@ -1,0 +1,1 @@
+"""The endpoints that show the cluster's nodes, and the page `/ring`."""

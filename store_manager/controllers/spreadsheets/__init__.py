@@ -1,0 +1,1 @@
+"""The endpoints that read a spreadsheet or an invoice for an import."""

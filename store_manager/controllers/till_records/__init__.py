@@ -1,0 +1,1 @@
+"""The endpoints by which tills bring back their bookings after a restore."""

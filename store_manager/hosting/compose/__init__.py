@@ -1,0 +1,1 @@
+"""The files and the first start of three machines with Docker (`compose/machine/`)."""

@@ -1,0 +1,75 @@
+"""The leader's tasks that need the management interface of its own node. Each runs in a process of its own."""
+
+from __future__ import annotations
+
+import os
+import sys
+from contextlib import closing
+from typing import TYPE_CHECKING, Any
+
+from store_manager import logs
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.hosting.server import main as server
+from store_manager.maintenance.backups import saving
+from store_manager.maintenance.cluster import management, repair_schedule, replication
+from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
+from store_manager.services.indexes import legacy_search
+from store_manager.services.shop import regions, shop
+from store_manager.services.system import upgrades
+from store_manager.services.system.repair_alarms import FULL
+from store_manager.services.upkeep import finishing_upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from multiprocessing.connection import Connection
+
+    from store_manager.maintenance.cluster.repair_schedule import Report
+    from store_manager.settings import Settings
+
+
+def run(task: Callable[..., None], settings: Settings, leader: Connection, *arguments: Any) -> None:
+    """Run a task. The leader gets its progress as numbers, and the reason of a failure as a text."""
+    os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
+    server.follow_parent(settings)
+    logs.configure("CRITICAL", settings.log_format)
+    try:
+        task(saving.with_long_timeouts(settings), leader.send, *arguments)
+    except StoreError as error:
+        leader.send(error.message)
+        sys.exit(1)
+
+
+def remove_nodes(settings: Settings, _report: Report, endpoints: list[str]) -> None:
+    """Remove nodes from the ring. The nodes that stay must have all their rows."""
+    with management.connect([repair_schedule.find_endpoint(settings)]) as (node,):
+        for endpoint in endpoints:
+            node.assassinate(endpoint)
+
+
+def copy(settings: Settings, report: Report) -> None:
+    """Bring every row to the second replica."""
+    repair_schedule.run(settings, [settings.cassandra_keyspace], FULL_OPTIONS, report)
+
+
+def repair_survivors(settings: Settings, report: Report) -> None:
+    """Give the two nodes that are up the same rows."""
+    repair_schedule.run(settings, [settings.cassandra_keyspace], repair_schedule.SURVIVOR_OPTIONS, report)
+
+
+def repair_all(settings: Settings, report: Report) -> None:
+    """Bring every row to all three nodes, also those of Cassandra's own keyspaces, and record the repair."""
+    with closing(connections.connect(settings)) as database:
+        replication.apply(database, replication.plan(database, settings.cassandra_keyspace))
+        repair_schedule.repair(database, settings, FULL, report)
+
+
+def maintain(settings: Settings, report: Report, have_all_upgraded: bool) -> None:  # noqa: FBT001 - `run` passes it on
+    """Finish an upgrade that all machines have passed, and make the repair that is due."""
+    with closing(connections.connect(settings)) as database:
+        if have_all_upgraded and not upgrades.read():
+            legacy_search.catch_up()
+            finishing_upgrades.finish()
+        shop.read()
+        if kind := repair_schedule.find_due(regions.timezone_of(settings)):
+            repair_schedule.repair(database, settings, kind, report)

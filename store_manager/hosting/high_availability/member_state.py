@@ -1,0 +1,171 @@
+"""What a machine keeps on its disk about the shop's machines. It is outside the node's folder, which may be lost."""
+
+from __future__ import annotations
+
+import json
+import os
+import secrets
+import shutil
+import socket
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field
+from ipaddress import IPv4Address
+from typing import TYPE_CHECKING
+
+from store_manager.hosting import private_files
+from store_manager.hosting.errors import DeploymentInvalid
+from store_manager.hosting.high_availability import rosters
+from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
+from store_manager.hosting.network import authorities, interfaces, root_certificate
+from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER
+from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from pathlib import Path
+
+MEMBERSHIP, AUTHORITY, AUTHORITY_KEY = "membership.json", "nodes.crt", "nodes.key"
+MACHINE_KEY, NODE_KEY = "machine.pem", "node.pem"
+SUPERSEDED = "superseded"
+"""This file exists once the machine has found the shop restored elsewhere."""
+
+RESTORED = "restored-at"
+"""The note with the time of the `setup --restore` from which this machine's data come."""
+
+WAS_MEMBER = "was-member"
+"""The note that keeps `run` from starting an empty shop under the name of one that this machine has left."""
+
+
+def path_of(name: str) -> Path:
+    """Return one of these files."""
+    return find_machines_folder() / name
+
+
+@dataclass(frozen=True)
+class Membership:
+    """This machine's part in the shop. Its `address`, and the others' `addresses` by id, are only hints."""
+
+    machine_id: str
+    roster: Roster
+    address: str
+    addresses: dict[str, str] = field(default_factory=dict)
+    node_serial: int | None = None
+    """The serial of the last node that has joined from this machine."""
+    tried_serial: int | None = None
+    """The serial of the last node that has begun to join. Each node gets one attempt."""
+
+    @property
+    def member(self) -> Member | None:
+        """This machine in the roster, unless it was replaced."""
+        return self.roster.find(self.machine_id)
+
+    @property
+    def has_node(self) -> bool:
+        """Whether this machine's node is part of the ring."""
+        return self.member is not None and self.member.serial == self.node_serial
+
+    @property
+    def retirement(self) -> str | None:
+        """Why this machine must never serve the shop again, if so."""
+        again = "Switch it off, or join it again with `store-manager machines invite`."
+        if path_of(SUPERSEDED).exists():
+            return (
+                f"The shop was restored on another machine, so this one has outdated data. {again} If that restore was "
+                f"only a trial, stop the trial's store, delete {path_of(SUPERSEDED)}, and start this store."
+            )
+        return None if self.member else f"This machine was replaced, so it has outdated data. {again}"
+
+    def save(self) -> None:
+        """Write it, so that it survives a power cut. Raises DeploymentInvalid."""
+        private_files.write(path_of(MEMBERSHIP), json.dumps(asdict(self), indent=2))
+
+
+def find() -> Membership | None:
+    """Return this machine's membership, or None if it has neither invited nor joined. Raises DeploymentInvalid."""
+    try:
+        values = json.loads(path_of(MEMBERSHIP).read_bytes())
+        return rosters.parse(Membership, values, roster=Roster.parse(values["roster"]))
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
+        raise DeploymentInvalid(
+            f"{path_of(MEMBERSHIP)} is damaged or can't be read. If two other machines sell, run `store-manager "
+            "reset` here, and replace this machine. Otherwise, delete that file, and follow the restore sheet."
+        ) from error
+
+
+def exists() -> bool:
+    """Tell whether this machine has invited or joined."""
+    return os.path.lexists(path_of(MEMBERSHIP))
+
+
+def is_shared() -> bool:
+    """Tell whether other machines may serve the data of this machine's node."""
+    return (found := find()) is not None and found.roster.is_shared
+
+
+def has_only_node() -> bool:
+    """Tell whether no other machine can have had a node, because those start only when there are three."""
+    found = find()
+    return found is None or (found.has_node and len(found.roster.members) < rosters.COUNT)
+
+
+def introduce() -> tuple[str, str]:
+    """Return a new id for this machine, and its name."""
+    return secrets.token_hex(8), socket.gethostname()
+
+
+def found(address: str) -> None:
+    """Make this machine the first one, with a new authority for the nodes."""
+    first = Member(FIRST, *introduce(), serial=0)
+    save_authority(authorities.create_authority(f"Store Manager nodes {secrets.token_hex(4)}"))
+    Membership(first.machine_id, Roster((first,)), address, node_serial=first.serial).save()
+
+
+def save_authority(authority: authorities.Identity) -> None:
+    """Keep the nodes' authority, and give this machine its certificate."""
+    private_files.write(path_of(AUTHORITY), authority.certificate_pem)
+    private_files.write(path_of(AUTHORITY_KEY), authority.key_pem)
+    private_files.write(path_of(MACHINE_KEY), authorities.issue(authority, IPv4Address(interfaces.LOOPBACK)))
+
+
+def read_authority() -> authorities.Identity:
+    """Return the authority that signs the certificates of machines and nodes. Raises DeploymentInvalid."""
+    try:
+        return root_certificate.parse(path_of(AUTHORITY).read_bytes(), path_of(AUTHORITY_KEY).read_bytes(), "")
+    except (OSError, DeploymentInvalid) as error:
+        raise DeploymentInvalid(
+            f"{path_of(AUTHORITY)} or its key is damaged. Copy both from another machine of the shop."
+        ) from error
+
+
+def certify_node(address: str) -> None:
+    """Give the node a certificate for its present address."""
+    private_files.write(path_of(NODE_KEY), authorities.issue(read_authority(), IPv4Address(address)))
+
+
+def save_connection(addresses: Iterable[str], jmx_port: int) -> None:
+    """Write the settings by which every command in this folder reaches the nodes."""
+    values = {
+        "CASSANDRA_HOSTS": ",".join(dict.fromkeys(addresses)),
+        "CASSANDRA_PORT": CQL_PORT,
+        "CASSANDRA_DATACENTER": DATA_CENTER,
+        "CASSANDRA_REPLICATION_FACTOR": rosters.COUNT,
+        "CASSANDRA_TLS": "true",
+        "CASSANDRA_TLS_CA": f'"{path_of(AUTHORITY)}"',
+        "CASSANDRA_TLS_CERT": f'"{path_of(MACHINE_KEY)}"',
+        "CASSANDRA_JMX_HOSTS": f"{interfaces.LOOPBACK}:{jmx_port}",
+        **dict.fromkeys(("CASSANDRA_TLS_KEY", "CASSANDRA_USERNAME", "CASSANDRA_PASSWORD"), ""),
+    }
+    text = "".join(f"{name}={value}\n" for name, value in values.items())
+    with suppress(OSError):
+        if path_of(CONNECTION_FILE).read_text(encoding="utf-8") == text:
+            return
+    private_files.write(path_of(CONNECTION_FILE), text)
+
+
+def forget() -> None:
+    """Delete the membership with its keys. Do so only after the node's data are gone or set aside."""
+    for name in (CONNECTION_FILE, MEMBERSHIP):  # in this order, a crash leaves nothing that names a missing file
+        path_of(name).unlink(missing_ok=True)
+    shutil.rmtree(find_machines_folder(), ignore_errors=True)

@@ -1,0 +1,199 @@
+"""What `store-manager run` does about a wrong clock, in a shop with one node of its own (ADR 048).
+
+Invariant: the store serves only while no write time, checkpoint or sum is later than the clock.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import gzip
+import os
+import shutil
+import signal
+import time
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import replace
+from datetime import UTC
+from pathlib import Path
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+import click
+
+from store_manager import clocks
+from store_manager.database import connections
+from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, NodeError, translate_file_errors
+from store_manager.hosting.run import local_nodes, timestamp_rewrite
+from store_manager.hosting.system import clock_monitor
+from store_manager.maintenance import clock_reset
+from store_manager.maintenance.backups import saving
+from store_manager.services.events import watermark
+from store_manager.services.system import upgrades
+from store_manager.utils import signals
+from store_manager.utils.clock_records import read_clocks, to_moment
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.hosting.node.clusters import LocalCluster
+    from store_manager.settings import Settings
+
+MAX_WAIT_S = 90
+"""The store waits for a clock that is no further behind, because a copy of its data would take about as long."""
+
+_FORMER = "rewriting/former"
+"""While this folder exists, it has the shop's data, and the node's own folder has only a part of them."""
+
+
+class _ClockWentBack(Exception):
+    """Ends a start, so that the next one heals the store."""
+
+
+@contextmanager
+def watched(settings: Settings, nodes: int) -> Iterator[clock_monitor.Watch | None]:
+    """Watch the clock. Yield None if the shop has other nodes. Raises `AlreadyRunning`."""
+    cluster = _find_cluster() if local_nodes.are_used() and nodes == 1 else None
+    if cluster is None or len(cluster.nodes) > 1:
+        yield None
+        return
+    with ExitStack() as stack:
+        with translate_file_errors(cluster.home):
+            cluster.home.mkdir(parents=True, exist_ok=True)
+            lock = stack.enter_context((cluster.home / ".clock.lock").open("w"))
+        try:  # a rewrite stops the node, so only the lock keeps a second `run` away
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise AlreadyRunning(f"The store in {cluster.directory} is already running; nothing was changed.") from None
+        clock_monitor.await_network_time()
+        watch = clock_monitor.Watch(settings, cluster.directory / "clock")
+        watch.is_new = watch.is_new and not member_state.exists()
+        with watch.following():
+            yield watch
+
+
+def _find_cluster() -> LocalCluster:
+    return local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
+
+
+def run_guarded(watch: clock_monitor.Watch | None, settings: Settings, run_store: Callable[[], None]) -> None:
+    """Run the store, and run it again whenever the clock has gone back. It must call `heal` before it serves."""
+    if watch is None:
+        run_store()
+        return
+    on_interrupt = signal.getsignal(signal.SIGINT)
+    while True:
+        if not member_state.has_only_node():  # a rewrite would not reach the other nodes, so the keeper stops this one
+            run_store()
+            return
+        _catch_up(watch, settings)
+        watch.is_armed, watch.has_stopped_store = True, False
+        try:
+            with signals.exiting():
+                run_store()
+        except _ClockWentBack:
+            continue
+        except SystemExit:
+            if not watch.has_stopped_store:
+                raise
+        finally:
+            watch.is_armed = False
+            signal.signal(signal.SIGINT, on_interrupt)
+        if not watch.has_stopped_store:
+            return
+
+
+def _catch_up(watch: clock_monitor.Watch, settings: Settings) -> None:
+    """Return when no write on the stopped node is later than the clock."""
+    cluster = replace(_find_cluster(), production_jit=False, is_hidden=True)
+    with translate_file_errors(cluster.home):
+        _tidy_up(cluster)
+        while lag_s := watch.measure_lag_s():
+            if lag_s <= MAX_WAIT_S:
+                time.sleep(clock_monitor.POLL_S)
+                continue
+            click.echo("The clock went back, so the store rewrites its data. The tills sell offline.", err=True)
+            with watch.changing() as record:
+                record.set_back_from_s, watch.peak_s = max(record.set_back_from_s, record.written_s), 0
+            try:
+                _rewrite(cluster, saving.with_long_timeouts(local_nodes.point_at(cluster, settings)), record.written_s)
+            finally:
+                _tidy_up(cluster)
+            with watch.changing():
+                record.written_s = watch.peak_s
+                record.repairs_due += 1
+
+
+def _rewrite(cluster: LocalCluster, settings: Settings, latest_s: float) -> None:
+    """Copy the rows to a new node. It has none of the old one's ballots and deletions, which may be in the future.
+
+    The new node is made in the old one's place, because Cassandra's files may name each other by absolute paths.
+    """
+    former = cluster.directory / _FORMER
+    size = sum(one.stat().st_size for one in cluster.node(1).directory.glob("data/*/*/*.db"))
+    if shutil.disk_usage(cluster.directory).free < 2 * size:
+        raise DiskFull(f"The disk of {cluster.home} needs {2 * size // 10**6:,} MB to rewrite the data: make room.")
+    former.parent.mkdir(mode=0o700)
+    path = former.with_name("rows.gz")
+    with _opened(cluster, settings) as database, gzip.open(path, "wt", 1, "utf-8") as file:
+        digest = timestamp_rewrite.save(database, file, latest_s)
+    cluster.check_files(reads_all=True)  # a damaged index could have hidden rows
+    cluster.node(1).directory.rename(former)
+    os.sync()
+    with _opened(cluster, settings) as database, gzip.open(path, "rt", encoding="utf-8") as file:
+        timestamp_rewrite.load(database, file)
+        with Path(os.devnull).open("w") as nowhere:
+            if timestamp_rewrite.save(database, nowhere, latest_s) != digest:
+                raise NodeError("The copy differs from the data, which stay as they were. Check the disk.")
+    os.sync()
+    if any(former.glob("data/*/*/snapshots/*")) or any(former.glob("replaced-*")):
+        kept = former.rename(cluster.directory / f"former-node-{uuid4().hex[:8]}")
+        click.echo(f"The former node has snapshots, so it stays in {kept}.", err=True)
+    else:
+        former.rename(former.with_name("replaced"))
+    os.sync()
+
+
+def _tidy_up(cluster: LocalCluster) -> None:
+    """Put the former node back if a rewrite has not finished, and delete what a rewrite has left."""
+    former, present = cluster.directory / _FORMER, cluster.node(1).directory
+    if former.exists():
+        shutil.rmtree(present, ignore_errors=True)
+        former.rename(present)
+        os.sync()
+    shutil.rmtree(former.parent, ignore_errors=True)
+
+
+@contextmanager
+def _opened(cluster: LocalCluster, settings: Settings) -> Iterator[connections.Database]:
+    cluster.up()
+    try:
+        with closing(connections.open_database(replace(settings, cassandra_port=cluster.node(1).cql_port))) as database:
+            yield database
+    except DRIVER_ERRORS as error:
+        raise NodeError(f"The data were not rewritten, and are as they were: {error}. Try again.") from error
+    finally:
+        cluster.down()
+
+
+def heal(watch: clock_monitor.Watch | None, settings: Settings) -> None:
+    """Reset the derived data if the clock went back. The node runs, and no server does."""
+    if watch is None or not (watch.is_new or watch.record.set_back_from_s):
+        return
+    with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
+        if watch.is_new:  # without a record, the watermark tells when the store ran last
+            last = watermark.find_time() or clocks.now()
+            with watch.changing() as record:
+                watch.is_new, record.seen_s = False, last.replace(tzinfo=UTC).timestamp()
+                record.written_s = max(record.written_s, record.seen_s)
+                record.observe(*read_clocks(), was_off=True)
+                if watch.measure_lag_s():
+                    watch.is_armed = False
+            if not watch.is_armed:
+                raise _ClockWentBack
+        if watch.record.set_back_from_s:
+            upgrades.read()
+            clock_reset.reset_derived_data(database, to_moment(watch.record.set_back_from_s))
+            with watch.changing() as record:
+                record.set_back_from_s = 0

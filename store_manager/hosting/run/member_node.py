@@ -1,0 +1,284 @@
+"""What `store-manager run` does on a machine that has invited or joined: when its node runs, and when it must not."""
+
+from __future__ import annotations
+
+import errno
+import os
+import threading
+import time
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from store_manager.hosting.errors import DeploymentInvalid
+from store_manager.hosting.high_availability import (
+    discovery,
+    heartbeat,
+    join_server,
+    leader,
+    member_alarms,
+    member_state,
+    peer_api,
+    shared_settings,
+)
+from store_manager.hosting.high_availability.cluster_view import advise_replacement
+from store_manager.hosting.high_availability.rosters import FIRST
+from store_manager.hosting.network import mdns
+from store_manager.hosting.node import processes
+from store_manager.hosting.node.errors import (
+    AlreadyRunning,
+    DataDamaged,
+    DiskFull,
+    MachineAlone,
+    MachineStopped,
+    NodeError,
+    StartAgain,
+)
+from store_manager.hosting.node.networked_node import MemberClient, MemberCluster, Place
+from store_manager.hosting.node.supervisor import Supervisor
+from store_manager.hosting.run import data_copies, local_nodes
+from store_manager.hosting.system import version_switch
+from store_manager.services.system import alarms
+from store_manager.settings import SETTINGS, load
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.hosting.high_availability.cluster_view import View
+    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.node.networked_node import MemberNode
+    from store_manager.hosting.system.clock_monitor import Watch
+    from store_manager.settings import Settings
+
+POLL_S = 0.5
+PATIENCE_S = 90.0
+"""How long a machine waits for the others before it tells the owner. They may start a little later."""
+
+
+@contextmanager
+def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Keeper | None]:
+    """Keep in touch with the shop's other machines. Yield None if it has none. Raises DeploymentInvalid."""
+    is_shop = local_nodes.are_used() and nodes == 1
+    if (membership := member_state.find() if is_shop else None) is None:
+        if is_shop and settings.store_address and alarms.read_note(member_state.WAS_MEMBER) is not None:
+            raise DeploymentInvalid(
+                f"This machine has left {settings.store_address}, and has no data. Join it again, or run `make setup`."
+            )
+        with ExitStack() as stack:
+            if is_shop and settings.store_address and alarms.read_note(member_state.RESTORED):
+                stack.enter_context(discovery.Beacon(settings, None).following())
+            yield None
+        return
+    if membership.retirement:
+        raise DeploymentInvalid(membership.retirement)
+    if not settings.store_address:
+        raise DeploymentInvalid(".env has lost the shop's address. Copy .env from another machine of the shop.")
+    shared_settings.require_quorum_levels(settings)
+    keeper = heartbeat.Keeper(settings, membership, watch)
+
+    def drop_outdated_data() -> None:
+        if keeper.membership.retirement:
+            _kill_node()
+            local_nodes.end_store()
+        elif keeper.membership.roster.is_shared:  # a rollback to such a copy would count in a quorum
+            data_copies.remove_dated()
+
+    door = join_server.Admissions(keeper, local_nodes.find_cluster(1).node(1).directory)
+    jobs = drop_outdated_data, member_alarms.Reporter(keeper).report, leader.Leader(keeper).lead
+    try:
+        with peer_api.serving(settings.http_host, door.answer), discovery.Beacon(settings, keeper).following():
+            time.sleep(mdns.ANSWER_TIMEOUT_MS / 1000)  # a restored shop answers the beacon meanwhile
+            with keeper.working(*jobs):
+                yield keeper
+    finally:
+        if keeper.membership.retirement:
+            raise DeploymentInvalid(keeper.membership.retirement)
+
+
+@contextmanager
+def running(keeper: Keeper, settings: Settings) -> Iterator[Settings]:
+    """Start this machine's node when its turn has come, and yield the settings for it as soon as it may serve.
+
+    Raises NodeError when the node fails, or must stop.
+    """
+    view = _await_turn(keeper)
+    try:
+        cluster = _prepare_node(keeper, view)
+        with _guarded(keeper, view.me.serial, cluster.member_node), local_nodes.started(cluster):
+            keeper.node = MemberClient(cluster.node(1))
+            with Supervisor(cluster, 0, local_nodes.say, local_nodes.end_store):
+                _await_data(keeper, view.me.serial)
+                connected = load()
+                names = [one.attribute for one in SETTINGS if one.name.startswith("CASSANDRA_")]
+                watched = settings.disk_alarm_path or str(cluster.directory)
+                yield replace(settings, **{name: getattr(connected, name) for name in names}, disk_alarm_path=watched)
+    except (AlreadyRunning, StartAgain, MachineAlone, MachineStopped):
+        raise
+    except NodeError as error:
+        if not keeper.view().needs_partner:
+            raise
+        keeper.failed_serial = view.me.serial
+        if isinstance(error, DataDamaged):  # its advice is for a shop of one machine
+            raise MachineStopped(f"The data on this disk are damaged. {advise_replacement(view.me)}") from error
+        raise MachineStopped(error.message) from error
+    finally:
+        if keeper.membership.node_serial != view.me.serial:
+            keeper.failed_serial = view.me.serial
+        client, keeper.node = keeper.node, None
+        if client:
+            client.end()
+
+
+def _await_turn(keeper: Keeper) -> View:
+    """Return the view once this machine needs a node, is on a network, and has heard that it is still a member."""
+    end_s = time.monotonic() + PATIENCE_S
+    while True:
+        view = keeper.view()
+        if keeper.membership.retirement:
+            raise DeploymentInvalid(keeper.membership.retirement)
+        if fault := view.find_fault():
+            raise MachineStopped(fault)
+        if (keeper.address and view.others) or not view.needs_partner:
+            if view.needs_node:
+                return view
+            end_s = time.monotonic() + PATIENCE_S
+            alarms.end(keeper.settings, MachineAlone.code, *[MachineStopped.code] * (keeper.failed_serial is None))
+            _save_connection([one.address for one in view.others if one.factor])
+        elif time.monotonic() > end_s:
+            raise _alone_error()
+        time.sleep(POLL_S)
+
+
+def _alone_error() -> MachineAlone:
+    return MachineAlone("This machine reaches no working machine of the shop. Check power, network and clocks.")
+
+
+def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
+    me, roster, local = view.me, view.roster, local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
+    is_new, folder = view.own.node_serial != me.serial, local.node(1).directory
+    if local.process(local.node(1)):
+        raise AlreadyRunning(f"The node in {folder} is already running; nothing was changed.")
+    if is_new:
+        with suppress(OSError):
+            local.node(1).log_path.replace(folder.with_name("former-node.log"))
+        version_switch.remove(folder)  # the node of an earlier attempt would bring deleted rows back
+    elif view.needs_partner and not any(folder.glob("data/*/orders-*")):
+        raise DataDamaged(f"{folder} is empty")
+    elif not view.needs_partner:
+        local_nodes.require_same_shop(keeper.settings, 1)
+    heard = [(view.statuses[one.number].address, one) for one in roster.members if one.number in view.statuses]
+    others = [(address, one) for address, one in heard if one != me and (roster.is_shared or one.number == FIRST)]
+    if is_new and not others:
+        raise StartAgain("The first machine does not answer.")
+    own_address = keeper.address or local.node(1).address  # the only machine sells without a network, too
+    _save_connection([own_address, *(address for address, _ in others)], certifies=True)
+    if is_new:
+        keeper.change(tried_serial=me.serial)
+    place = Place(
+        address=own_address,
+        port=me.port,
+        token=me.token,
+        others=tuple(f"{address}:{one.port}" for address, one in others),
+        authority=member_state.path_of(member_state.AUTHORITY),
+        key=member_state.path_of(member_state.NODE_KEY),
+        is_new=is_new,
+        gets_rows=is_new and roster.is_shared,
+        replaces=roster.replaced if is_new else "",
+    )
+    return MemberCluster(**vars(local), place=place)
+
+
+def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:
+    """Let this folder's commands reach these nodes. With `certifies`, the first is this machine's own."""
+    try:
+        if certifies:
+            member_state.certify_node(addresses[0])
+        if addresses:
+            cluster = local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
+            member_state.save_connection(addresses, cluster.node(1).jmx_port)
+    except DeploymentInvalid as error:
+        is_full = getattr(error.__cause__, "errno", None) == errno.ENOSPC
+        raise (DiskFull if is_full else NodeError)(error.message) from error
+
+
+def _await_data(keeper: Keeper, serial: int) -> None:
+    """Return when this machine's node can answer for the shop: with a second node, or as the only one."""
+    end_s = time.monotonic() + PATIENCE_S
+    while True:
+        view = keeper.view()
+        if view.own.factor:
+            keeper.change(node_serial=serial)
+        if view.roster.is_shared:
+            if view.own.factor == len(view.roster.members) and _count_partners(keeper, view):
+                return
+            if time.monotonic() > end_s:
+                raise _alone_error()
+        elif view.me.number == FIRST and view.own.factor == 1 and not keeper.ring:
+            return
+        else:
+            end_s = time.monotonic() + PATIENCE_S
+        time.sleep(POLL_S)
+
+
+def _count_partners(keeper: Keeper, view: View) -> int:
+    return sum(one.factor > 0 and one.address in keeper.ring for one in view.others)
+
+
+@contextmanager
+def _guarded(keeper: Keeper, serial: int, node: MemberNode) -> Iterator[None]:
+    """Kill the node and end the block as soon as the node must not run. The reason is then raised."""
+    has_ended, reasons = threading.Event(), list[NodeError]()
+    find_reason = _watch(keeper, serial, node)
+
+    def guard() -> None:
+        while not has_ended.wait(POLL_S):
+            if reason := find_reason():
+                reasons.append(reason)
+                _kill_node()
+                local_nodes.end_store()
+                return
+
+    thread = threading.Thread(target=guard, name="guard", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        has_ended.set()
+        thread.join()
+        if reasons:
+            raise reasons[0]
+
+
+def _watch(keeper: Keeper, serial: int, node: MemberNode) -> Callable[[], NodeError | None]:
+    agreed_s = time.monotonic()
+
+    def find_reason() -> NodeError | None:
+        nonlocal agreed_s
+        view = keeper.view()
+        if (
+            not view.own.factor
+            or not view.roster.is_shared
+            or _count_partners(keeper, view) == sum(one.factor > 0 for one in view.others)
+        ):
+            agreed_s = time.monotonic()
+        if view.me.serial != serial:
+            return StartAgain("The copying begins again, so this machine gets a new node.")
+        if keeper.address not in (None, node.address):
+            return StartAgain(f"This machine's address is now {keeper.address}.")
+        if time.monotonic() - agreed_s > 2 * PATIENCE_S:
+            return StartAgain("This machine's node does not know the addresses of the others.")
+        if view.own.node_serial != serial and node.has_failed_to_stream():
+            return NodeError(f"This machine's node could not copy its data. Its log is {node.log_path}")
+        if view.needs_partner and keeper.measure_silence_s() > heartbeat.ALONE_S:
+            return _alone_error()
+        return MachineStopped(fault) if (fault := view.find_fault()) else None
+
+    return find_reason
+
+
+def _kill_node() -> None:
+    cluster = local_nodes.find_cluster(1)
+    if process := cluster.process(node := cluster.node(1)):
+        with suppress(OSError):
+            node.stop_mark_path.touch()
+        processes.kill(process)

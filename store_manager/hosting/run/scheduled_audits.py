@@ -1,0 +1,107 @@
+"""Starts the audits of `store-manager run`, each in a process of low priority whose memory is free again afterwards."""
+
+from __future__ import annotations
+
+import multiprocessing
+import os
+import sys
+import threading
+import time
+from contextlib import closing, contextmanager
+from typing import TYPE_CHECKING
+
+from store_manager import logs
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.hosting.server import main as server
+from store_manager.maintenance import clock_reset
+from store_manager.maintenance.audit import nightly, verdicts
+from store_manager.maintenance.backups import saving
+from store_manager.services.system import alarms
+from store_manager.utils.clock_records import to_moment
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.system.clock_monitor import Watch
+    from store_manager.settings import Settings
+
+RETRY_S = 3600.0
+
+MAX_ATTEMPTS = 3
+"""After this many audits in a row have failed to finish, for example at closing time, the owner is told."""
+
+
+@contextmanager
+def scheduled(settings: Settings, watch: Watch | None = None, keeper: Keeper | None = None) -> Iterator[None]:
+    """Audit a shop of `setup` whenever that is due, and any watched shop after a long pause or a wrong clock.
+
+    Of several machines, only the one that leads audits.
+    """
+    if not (settings.store_address or watch):
+        yield
+        return
+    stopping = threading.Event()
+    thread = threading.Thread(target=_follow, args=(settings, stopping, watch, keeper), name="audits", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopping.set()
+        thread.join()
+
+
+def _follow(
+    settings: Settings, stopping: threading.Event, watch: Watch | None = None, keeper: Keeper | None = None
+) -> None:
+    # A restore or an upgrade may have ended the cause of an alarm.
+    is_wanted = any(alarm.code == "AUDIT_FAILED" for alarm in alarms.list_open(settings))
+    next_s, tried = 0.0, 0
+    # After a start, recovery first finishes what the stop has interrupted.
+    while not stopping.wait(settings.order_pending_limit_s + 3 * settings.recovery_interval_s):
+        repairs, spans = (watch.record.repairs_due, list(watch.record.wrong_spans)) if watch else (0, [])
+        is_due = is_wanted or (settings.store_address and nightly.is_due())
+        if keeper and not (is_wanted or keeper.view().audits):
+            next_s = time.monotonic() + RETRY_S  # so no audit begins at the moment when another machine fails
+        if repairs > tried or (is_due and time.monotonic() >= next_s):
+            attempts = alarms.read_note(verdicts.ATTEMPTS) or ""
+            if len(attempts) >= MAX_ATTEMPTS:
+                alarms.begin(settings, "AUDIT_UNFINISHED", "The store was stopped meanwhile, or its log has an error.")
+            alarms.write_note(verdicts.ATTEMPTS, f"{attempts}|")
+            is_wanted = not _await_audit(settings, stopping, spans)
+            next_s, tried = time.monotonic() + RETRY_S, repairs if is_wanted else 0
+            if watch and not is_wanted:
+                with watch.changing() as record:
+                    record.repairs_due -= repairs
+                    del record.wrong_spans[: len(spans)]
+
+
+def _await_audit(settings: Settings, stopping: threading.Event, spans: list[tuple[float, float]]) -> bool:
+    """Run an audit, flag the sales of these times, and tell whether that has finished."""
+    child = multiprocessing.get_context("spawn").Process(target=_audit, args=(settings, spans), name="audit")
+    try:
+        child.start()
+    except OSError as error:
+        sys.stderr.write(f"The audit did not start: {error}\n")
+        return False
+    while child.is_alive():
+        if stopping.wait(1):
+            child.kill()
+            child.join()
+    return child.exitcode == 0
+
+
+def _audit(settings: Settings, spans: list[tuple[float, float]]) -> None:
+    os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
+    os.nice(10)
+    server.follow_parent(settings)
+    logs.configure("ERROR", settings.log_format)
+    try:
+        with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
+            database.prepare()
+            nightly.run(settings)
+            for first_s, last_s in spans:
+                clock_reset.flag_sales(to_moment(first_s), to_moment(last_s))
+    except StoreError as error:
+        sys.exit(f"The audit did not finish: {error.message}")

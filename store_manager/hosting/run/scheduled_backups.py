@@ -1,0 +1,140 @@
+"""The backups that `store-manager run` makes by itself: one before an upgrade, and those of BACKUP_TO."""
+
+from __future__ import annotations
+
+import threading
+from contextlib import closing, contextmanager, suppress
+from dataclasses import replace
+from datetime import timedelta
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.run import data_copies, local_nodes
+from store_manager.hosting.system import backup_identity
+from store_manager.maintenance.backups import disk_marker, saving
+from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFailed
+from store_manager.maintenance.backups.generations import Retention
+from store_manager.maintenance.backups.schedules import CHECK_EVERY_S, DURATIONS_PER_INTERVAL, Schedule
+from store_manager.maintenance.backups.targets import Target
+from store_manager.models import MODELS
+from store_manager.schema import comparisons, migrations, own_tables
+from store_manager.services.system import alarms, backup_records, upgrades
+from store_manager.utils.progress import showing_rows
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.database.connections import Database
+    from store_manager.settings import Settings
+
+BEFORE_UPGRADES = Retention(5, thins=True)
+"""The first of a day stays, so an upgrade that fails again and again does not push out the untouched data."""
+
+STOP_TIMEOUT_S = 5.0
+
+MAX_FAILURES = 3
+"""After this many failures in a row, the owner is told. Fewer may be a short cut of the network."""
+
+
+class _StoreEnds(Exception):
+    """Interrupts a backup, which then removes its partial file."""
+
+
+def find_target(settings: Settings) -> Target | None:
+    """Return where the scheduled backups go, if anywhere. Raises `SettingError`."""
+    if not settings.backup_to:
+        return None
+    target = Target.at(settings.backup_to, settings, Retention(settings.backup_keep, thins=True), is_folder=True)
+    return backup_identity.attach(target, settings)
+
+
+def save_before_upgrade(settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
+    """Back up a store whose tables or rows this start will change. It goes to this machine, so no network is needed."""
+    with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
+        if own_tables.is_keyspace_empty(database):
+            return
+        if not saving.is_possible(database):
+            click.echo("This store is too old for a backup, so it is upgraded without one.", err=True)
+        elif _needs_upgrade(database, settings, confirmed):
+            click.echo(f"The store was backed up before its upgrade: {_save_here(database, settings)}", err=True)
+
+
+def _needs_upgrade(database: Database, settings: Settings, confirmed: tuple[str, ...]) -> bool:
+    pending = migrations.find_pending(database, settings, confirmed=confirmed)
+    if pending or comparisons.plan(database, settings, MODELS).runnable:
+        return True
+    return local_nodes.are_all() and not upgrades.read()
+
+
+def _save_here(database: Database, settings: Settings) -> str:
+    folder = local_nodes.find_home() / "before-upgrade"
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        target = Target.at(str(folder), settings, BEFORE_UPGRADES, is_recorded=False)
+        with showing_rows() as report:
+            return saving.save(database, target, on_progress=report).address
+    except (StoreError, OSError) as error:
+        raise BackupFailed(
+            f"The store was not upgraded, because its backup failed: {error}. To upgrade without a backup, start it "
+            "once with `store-manager run --no-upgrade-backup`"
+        ) from error
+
+
+@contextmanager
+def scheduled(settings: Settings, target: Target | None) -> Iterator[None]:
+    """Back up into the target every BACKUP_EVERY_HOURS, while the store runs."""
+    if target is None:
+        alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED", "BACKUP_DAMAGED")
+        yield
+        return
+    schedule = Schedule(saving.with_long_timeouts(settings), target, timedelta(hours=settings.backup_every_hours))
+    stopping = threading.Event()
+    thread = threading.Thread(target=_follow, args=(schedule, stopping), name="backups", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopping.set()
+        thread.join(STOP_TIMEOUT_S)
+
+
+def _follow(schedule: Schedule, stopping: threading.Event) -> None:
+    def end_if_stopping(_step: str, _rows: int) -> None:
+        if stopping.is_set():
+            raise _StoreEnds
+
+    settings, failures = schedule.settings, 0
+    while not stopping.is_set():
+        awaits_disk = any(alarm.code == "BACKUP_DISK_MISSING" for alarm in alarms.list_open(settings))
+        try:
+            with suppress(_StoreEnds):
+                if _is_left_to_others(schedule):
+                    alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED")
+                elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
+                    end_if_stopping
+                ):
+                    failures = 0
+                    if not alarms.list_open(settings):
+                        data_copies.remove_expired()
+        except Exception as error:  # noqa: BLE001 - whatever failed, the next backup must be tried
+            click.echo(f"The backup failed, and is tried again in {CHECK_EVERY_S} s: {error}", err=True)
+            if isinstance(error, BackupDiskMissing):
+                alarms.begin(settings, "BACKUP_DISK_MISSING", error.message)
+            elif (failures := failures + 1) >= MAX_FAILURES:
+                alarms.begin(settings, "BACKUP_FAILED", str(error))
+                alarms.end(settings, "BACKUP_DISK_MISSING")
+        stopping.wait(CHECK_EVERY_S)
+
+
+def _is_left_to_others(schedule: Schedule) -> bool:
+    """Tell whether the backups' disk is not at this machine, while another machine of the shop keeps them on time."""
+    if not member_state.is_shared() or disk_marker.is_at_hand(schedule.target.place):
+        return False
+    with closing(connections.connect(schedule.settings)):
+        age_s = backup_records.find_age_s()
+        late_s = max(schedule.interval, DURATIONS_PER_INTERVAL * backup_records.find_duration()).total_seconds()
+    return age_s is not None and age_s < late_s + MAX_FAILURES * CHECK_EVERY_S

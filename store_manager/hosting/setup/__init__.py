@@ -1,0 +1,1 @@
+"""`store-manager setup`: makes a machine a shop's server. It begins in `wizard`."""

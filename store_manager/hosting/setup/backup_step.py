@@ -1,0 +1,140 @@
+"""The part of `store-manager setup` that chooses where backups go, tries that, and hands over the sheet."""
+
+from __future__ import annotations
+
+import io
+import secrets
+import time
+from contextlib import closing
+from dataclasses import dataclass
+from datetime import timedelta
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager import clocks
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.hosting.run import local_nodes, scheduled_backups
+from store_manager.hosting.system import env_edits, restore_sheet
+from store_manager.maintenance.backups import disk_marker, files, generations, saving, storages
+from store_manager.maintenance.backups.errors import BackupFailed
+from store_manager.services.system import backup_records
+from store_manager.utils.progress import showing_rows
+
+if TYPE_CHECKING:
+    from datetime import datetime
+
+    from store_manager.settings import Settings
+    from store_manager.utils.prompts import Questions
+
+SCHEDULE_TIMEOUT_S = 120.0
+POLL_S = 0.5
+
+
+@dataclass(frozen=True)
+class Choice:
+    """The settings of new backups, and their secret key. If one `is_due`, the store makes it when it starts."""
+
+    values: dict[str, str]
+    secret_key: str
+    is_due: bool
+    made_at: datetime
+
+
+def choose(questions: Questions, settings: Settings, given: str | None, *, needs_sheet: bool) -> Choice | None:
+    """Return a place that has taken a file, or None if the backups stay as they are. It saves no setting."""
+    present = settings.backup_to
+    is_settled = given is None and present and settings.backup_public_keys and not needs_sheet
+    if is_settled and not questions.confirm(f"Backups go to {present}. Change that, or the sheet?", default=False):
+        return None
+    while True:
+        question = "Where do backups go? A folder on another disk, s3://BUCKET/FOLDER, or none"
+        address = (given or questions.text(question, present or "none")).strip()
+        if address.lower() in ("", "none", "no", "n"):
+            if present:
+                click.echo(f"Backups still go to {present}. To end them, remove BACKUP_TO from .env.")
+            else:
+                click.echo("Without backups, a fire, a theft or a dead disk costs all products, sales and gift cards.")
+            return None
+        try:
+            return _try_place(settings, ask_for_place(questions, settings, address))
+        except StoreError as error:
+            if not questions.is_asking:
+                raise
+            click.echo(error.message)
+            given = None
+
+
+def ask_for_place(questions: Questions, settings: Settings, address: str) -> dict[str, str]:
+    """Return the settings that reach a folder or a bucket."""
+    if not storages.is_remote(address):
+        return {"BACKUP_TO": str(Path(address).expanduser().absolute())}
+
+    def ask(name: str, label: str) -> str:
+        def check(typed: str) -> str:
+            env_edits.preview(settings, {name: typed})
+            return typed
+
+        return questions.text(label, getattr(settings, name.lower()) or None, check, secret="SECRET" in name)
+
+    values = {"BACKUP_TO": address} | {name: ask(name, label) for name, label in restore_sheet.BUCKET_QUESTIONS.items()}
+    if settings.backup_s3_tls_ca:
+        values["BACKUP_S3_TLS_CA"] = settings.backup_s3_tls_ca
+    return values
+
+
+def _try_place(before: Settings, values: dict[str, str]) -> Choice:
+    settings = env_edits.preview(before, values)
+    place, keyspace = storages.open_place(settings.backup_to, settings), settings.cassandra_keyspace
+    present = place.list_names()
+    if generations.select(present, keyspace) and local_nodes.are_used() and not local_nodes.list_shops():
+        raise BackupFailed(
+            f"{place} has the backups of a shop. To bring it back, use `setup --restore {place}`. For a new shop, "
+            "choose another folder"
+        )
+    probe = f".{keyspace}-{secrets.token_hex(4)}{files.PARTIAL}"
+    place.put(probe, io.BytesIO(b"Store Manager"))
+    place.delete(probe)
+    if isinstance(place, storages.Folder):
+        disk_marker.accept(place, click.echo)
+    secret, public = restore_sheet.provide_key()
+    values["BACKUP_PUBLIC_KEYS"] = ",".join(dict.fromkeys([*before.backup_public_keys, public]))
+    is_due = generations.is_due(present, keyspace, timedelta(hours=settings.backup_every_hours))
+    return Choice(values, secret, is_due, clocks.now())
+
+
+def try_backup(settings: Settings, choice: Choice) -> bool:
+    """See that the running store has a backup with the new key, and tell whether it has."""
+
+    def is_made() -> bool:
+        began_at = backup_records.find_time()
+        return began_at is not None and began_at >= choice.made_at
+
+    deadline_s = time.monotonic() + (SCHEDULE_TIMEOUT_S if choice.is_due else 0)
+    try:
+        with closing(connections.connect(saving.with_long_timeouts(settings))) as database, showing_rows() as report:
+            report("the first backup", 0)
+            while not (is_made() or backup_records.find_file_and_failure()[1]) and time.monotonic() < deadline_s:
+                time.sleep(POLL_S)
+            if not is_made() and (target := scheduled_backups.find_target(settings)):
+                saving.save(database, target, on_progress=report)
+            address = backup_records.find_file_and_failure()[0]
+    except StoreError as error:
+        click.echo(f"Warning: the backup failed. {error.message}. Correct that, then run the setup again.", err=True)
+        return False
+    click.echo(f"A backup was made, encrypted and read back: {address}")
+    return True
+
+
+def hand_over_sheet(questions: Questions) -> None:
+    """Delete the sheet, if it is here and its owner has a copy."""
+    if not restore_sheet.PATH.exists():
+        return
+    click.echo(f"Print or copy {restore_sheet.PATH.absolute()}, and keep it away from the shop. A restore needs it.")
+    if questions.confirm("Do you have your copy? The file is then deleted", default=False):
+        restore_sheet.PATH.unlink(missing_ok=True)
+        click.echo("The sheet is deleted. The backup's secret key is no longer on this machine.")
+    else:
+        click.echo("The sheet stays, with the backup's secret key. When you have a copy, run the setup again.")

@@ -1,0 +1,240 @@
+"""`store-manager setup`: the steps from a bare machine to a store that the shop's tablets can use."""
+
+from __future__ import annotations
+
+import os
+import sys
+from pathlib import Path
+
+import click
+
+from store_manager import clocks, logs
+from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.network import (
+    host_names,
+    interfaces,
+    mdns,
+    owner_links,
+    ports,
+    presence,
+    qr_codes,
+    shop_certificates,
+)
+from store_manager.hosting.node import parent_watch
+from store_manager.hosting.run import local_nodes, startup
+from store_manager.hosting.setup import backup_step, invitations, launcher, restore_step
+from store_manager.hosting.system import env_edits, restore_sheet, systemd
+from store_manager.services.system import alarms
+from store_manager.settings import Settings, format_value, load
+from store_manager.settings.declarations import is_loopback
+from store_manager.settings.env_files import EnvFile
+from store_manager.settings.names import NAMES
+from store_manager.settings.printers import parse_printers
+from store_manager.utils.prompts import Questions
+
+ENV = Path(".env")
+
+
+def setup(
+    *,
+    name: str | None,
+    address: str | None,
+    nodes: int | None,
+    autostart: bool,
+    yes: bool,
+    backup_to: str | None,
+    source: str | None,
+    code: str | None,
+    key: Path | None,
+    confirm: tuple[str, ...],
+    skip: tuple[str, ...],
+    keep_keys: bool,
+) -> None:
+    """Carry out `store-manager setup`."""
+    _require_owner_on_linux()
+    if source is not None and not source.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not source and (key or confirm or skip or keep_keys):
+        raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
+    if code is not None and any(one is not None for one in (name, address, nodes, backup_to, source)):
+        raise click.UsageError("With --join, the shop brings its own name, address, nodes and backups.")
+    parent_watch.hang_up_with_terminal()
+    logs.configure("ERROR", "console")
+    questions, nodes, before = Questions(is_asking=not yes), local_nodes.choose_nodes(nodes), load()
+    presence.require_no_other_https(before)
+    is_running = launcher.Store(nodes).is_running()
+    if code is not None:
+        invitations.join(code, before, is_running=is_running)
+        invitations.start(autostart=autostart)
+        return
+    if source:
+        with restore_step.opening(questions, before, source.strip(), key) as found:
+            restore_step.confirm_replacement(questions, found, nodes, is_running=is_running)
+            settings = _take_over(questions, before, found, nodes, name, address)
+            with local_nodes.running(settings, nodes) as own:
+                startup.restore_shop(own, nodes, found.backup, confirm, skip, keep_keys=keep_keys)
+        alarms.write_note(member_state.RESTORED, clocks.now().isoformat())
+        has_backups = found.shop is not None and bool(settings.backup_to)
+        before, values, is_running = settings, {}, False
+    else:
+        if not before.store_address:
+            _confirm_move(questions, before, is_running=is_running)
+        values = _choose_network(before, is_running=is_running)
+        values |= _keep_name(before, name, address) or _choose_address(questions, before, values, name, address)
+        values["PRINTERS"] = _ask_for_printers(questions, before)
+        has_backups = False
+    choice = None
+    if backup_to or not has_backups:
+        choice = backup_step.choose(questions, before, backup_to, needs_sheet=not before.store_address)
+    if choice:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
+        values |= choice.values
+        restore_sheet.write(env_edits.preview(before, values), choice.secret_key)
+    settings = _save(before, values) if values else before
+    if autostart or launcher.Store(nodes).is_up_to_date():
+        _start(questions, settings, nodes, choice)
+    else:
+        backup_step.hand_over_sheet(questions)
+        verb = "Restart the store to use it" if is_running else "`make run` or `store-manager run` starts the store"
+        click.echo(f"The shop is set up. {verb}{', which then makes a backup' if choice and choice.is_due else ''}.")
+
+
+def _require_owner_on_linux() -> None:
+    if sys.platform != "linux":
+        raise click.ClickException("A shop's server needs Linux. To try the store here, use `make run`.")
+    if os.geteuid() == 0 and os.environ.get("SUDO_USER", "root") != "root":
+        raise click.UsageError("Run it without sudo, so that the shop's files are yours. It uses sudo by itself.")
+
+
+def _start(questions: Questions, settings: Settings, nodes: int, choice: backup_step.Choice | None) -> None:
+    with launcher.started(nodes) as store:
+        if choice is None or backup_step.try_backup(store.settings, choice):
+            backup_step.hand_over_sheet(questions)
+        if presence.is_ready(settings):  # else this machine still waits for the shop's data
+            qr_codes.show(settings, owner_links.create(store.settings), may_pause=questions.is_asking)
+
+
+def _take_over(
+    questions: Questions, before: Settings, found: restore_step.Found, nodes: int, name: str | None, fixed: str | None
+) -> Settings:
+    """Give this machine the address, the port and the root of a backup's shop. Nothing is written before all checks."""
+    values = found.values | (found.shop.values if found.shop else {})
+    if found.shop:
+        address = values["STORE_ADDRESS"]
+        if name is not None or fixed is not None:
+            raise click.UsageError(f"The shop comes back as {address}, which its tills need. Give no name or address.")
+        if not host_names.is_announced(address):
+            host_names.read_fixed_address(address)
+        shop = env_edits.preview(before, values)
+        values |= _choose_network(shop, is_running=False) | _choose_certificates(before)
+        mdns.require_free(env_edits.preview(before, values))
+        shop_certificates.save_root(env_edits.preview(before, values), found.shop.root)
+        click.echo("The shop has its name and its certificate back. Its devices need only the second code.")
+    else:
+        click.echo("This backup has no name or certificate. Tills bring their sales only to the address that they had.")
+        values |= _choose_network(before, is_running=False)
+        values |= _choose_address(questions, before, values, name, fixed)
+        if not before.backup_public_keys:  # the questions about backups follow the restore
+            values.pop("BACKUP_TO", None)
+    restore_step.set_aside(nodes)
+    return _save(load(), values)  # without the connection to the former nodes
+
+
+def _confirm_move(questions: Questions, before: Settings, *, is_running: bool) -> None:
+    """Warn the owner of a shop that `run` began: a browser keeps what it stores apart for each address."""
+    if is_running and not systemd.is_active_for(Path.cwd()):
+        raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then run the setup again.")
+    if local_nodes.list_shops():
+        click.echo(
+            f"The shop here keeps its data and keys, but leaves {before.http_url}/. Sales that still wait in a "
+            "browser at that address would stay there."
+        )
+        if not questions.confirm("Have all tills sent their sales?", default=True):
+            raise click.Abort
+
+
+def _choose_network(before: Settings, *, is_running: bool) -> dict[str, str]:
+    host = interfaces.EVERY_ADDRESS if is_loopback(before.http_host) else before.http_host
+    values = {
+        "HTTP_HOST": host,
+        "HTTP_PORT": str(before.http_port if is_running else ports.choose(before, host)),
+    }
+    return values | _choose_certificates(before)
+
+
+def _choose_certificates(before: Settings) -> dict[str, str]:
+    is_open = not before.store_address and before.store_certificates == Settings().store_certificates
+    return {"STORE_CERTIFICATES": str(local_nodes.find_home() / "certificates")} if is_open else {}
+
+
+def _keep_name(before: Settings, name: str | None, fixed: str | None) -> dict[str, str]:
+    """Return the name, if this machine shares it with others."""
+    present = before.store_address
+    if not (present and member_state.exists()):
+        return {}
+    if fixed is not None or (name is not None and host_names.to_address(name) != present):
+        raise click.UsageError(f"The shop's machines share the name {present}, so it can't change on one of them.")
+    return {"STORE_ADDRESS": present}
+
+
+def _choose_address(
+    questions: Questions, before: Settings, values: dict[str, str], name: str | None, fixed: str | None
+) -> dict[str, str]:
+    def require_free(address: str) -> str:
+        mdns.require_free(env_edits.preview(before, values | {"STORE_ADDRESS": address}))
+        return address
+
+    def check_name(typed: str) -> str:
+        require_free(host_names.to_address(typed))
+        return typed
+
+    present = before.store_address
+    if fixed is not None:
+        address = require_free(host_names.read_fixed_address(fixed))
+        if name is not None:
+            click.echo("With --address, the store announces no name.")
+    elif name is not None:
+        address = require_free(host_names.to_address(name))
+    elif present:
+        address = require_free(present)
+    elif questions.is_asking:
+        address = host_names.to_address(name := questions.text("The shop's name", parse=check_name))
+    else:
+        raise click.UsageError("A new shop needs --name.")
+    if present and address != present:
+        click.echo(
+            f"The store would move from {present} to {address}. Each device then needs a new certificate and a new "
+            "enrolment, and can't send the sales that it still holds."
+        )
+        if questions.is_asking and not questions.confirm("Move it?", default=False):
+            raise click.Abort
+    return {"STORE_ADDRESS": address} | ({"STORE_NAME": " ".join(name.split())} if name else {})
+
+
+def _ask_for_printers(questions: Questions, before: Settings) -> str:
+    def read(typed: str) -> str:
+        if typed.lower() in ("", "none", "no", "n"):
+            return ""
+        return ",".join(f"{name}={address}" for name, address in parse_printers(typed).items())
+
+    question = "Receipt printers on the network, such as 192.168.1.30"
+    return questions.text(question, format_value(before.printers) or "none", read)
+
+
+def _save(before: Settings, values: dict[str, str]) -> Settings:
+    """Write the root before `.env`: until that names the address, the store starts as before."""
+    settings = env_edits.preview(before, values)
+    is_new = not shop_certificates.has_root(settings)
+    shop_certificates.provide_root(settings)
+    shop_certificates.renew(settings)
+    if env_edits.update(ENV, values) and member_state.exists():
+        click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
+    alarms.write_note(member_state.WAS_MEMBER, None)
+    click.echo(f"The store's address is {settings.store_url}/")
+    if is_new and settings.store_address == before.store_address:
+        click.echo("The shop's root certificate was missing. Each device has to install the new one.")
+    if is_loopback(settings.store_address):
+        click.echo("Only this machine reaches that address.")
+    written = EnvFile(ENV).data
+    if exported := sorted(name for name in NAMES if os.environ.get(name, "") not in ("", written.get(name))):
+        click.echo(f"These settings of this terminal overrule .env, but not at boot: {', '.join(exported)}", err=True)
+    return settings

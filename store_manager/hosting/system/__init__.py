@@ -1,0 +1,1 @@
+"""This machine's clock, systemd unit and files."""

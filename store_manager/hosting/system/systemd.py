@@ -1,0 +1,134 @@
+"""The systemd unit that starts `store-manager run` with the machine: its text, and its installation."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from store_manager.hosting.errors import DeploymentInvalid
+
+UNITS = Path("/etc/systemd/system")
+NAME = "store-manager.service"
+FIRST_LINE = "# Written by `store-manager autostart`.\n"
+
+NO_LINK = "LAB_NO_LINK"
+"""With this variable, `run` prints no owner's link. Under the unit, the link would stay in the journal."""
+
+_UNIT = """\
+[Unit]
+Description=Store Manager
+Wants=network-online.target
+After=network-online.target time-sync.target
+RequiresMountsFor={mounts}
+StartLimitIntervalSec=0
+
+[Service]
+User={user}
+WorkingDirectory={folder}
+Environment={environment}
+ExecStart={command}
+Restart=always
+RestartSec=15
+SuccessExitStatus=143
+# The store stops its nodes after its last request, and restarts a node that the kernel has killed.
+KillMode=mixed
+OOMPolicy=continue
+LimitNOFILE=100000
+AmbientCapabilities=CAP_NET_BIND_SERVICE
+NoNewPrivileges=yes
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+def find_program() -> str:
+    """Return the path of this installation's `store-manager`."""
+    return shutil.which("store-manager", path=Path(sys.executable).parent) or str(Path(sys.argv[0]).absolute())
+
+
+def describe(folder: Path, home: Path, nodes: int) -> str:
+    """Return the unit for the shop of a folder, as the user who owns its data. Raises DeploymentInvalid."""
+    program = find_program()
+    if not f"{folder}{home}{program}".replace("\N{NO-BREAK SPACE}", " ").isprintable():
+        raise DeploymentInvalid("systemd takes no path with a control character. Rename the folder")
+    # systemd refuses a program whose path has quotes or a backslash, but it takes such an argument.
+    is_plain = not set(program) & set("'\"\\$")
+    start = _quote(program) if is_plain else f"/usr/bin/env {_quote(program.replace('$', '$$'))}"
+    chosen = {name: os.environ[name] for name in ("LAB_NETWORK", "LAB_CASSANDRA") if os.environ.get(name)}
+    environment = {"LAB_HOME": home, **chosen, NO_LINK: 1}
+    return FIRST_LINE + _UNIT.format(
+        mounts=f"{_quote(str(folder))} {_quote(str(home))}",
+        user=(home if home.exists() else folder).stat().st_uid,
+        folder=str(folder).replace("%", "%%") + "/",  # systemd would drop a space at the end
+        environment=" ".join(_quote(f"{name}={value}") for name, value in environment.items()),
+        command=f"{start} run --nodes {nodes}",
+    )
+
+
+def _quote(text: str) -> str:
+    escaped = text.replace("\\", "\\\\").replace('"', '\\"').replace("%", "%%")
+    return f'"{escaped}"'
+
+
+def is_active_for(folder: Path) -> bool:
+    """Tell whether the unit runs the shop of this folder now."""
+    return _find_folder() == folder and _ask("is-active", "--quiet", NAME)
+
+
+def install(unit: str, folder: Path) -> None:
+    """Install and enable the unit, and start it again. Raises DeploymentInvalid with the reason why it can't."""
+    if not _ask("show", "--property=Version"):
+        raise DeploymentInvalid("this machine does not run systemd")
+    present, other = _read_installed(), _find_folder()
+    if present and not present.startswith(FIRST_LINE):
+        raise DeploymentInvalid(f"{UNITS / NAME} exists, and was not written by this program")
+    if other and other != folder and os.path.lexists(other):
+        raise DeploymentInvalid(f"{UNITS / NAME} starts the shop in {other}")
+    if present != unit:
+        with tempfile.NamedTemporaryFile("wb", buffering=0) as file:
+            file.write(unit.encode())
+            _administer("install", "--mode=644", file.name, str(UNITS / NAME))
+    _administer("systemctl", "daemon-reload")
+    _administer("systemctl", "enable", "--quiet", NAME)
+    _administer("systemctl", "restart", NAME)
+
+
+def stop(folder: Path) -> None:
+    """Stop the unit if it is that of this folder, also between two of its starts. Raises DeploymentInvalid."""
+    if _find_folder() == folder and _ask("show", "--property=Version"):
+        _administer("systemctl", "stop", NAME)
+
+
+def _read_installed() -> str:
+    try:
+        return (UNITS / NAME).read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return ""
+
+
+def _find_folder() -> Path | None:
+    """Return the working directory of the installed unit."""
+    line = _read_installed().partition("\nWorkingDirectory=")[2].partition("\n")[0]
+    return Path(line.replace("%%", "%")) if line else None
+
+
+def _ask(*arguments: str) -> bool:
+    program = shutil.which("systemctl")
+    return bool(program and subprocess.run([program, *arguments], capture_output=True, check=False).returncode == 0)  # noqa: S603
+
+
+def _administer(*command: str) -> None:
+    """Run a command as root. sudo asks for the password on the terminal."""
+    if os.geteuid() != 0:
+        command = ("sudo", "--prompt=To start the store with this machine, type the password of %p: ", *command)
+    try:
+        subprocess.run(command, check=True)  # noqa: S603 - no shell, and no word of the user's
+    except FileNotFoundError as error:
+        raise DeploymentInvalid(f"this machine has no {command[0]}") from error
+    except subprocess.CalledProcessError as error:
+        raise DeploymentInvalid(f"{command[0]} has failed (see above)") from error

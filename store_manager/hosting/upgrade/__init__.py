@@ -1,0 +1,1 @@
+"""`store-manager upgrade`: switches a checkout to a new version. It begins in `self_upgrade`."""

@@ -1,0 +1,114 @@
+"""What `store-manager upgrade` asks of another version: `python -m store_manager.cli.upgrade_checks download|check`.
+
+Older versions call this, so its name, its arguments and the lines of the file `findings` must stay as they are.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+import sys
+import time
+from contextlib import closing
+from dataclasses import replace
+from datetime import timedelta
+from multiprocessing.pool import ThreadPool
+from pathlib import Path
+from uuid import uuid4
+
+import requests
+
+from store_manager import logs, readiness
+from store_manager.database import connections
+from store_manager.errors import StoreError
+from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
+from store_manager.hosting.node import jars, parent_watch
+from store_manager.hosting.run import local_nodes, scheduled_backups, startup
+from store_manager.hosting.server import main as server
+from store_manager.hosting.upgrade.self_upgrade import CHECKOUT
+from store_manager.maintenance.audit import runs as audits
+from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
+from store_manager.maintenance.backups.saving import with_long_timeouts
+from store_manager.schema import migrations
+from store_manager.services.access import keys
+from store_manager.services.access.roles import OWNER
+from store_manager.settings import Settings, load
+
+READY_TIMEOUT_S = 120
+PATHS = ("/readyz", "/counter", "/office", "/products", "/orders")
+
+
+def download() -> None:
+    """Fetch the jars of this version. Those of the present version stay."""
+    for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
+        jars.fetch(local_nodes.find_home() / "jars", jars.read_lock_file(cluster.release))
+
+
+def check() -> None:
+    """Upgrade, audit and serve the copy in LAB_HOME, and write the findings there. It starts no background work."""
+    settings, findings = replace(load(), log_level="ERROR", log_format="console"), set()
+    logs.configure(settings.log_level, settings.log_format)
+    if migrations.find_directory(settings).resolve() == Path(migrations.FOLDER).resolve():
+        settings = replace(settings, schema_migrations=str(CHECKOUT / migrations.FOLDER))  # as after the switch
+    settings.check_certificate()
+    scheduled_backups.find_target(settings)
+    if settings.store_address:
+        shop_certificates.read_root(settings)
+    for nodes in local_nodes.list_shops():
+        if not any(local_nodes.find_cluster(nodes).directory.glob("node*")):  # its first start was refused
+            continue
+        with local_nodes.running(settings, nodes) as own:
+            scheduled_backups.save_before_upgrade(own)  # into the copy
+            startup._prepare(own)  # noqa: SLF001 - as the next start will
+            with closing(connections.connect(with_long_timeouts(own))) as database:
+                database.prepare()
+                for event in audits.run(audits.plan(GracePeriod(timedelta(0)))):  # no request is in flight
+                    if isinstance(event, Finding) and event.severity is not Severity.NOTE:
+                        findings.add(f"{event.code} {event.where}")
+                key = keys.create(uuid4().hex, OWNER).secret
+            _serve_briefly(own, key)
+    (local_nodes.find_home() / "findings").write_text("\n".join(findings), encoding="utf-8")
+
+
+def _serve_briefly(settings: Settings, key: str) -> None:
+    """Read the main pages from a server that no till can reach."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        host, port = free.getsockname()
+    local = replace(
+        settings,
+        http_host=host,
+        http_port=port,
+        store_address="",
+        http_tls_cert="",
+        http_tls_key="",
+        http_trusted_proxies=(),
+    )
+    with ThreadPool(1) as pool:  # unlike an executor, it does not wait for its thread if the server fails
+        reading = pool.apply_async(_read_pages, (local, key), callback=_stop_server, error_callback=_stop_server)
+        server.serve(local, has_jobs=False)
+        reading.get()
+
+
+def _stop_server(_result: object) -> None:
+    os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _read_pages(settings: Settings, key: str) -> None:
+    deadline_s = time.monotonic() + READY_TIMEOUT_S
+    while not readiness.is_ready(settings) and time.monotonic() < deadline_s:
+        time.sleep(startup.POLL_S)
+    with requests.Session() as session:
+        session.trust_env = False  # a proxy can't reach this server
+        session.headers["Authorization"] = f"Bearer {key}"
+        for path in PATHS:
+            session.get(settings.http_url + path, timeout=READY_TIMEOUT_S).raise_for_status()
+
+
+def main() -> None:
+    """Do the step that the command line names."""
+    parent_watch.die_with_parent(os.getppid())
+    try:
+        {"download": download, "check": check}[sys.argv[1]]()
+    except (StoreError, requests.RequestException) as error:
+        sys.exit(str(error))

@@ -1,0 +1,1 @@
+"""Work on the data of a running store, on any cluster: audit, backup, restore and repair."""

@@ -1,0 +1,180 @@
+"""Audit of the declared indexes: each resource against its rows, each row against its resource, and the directories."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+from store_manager.dao import indexes, listings, scans, words, write_times
+from store_manager.dao.indexes import IndexRow, IndexTable
+from store_manager.maintenance.audit.checksums import Checksums
+from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
+from store_manager.services.indexes import indexed_resources, order_listings
+from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from store_manager.dao.scans import ScanPage
+    from store_manager.services.indexes.indexed_resources import IndexedResource
+
+MAX_REMEMBERED = 50_000
+"""Of how many resources the expected rows are kept in memory: a resource has many search terms, far from each other."""
+
+
+class IndexChecksums(Checksums):
+    """The sums of the index rows of orders. In a shared table, the rows of other resources differ."""
+
+    def __init__(self) -> None:
+        indexed = order_listings.INDEXED
+        super().__init__(lambda order: ((row.table.name, row.values) for row in indexed.rows_of(order)))
+        self.indexed = indexed
+        self.tables = list(dict.fromkeys(index.table for index in indexed.indexes))
+
+    def compare_tables(self) -> Iterator[ScanPage[Any]]:
+        """Subtract the rows of all indexes of orders. Then yield the orders that differ."""
+        return self.compare([(table.model, partial(self._subtract_row, table)) for table in self.tables])
+
+    def _subtract_row(self, table: IndexTable, stored: Any) -> None:
+        row = table.row_from(stored)
+        self.subtract(row.key, (table.name, row.values))
+
+
+def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, Any]]:
+    """Yield the checks of all indexes. Those of orders look only at what differs in the `checksums`."""
+    tables: dict[IndexTable, list[IndexedResource[Any]]] = {}
+    for indexed in INDEXED_RESOURCES:
+        yield MissingRowCheck(grace, indexed, checksums if indexed is checksums.indexed else None)
+        for index in indexed.indexes:
+            if index.is_exact:
+                tables.setdefault(index.table, []).append(indexed)
+    for table, of_table in tables.items():
+        yield DeadRowCheck(grace, table, of_table, checksums if table in checksums.tables else None)
+    yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listings.ListingTable))
+
+
+class MissingRowCheck(Check[Any, UUID]):
+    """Checks that every resource of one kind has its rows in all indexes."""
+
+    def __init__(
+        self, grace: GracePeriod, indexed: IndexedResource[Any], checksums: IndexChecksums | None = None
+    ) -> None:
+        super().__init__(grace)
+        self.name, self._indexed, self._checksums = f"indexes of {indexed.name}", indexed, checksums
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the ids of the resources."""
+        return self._checksums.compare_tables() if self._checksums else scans.scan_keys(self._indexed.model)
+
+    def select_suspects(self, items: list[Any]) -> list[UUID]:
+        """Return the resources that lack a row."""
+        found = self._indexed.find_many([getattr(item, self._indexed.id_column) for item in items])
+        return [row.key for row in self._find_missing(found.values())]
+
+    def _find_missing(self, found: Iterable[Any]) -> list[IndexRow]:
+        settled = [one for one in found if one is not None and self._indexed.can_check(one)]
+        return indexes.find_missing(row for one in settled for row in self._indexed.rows_of(one))
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return a finding for each missing row; one for all missing search terms."""
+        changed_at = partial(self._indexed.find_change_time, key)
+        return inspect_unchanged(changed_at, lambda at: at, lambda _: list(self._judge(key)))
+
+    def _judge(self, key: UUID) -> Iterator[Finding]:
+        indexed, missing = self._indexed, dict[str, list[IndexRow]]()
+        resource = indexed.find(key, serial=True)
+        for row in self._find_missing([resource]):
+            missing.setdefault(row.table.describe(row), []).append(row)
+        for where, rows in missing.items():
+            table = rows[0].table
+            is_exact = any(index.is_exact for index in indexed.indexes if index.table is table)
+            yield Finding(
+                Code.WORD_MISSING if table is words.TABLE else Code.LISTING_MISSING,
+                "The index lacks a row, so readers miss the resource",
+                where,
+                Severity.WRONG if is_exact else self.grace.judge_severity(indexed.head_of(resource).updated_at),
+                repair=partial(indexed_resources.restore, rows),
+            )
+
+
+class DeadRowCheck(Check[Any, IndexRow]):
+    """Checks every row of one index table, which several kinds of resources may share."""
+
+    def __init__(
+        self,
+        grace: GracePeriod,
+        table: IndexTable,
+        of_table: list[IndexedResource[Any]],
+        checksums: Checksums | None = None,
+    ) -> None:
+        super().__init__(grace)
+        self.name, self._table, self._of_table = table.name, table, of_table
+        self._checksums = checksums
+        self._expected: dict[UUID, tuple[int, ...]] = {}
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the rows."""
+        table, pages = self._table, scans.scan_table(self._table.model)
+        if self._checksums is None:
+            return pages
+        return self._checksums.select(table.model, pages, lambda stored: table.row_from(stored).key)
+
+    def select_suspects(self, items: list[Any]) -> list[IndexRow]:
+        """Return the rows that no settled resource needs."""
+        if len(self._expected) > MAX_REMEMBERED:
+            self._expected = {}
+        expected, rows = self._expected, [self._table.row_from(item) for item in items]  # other threads may replace it
+        for indexed in self._of_table:
+            for key, one in indexed.find_many({row.key for row in rows if row.key and row.key not in expected}).items():
+                expected[key] = tuple(map(hash, indexed.rows_of(one, self._table))) if indexed.can_check(one) else ()
+        return [row for row in rows if hash(row) not in expected.get(row.key, ())]
+
+    def inspect(self, key: IndexRow) -> list[Finding]:
+        """Return a finding if a row does not belong in the index."""
+        row, written_at, changed_at = key, indexes.find_write_time(key), None
+        if written_at is None:
+            return []
+        for indexed in self._of_table if row.key else ():
+            resource = indexed.find(row.key, serial=True)
+            if resource is not None:
+                if not indexed.can_check(resource) or row in indexed.rows_of(resource, self._table):
+                    return []
+                changed_at = indexed.find_change_time(row.key)
+        written_before = None if written_at == write_times.NEVER else self.grace.start()
+        return [
+            Finding(
+                Code.WORD_DEAD if self._table is words.TABLE else Code.LISTING_DEAD,
+                f"The row names {row.key}, which does not exist, has ended, or belongs elsewhere",
+                self._table.describe(row),
+                self.grace.judge_severity(written_at, changed_at),
+                repair=partial(indexes.remove_old, row, written_before=written_before),
+            )
+        ]
+
+
+class BucketCheck(Check[Any, listings.Partition]):
+    """Checks that the directory of a listing has every bucket with rows."""
+
+    def __init__(self, grace: GracePeriod, table: listings.ListingTable) -> None:
+        super().__init__(grace)
+        self.name, self._table = f"{table.name} buckets", table
+
+    def pages(self) -> Iterator[ScanPage[Any]]:
+        """Yield the buckets."""
+        return scans.scan_keys(self._table.model)
+
+    def select_suspects(self, items: list[Any]) -> list[listings.Partition]:
+        """Return every bucket, because an inspection is only one read."""
+        return [(item.scope, item.day, item.shard) for item in items]
+
+    def inspect(self, key: listings.Partition) -> list[Finding]:
+        """Return a finding if the directory lacks a bucket, which is always announced before its first row."""
+        scope, day, shard = key
+        if self._table.announcement.one(scope=scope, day=day, shard=shard):
+            return []
+        text = "The bucket has rows, but is not in the directory, so readers skip it"
+        repair = partial(self._table.announce.run, scope=scope, day=day, shard=shard)
+        return [
+            Finding(Code.BUCKET_UNANNOUNCED, text, f"{self._table.name} {scope}, {day}, shard {shard}", repair=repair)
+        ]

@@ -1,0 +1,78 @@
+"""The audit that a shop of `setup` runs by itself: when it is due, how it yields to the tills, and what it repairs."""
+
+from __future__ import annotations
+
+import sys
+import time
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import intents, listings
+from store_manager.maintenance.audit import runs
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
+from store_manager.maintenance.audit.verdicts import Verdict
+from store_manager.models.intents import Scope
+from store_manager.services.shop import regions, shop
+from store_manager.services.system import alarms
+
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
+
+QUIET_TIME = timedelta(hours=3)
+"""How long after the shop's midnight the audit is due."""
+
+WORK_PER_DAY_S, MAX_DAYS = 900, 7
+"""Each quarter of an hour that an audit works puts the next one off by another day."""
+
+BUSY_FOR = timedelta(minutes=1)
+"""How long the tills count as busy after a sale."""
+
+TURN_S, REST_PER_WORK, MAX_REST_S = 0.2, 4, 30
+"""While the tills are busy, the audit works in short turns, and rests after each."""
+
+_DUE = "audit-due"
+
+
+def is_due() -> bool:
+    """Tell whether the time of the next audit has come, or is so far away that a wrong clock has set it."""
+    try:
+        left = datetime.fromisoformat(alarms.read_note(_DUE) or "") - clocks.now()
+    except ValueError:
+        return True
+    return not timedelta(0) < left < timedelta(days=MAX_DAYS + 1)
+
+
+def run(settings: Settings) -> None:
+    """Audit the store, begin or end its alarm, and note when the next audit is due.
+
+    It repairs only if every fault has a repair, and none shows that a row is lost.
+    """
+    verdict, work_s = _audit(settings, repair=False)
+    if verdict.faults and verdict.is_repairable:
+        verdict, _ = _audit(settings, repair=True)
+    verdict.conclude()
+    if verdict.faults:
+        sys.stderr.write(f"The audit left {len(verdict.faults):,} wrong. `store-manager audit` shows what.\n")
+    shop.read()
+    timezone, days = regions.timezone_of(settings), min(1 + work_s // WORK_PER_DAY_S, MAX_DAYS)
+    midnight, _ = clocks.bounds_of_day(clocks.day_of(clocks.now(), timezone) + timedelta(days), timezone)
+    alarms.write_note(_DUE, (midnight + QUIET_TIME).isoformat())
+
+
+def _audit(settings: Settings, *, repair: bool) -> tuple[Verdict, float]:
+    """Return the verdict, and the seconds that the audit took without its rests."""
+    verdict, work_s, began_s = Verdict(settings), 0.0, time.monotonic()
+    for event in runs.run(runs.plan(GracePeriod.of(settings)), repair=repair):
+        if isinstance(event, Finding):
+            verdict.add(event)
+        elif (turn_s := time.monotonic() - began_s) >= TURN_S:
+            if _are_tills_busy():
+                time.sleep(min(REST_PER_WORK * turn_s, MAX_REST_S))
+            work_s, began_s = work_s + turn_s, time.monotonic()
+    return verdict, work_s
+
+
+def _are_tills_busy() -> bool:
+    after, until = listings.time_of(clocks.now() - BUSY_FOR), listings.time_of(clocks.now())
+    return bool(intents.list_between([Scope.PLACING], after=after, until=until, limit=1))

@@ -1,0 +1,69 @@
+"""Audit of the sums of sales: each against the orders, or the sums of shorter periods, of which it is made."""
+
+from __future__ import annotations
+
+from calendar import monthrange
+from datetime import date
+from functools import partial
+from typing import TYPE_CHECKING, TypeAlias
+
+from store_manager.dao import listings, scans
+from store_manager.dao.scans import ScanPage
+from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
+from store_manager.models.locations import ALL
+from store_manager.models.sales import LocationSum
+from store_manager.services.indexes import sales_sums
+from store_manager.services.indexes.periods import Length
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+Place: TypeAlias = tuple[str, str, date]
+"""A location's months and the first day of their year, or `ALL`, the length `DAY` and a day."""
+
+
+class SalesSumCheck(Check[Place, Place]):
+    """Checks every valid sum. One that lacks a change is not valid, and a missing one is made when it is needed."""
+
+    name = "sales_sums"
+
+    def __init__(self, grace: GracePeriod) -> None:
+        super().__init__(grace)
+        self._locations = {ALL}
+
+    def pages(self) -> Iterator[ScanPage[Place]]:
+        """Yield each day that may have sums at any location, then the months of each location."""
+        days, months = set[date](), list[Place]()
+        for row in (row for page in scans.scan_keys(LocationSum) for row in page.items):
+            self._locations.add(row.location)
+            if row.length == Length.MONTH:
+                months.append((row.location, row.length, row.span))
+            elif row.length == Length.DAY:
+                days.update(row.span.replace(day=n + 1) for n in range(monthrange(row.span.year, row.span.month)[1]))
+            else:
+                days.add(row.span)
+        places = [*((ALL, Length.DAY, day) for day in sorted(days)), *months]
+        yield from (ScanPage([place], number / len(places)) for number, place in enumerate(places, start=1))
+
+    def select_suspects(self, items: list[Place]) -> list[Place]:
+        """Return all of them, because an inspection of right sums reads them only once."""
+        return items
+
+    def inspect(self, key: Place) -> list[Finding]:
+        """Return a finding for each wrong sum."""
+        return inspect_repeatedly(partial(self._judge, *key))  # a return may change an order during one reading
+
+    def _judge(self, location: str, length: str, day: date) -> list[Finding]:
+        if length == Length.MONTH:
+            wrong = sales_sums.find_wrong_months(location, day)
+        else:
+            wrong = sales_sums.find_wrong_of_day(sorted(self._locations), day)
+        return [
+            Finding(
+                Code.SALES_SUM_WRONG,
+                "The stored sum differs from the sum of its orders",
+                f"sales_sums of {code} by {dimension}, {period.length} from {listings.time_of(period.start)}",
+                repair=partial(sales_sums.note_change, period.start),
+            )
+            for (code, dimension), period in wrong
+        ]

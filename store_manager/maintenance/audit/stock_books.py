@@ -1,0 +1,340 @@
+"""Audit of the books of each product's stocks, over their whole life: no value comes or leaves unseen.
+
+The roll-forward leads to the value report, its losses are the write-offs, and the margins explain its cost of sales.
+Each revaluation has a named cause, and the late costs that left one stock have reached another or a transfer.
+A product that moves during each inspection is left to the next audit.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from datetime import UTC, date
+from decimal import Decimal
+from functools import cached_property, partial
+from threading import Lock
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID
+
+from store_manager import clocks
+from store_manager.dao import chunks, products, scans, stocks
+from store_manager.dao import sales_sums as sum_rows
+from store_manager.maintenance.audit.findings import (
+    Check,
+    Code,
+    Finding,
+    Severity,
+    inspect_repeatedly,
+    inspect_unchanged,
+)
+from store_manager.maintenance.audit.orders import find_missing_data
+from store_manager.models.locations import ALL
+from store_manager.models.order_values import value_goods
+from store_manager.models.orders import FULFILLED
+from store_manager.models.products import Product
+from store_manager.models.stocks import stock_id_of
+from store_manager.money import ZERO, round_amount
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension, tally_order, to_money
+from store_manager.services.reports import write_offs
+from store_manager.services.reports.estimates import Estimator, Estimators
+from store_manager.services.reports.sales import DayRange
+from store_manager.services.reports.stock_books import StockBooks
+from store_manager.services.reports.stock_scans import Scope
+from store_manager.services.stock import balances, cost_adjustments, flows
+from store_manager.services.stock.flows import Flow, LateCost
+from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.replay_windows import reaches_its_sales
+from store_manager.services.stock.rules import Action
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+
+    from store_manager.dao.scans import ScanPage
+    from store_manager.maintenance.audit.findings import GracePeriod
+    from store_manager.models.orders import Order
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
+
+_ALL_DAYS = DayRange(date(1970, 1, 2), date(9000, 1, 1), UTC)
+
+
+class History(NamedTuple):
+    """A balance with all its movements."""
+
+    stock: Stock
+    newest_first: list[StockMovement | LedgerMovement]
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether the movements lead to the balance. `StockCheck` reports if they don't."""
+        stock, moved = self
+        return (
+            [one.sequence for one in moved] == list(range(stock.version, 0, -1))
+            and sum(one.delta or 0 for one in moved) == stock.on_hand
+            and sum((one.value_delta or ZERO for one in moved), ZERO) == (stock.value or ZERO)
+        )
+
+
+class _Reports:
+    """The roll-forward and the write-offs, with the transfers as they are at their first use."""
+
+    @cached_property
+    def books(self) -> StockBooks:
+        return StockBooks(_ALL_DAYS)
+
+    @cached_property
+    def losses(self) -> write_offs.WriteOffs:
+        return write_offs.WriteOffs(Scope(ALL), _ALL_DAYS)
+
+
+class MarginSums:
+    """By product, the margins' cost and write-offs of the orders that are over. It also notes their locations."""
+
+    def __init__(self) -> None:
+        self.costs: dict[UUID, Decimal] = defaultdict(Decimal)
+        self._rounding: dict[UUID, Decimal] = defaultdict(Decimal)
+        self.locations: set[str] = set()
+        self._lock = Lock()
+
+    def add(self, order: Order) -> set[UUID]:
+        """Add a settled order, and return the products of which it knows the value that has moved."""
+        head = order.head
+        if head.status != FULFILLED:
+            return set()
+        known, rounding = {key for key, goods in value_goods(order).items() if goods.value is not None}, ZERO
+        # Version 1.1.0 gave a return without a receipt another cost than the stock.
+        has_no_receipt = order.terms.is_sale and order.returns and not any(order.demand.values())
+        if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
+            known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
+            rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
+        tally = tally_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
+        with self._lock:
+            self.locations.update(filter(None, (order.location, *(one.location for one in order.returns))))
+            for key in known:
+                if sold := tally.get(key.hex):
+                    self.costs[key] += to_money(sold.cost) + to_money(sold.written_off)
+                    self._rounding[key] += rounding
+        return known
+
+    def explains(self, product_id: UUID, value: Decimal) -> bool:
+        """Tell whether the margins have this cost for a product."""
+        return abs(self.costs.get(product_id, ZERO) - value) <= self._rounding.get(product_id, ZERO)
+
+
+def _step_of(order: Order) -> Decimal:
+    return Decimal(1).scaleb(int(round_amount(ZERO, order.head.currency).as_tuple().exponent))
+
+
+class StockBooksCheck(Check[Product, UUID]):
+    """Checks the books of every product, at all its locations together."""
+
+    name = "stock_books"
+
+    def __init__(self, grace: GracePeriod) -> None:
+        super().__init__(grace)
+        self.margins, self._first_reports = MarginSums(), _Reports()
+        self._estimators, self._lock = Estimators(), Lock()
+        self._sold: dict[UUID, Decimal] = defaultdict(Decimal)
+        self._unarrived: dict[UUID, Decimal] = defaultdict(Decimal)
+        self._doubted: set[UUID] = set()
+
+    def note(self, sound: list[History], suspects: list[Stock]) -> None:
+        """Judge the stocks that `StockCheck` has read, and add up their cost of sales by product."""
+        self._doubted.update([one.place.product_id for one in suspects])
+        estimators = self._estimators.find_many(one.stock.place.product_id for one in sound)
+        for history in sound:
+            key = history.stock.place.product_id
+            if key not in estimators or any(_judge_stock(history, estimators[key], self._first_reports)):
+                self._doubted.add(key)
+            if any(_find_remainders(history, [history])):
+                self._doubted.add(key)
+            unarrived = _sum_unarrived(history, estimators[key], self._first_reports) if key in estimators else ZERO
+            sold = sum(lot.value or ZERO for lot in _sum_sales([history]).values())
+            with self._lock:
+                self._sold[key] += sold
+                self._unarrived[key] += unarrived
+
+    def _is_cleared(self, key: UUID) -> bool:
+        """Tell whether the notes show that a product's books close. Without any notes, every product is read."""
+        is_doubted = key in self._doubted or self._unarrived.get(key)
+        return bool(self._sold) and not is_doubted and self.margins.explains(key, self._sold.get(key, ZERO))
+
+    def pages(self) -> Iterator[ScanPage[Product]]:
+        """Yield the products."""
+        return scans.scan_products()
+
+    def select_suspects(self, items: list[Product]) -> Iterable[UUID]:
+        """Return the products whose books don't close by the transfers that were read first."""
+        keys = (one.product_id for one in items if not self._is_cleared(one.product_id))
+        return [key for key in keys if self._judge(key, self._first_reports, self.margins, self._read(key))]
+
+    def inspect(self, key: UUID) -> list[Finding]:
+        """Return what is wrong with the books of a product."""
+        return inspect_repeatedly(
+            lambda: inspect_unchanged(
+                partial(self._read, key),
+                lambda heads: tuple(one.version for one in heads),
+                partial(self._judge, key, _Reports(), None),
+            )
+        )
+
+    def _read(self, product_id: UUID) -> list[Stock]:
+        """Return a product's stocks, also at a location that only orders still name."""
+        locations = sorted({*Scope(ALL).locations, *self.margins.locations})
+        found = stocks.find_many(stock_ids := [stock_id_of(product_id, location) for location in locations])
+        return [one for one in map(found.get, stock_ids) if one and one.version and one.drained is not None]
+
+    def _judge(
+        self, product_id: UUID, reports: _Reports, scanned: MarginSums | None, heads: list[Stock]
+    ) -> list[Finding]:
+        if not heads or self.grace.judge_severity(*(one.updated_at for one in heads)) is Severity.IN_FLIGHT:
+            return []
+        histories = [History(one, list(balances.read_back(one, since=None))) for one in heads]
+        product = products.find(product_id)
+        if product is None or not all(one.is_whole for one in histories):
+            return []
+        found = [
+            Finding(Code.STOCK_BOOKS_WRONG, f"The stock {problem}", f"stocks {one.stock.stock_id}")
+            for one in histories
+            for problem in _judge_stock(one, Estimator(product), reports)
+        ]
+        problems = [problem for one in histories for problem in _find_remainders(one, histories)]
+        if unarrived := sum(_sum_unarrived(one, Estimator(product), reports) for one in histories):
+            problems.append(f"Late costs have changed its transfers by {unarrived}, which no other stock shows")
+        repair = partial(_follow, causes) if problems and (causes := _list_causes(histories)) else None
+        found += [Finding(Code.VALUE_UNEXPLAINED, one, f"products {product_id}", repair=repair) for one in problems]
+        return [*found, *_compare_margins(product_id, histories, scanned)]
+
+
+def _judge_stock(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
+    yield from _compare_reports(history, estimator, reports)
+    yield from _find_false_surplus(history)
+    yield from _find_unnoted_loss(history)
+
+
+def _compare_reports(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
+    stock, movements = history
+    opening, entries, closing = reports.books.read(stock, estimator, movements)
+    if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
+        yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
+    if stock.updated_at > reports.books.until:
+        return
+    line = reports.losses.describe(stock, estimator, movements) if reports.losses.may_have_line(stock) else None
+    losses = -sum((one.value or ZERO for one in entries if one.figure == Flow.LOST.amount), ZERO)
+    if losses != (written_off := (line and line.total.value) or ZERO) and not (line and line.total.is_estimated):
+        yield f"has lost {losses}, but its write-offs show {written_off}"
+
+
+def _find_unnoted_loss(history: History) -> Iterator[str]:
+    """Compare `lost_at`, by which the write-offs choose their stocks. Version 1.1.0 did not write it."""
+    newest, noted_at = next(filter(flows.may_be_loss, history.newest_first), None), history.stock.lost_at
+    is_noted = newest is None or (noted_at is not None and noted_at >= newest.created_at)
+    if newest and not is_noted and not upgrades.TO_1_2.was_unfinished_at(newest.created_at - clocks.USUAL_SKEW):
+        yield f"has not noted its loss in version {newest.sequence}, so the write-offs may lack it"
+
+
+def _find_false_surplus(history: History) -> Iterator[str]:
+    """Units that a count finds are the missing ones first. Version 1.1.0 did not know which were missing."""
+    missing = 0
+    for one in reversed(history.newest_first):
+        parts = flows.split(one)
+        lost = -flows.total(parts, flows.ALL_MISSING).units
+        if lost > 0 and upgrades.TO_1_2.was_unfinished_at(one.created_at):
+            continue
+        missing = max(missing + lost, 0)
+        if missing and one.reason == Action.COUNT and parts.get(Flow.SURPLUSES, Lot()).units > 0:
+            yield f"has a surplus in version {one.sequence}, while {missing} units are written off"
+            return
+
+
+def _find_remainders(history: History, product: Sequence[History]) -> Iterator[str]:
+    """Yield the revaluations without a named cause. What a replay has booked counts for the movement that it names."""
+    named = defaultdict[int, list[LateCost]](list)
+    for cost in (LateCost(*cost) for one in history.newest_first for cost in one.late_costs):
+        named[cost.version].append(cost)
+    elsewhere = [one.newest_first for one in product if one is not history]
+    units, lacks_value = 0, False
+    for one in reversed(history.newest_first):
+        own, for_others = flows.split(one), flows.sum_late_costs(one.late_costs)
+        parts = flows.add_parts(own, flows.negate(for_others), flows.sum_late_costs(named.get(one.sequence, ())))
+        left, moved = parts.pop(Flow.REVALUATIONS, Lot()).value, flows.total(parts)
+        if left and not (
+            one.reason == Action.REVALUE
+            or (lacks_value and moved.units > 0)  # the units on hand get their first value
+            or moved.value is None
+            or Flow.SUPPLIER_RETURNS in parts  # at their price, and not at the average
+            or {Flow.TURNED_UP, Flow.SURPLUSES} <= own.keys()  # a count found that units sold ahead were missing ones
+            or (one.reason == flows.ALREADY_SOLD and not reaches_its_sales(one, history.newest_first, elsewhere))
+            or upgrades.TO_1_3.was_unfinished_at(one.created_at - clocks.USUAL_SKEW)
+        ):
+            yield f"Version {one.sequence} at {history.stock.place.location} has revalued {left} without a cause"
+        units += moved.units
+        has_no_value = not one.leaves_known_value or (moved.units > 0 and not moved.value)
+        lacks_value = bool(units) and (has_no_value or (lacks_value and not left))
+
+
+def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) -> Decimal:
+    """Return what late costs have added to a stock's transfers. Over all stocks of a product, that is nothing."""
+    if not any(one.late_costs for one in history.newest_first):
+        return ZERO
+    entries = reports.books.read(history.stock, estimator, history.newest_first).entries
+    return sum(
+        (one.value or ZERO for one in entries if (one.figure, one.reason) == (Flow.TRANSFERS, Action.RECOST)), ZERO
+    )
+
+
+def _list_causes(histories: list[History]) -> list[tuple[StockPlace, StockMovement | LedgerMovement]]:
+    """Return each stock's newest late cost, then its oldest, whose replay includes all but may outlast a repair."""
+    found = [(stock.place, list(filter(flows.needs_replay, moved))) for stock, moved in histories]
+    newest = [(place, causes[0]) for place, causes in found if causes]
+    return newest + [(place, causes[-1]) for place, causes in found if len(causes) > 1]
+
+
+def _must_be_followed(cause: StockMovement | LedgerMovement) -> bool:
+    """Before the upgrade to 1.3.0, only an undo reached sales, and only those of its own stock."""
+    if not upgrades.TO_1_3.is_finished():
+        return flows.is_undo(cause)
+    return not upgrades.TO_1_3.was_unfinished_at(cause.created_at - clocks.USUAL_SKEW)
+
+
+def _sum_sales(histories: list[History]) -> dict[UUID | None, Lot]:
+    """Return what has left the stocks for each order. An undo names no order."""
+    left: dict[UUID | None, Lot] = defaultdict(Lot)
+    for one in (one for _, movements in histories for one in movements):
+        if part := flows.split(one).get(Flow.COST_OF_SALES):
+            left[one.order_id] = left[one.order_id].plus(part.negated())
+    return left
+
+
+def _compare_margins(product_id: UUID, histories: list[History], scanned: MarginSums | None) -> Iterator[Finding]:
+    """Compare the cost of the orders that are over, and whose value is known. An undo's part is for all of them.
+
+    The orders are read only if the sum of those that were `scanned` differs. If some orders can't be judged, an
+    undo's part may be theirs. A difference then counts only if an undo is unfinished.
+    """
+    left = _sum_sales(histories)
+    undos = _list_causes(histories) if None in left else []
+    in_stock = left.pop(None, Lot()).value or ZERO
+    known = {key: lot.value for key, lot in left.items() if key and lot.value is not None}
+    if scanned and scanned.explains(product_id, in_stock + sum(known.values())):
+        return
+    margins, judged = MarginSums(), 0
+    for some in chunks.split(known, sum_rows.MAX_KEYS):
+        for key, order in scans.find_orders(some).items():
+            if order.head.settled and not any(find_missing_data(order)) and product_id in margins.add(order):
+                in_stock, judged = in_stock + known[key], judged + 1
+    if margins.explains(product_id, in_stock):
+        return
+    if not undos or judged == len(left):
+        shown = margins.costs[product_id].normalize()
+        problem = f"Sales took {in_stock} from the stock, but the margins show {shown:f}"
+    elif all(cost_adjustments.is_followed(place, cause) for place, cause in undos if _must_be_followed(cause)):
+        return
+    else:
+        problem = "A late cost or an undo has not reached all its sales"
+    repair = partial(_follow, causes) if (causes := _list_causes(histories)) else None
+    yield Finding(Code.COST_OF_SALES_WRONG, problem, f"products {product_id}", repair=repair)
+
+
+def _follow(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> None:
+    for place, cause in causes:
+        cost_adjustments.follow(place, cause)

@@ -1,0 +1,94 @@
+"""Decides whether the next backup in a place may be an increment, and records what that one needs (ADR 021)."""
+
+from __future__ import annotations
+
+import hashlib
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+from store_manager import __version__, clocks
+from store_manager.dao import backup_chains, intents, listings
+from store_manager.maintenance.backups import generations, tables
+from store_manager.models import BackupChain
+from store_manager.models.intents import Scope
+from store_manager.schema import own_tables
+from store_manager.services.events import feed, watermark
+from store_manager.services.system import backup_records, restores
+
+if TYPE_CHECKING:
+    from store_manager.database.connections import Database
+    from store_manager.maintenance.backups.targets import Target
+
+SLOW_FULL_BACKUP = timedelta(minutes=5)
+
+
+def begin(database: Database, target: Target, name: str, since_us: int, margin: timedelta) -> BackupChain | None:
+    """Return the record of a backup that begins now, or None if no increment can follow it.
+
+    `since_us` is the write time of `margin` ago.
+    """
+    if not _is_chained(database, target) or not (position := watermark.find()):
+        return None
+    now = clocks.now()
+    until = min(listings.moment_of(position), now)
+    chain = BackupChain(
+        last_file=name,
+        basis=_read_basis(database, target),
+        complete_until=until - margin,
+        complete_until_us=since_us - (now - until) // timedelta(microseconds=1),
+    )
+    intents.note_intent(Scope.BACKUP, intents.NOTHING, chain.complete_until, UUID(int=0))
+    return chain
+
+
+def find_last(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
+    """Return the record of the newest of the `existing` backups, which are given newest first, or None."""
+    file_end = target.place.read_end(existing[0]) if existing and _is_chained(database, target) else ""
+    last = backup_chains.find(file_end) if file_end else None
+    return last if last and last.last_file == existing[0] else None
+
+
+def find_base(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
+    """Return the backup that an increment can follow, or None if a full one is due. `existing` is newest first."""
+    last = find_last(database, target, existing)
+    if last is None or not last.files_digest or last.basis != _read_basis(database, target):
+        return None
+    if target.increments == "auto" and backup_records.find_duration() <= SLOW_FULL_BACKUP:
+        return None
+    chain, now = generations.list_chain(last.last_file, existing), clocks.now()
+    is_whole = list(map(generations.number_of, chain)) == list(range(generations.number_of(last.last_file) + 1))
+    if not is_whole or now < last.began_at or generations.time_of(chain[0]) + target.full_interval <= now:
+        return None
+    return None if backup_records.was_repaired_since(last.complete_until) or _has_gap(last) else last
+
+
+def is_intact(target: Target, last: BackupChain, existing: list[str]) -> bool:
+    """Tell whether every file of a chain is still as it was written."""
+    return digest_files(target, generations.list_chain(last.last_file, existing)) == last.files_digest
+
+
+def digest_files(target: Target, names: list[str], digest: str = "") -> str:
+    """Return the digest of a chain's files, given oldest first. `digest` is that of the files before them."""
+    for name in names:
+        digest = hashlib.sha256(f"{digest} {target.place.read_digest(name)}".encode()).hexdigest()
+    return digest
+
+
+def _is_chained(database: Database, target: Target) -> bool:
+    is_wanted = target.increments != "never" and target.is_recorded and not target.name
+    return is_wanted and "files_digest" in tables.list_present(database).get(BackupChain.__table_name__, ())
+
+
+def _has_gap(last: BackupChain) -> bool:
+    start = listings.time_of(last.complete_until)
+    return feed.has_expired(start) or not intents.list_between([Scope.BACKUP], after=start, until=f"{start}~", limit=1)
+
+
+def _read_basis(database: Database, target: Target) -> str:
+    """Return a digest of the release, the keys, the last restore, the columns and the migrations."""
+    columns = sorted((name, sorted(names)) for name, names in tables.list_present(database).items())
+    # A migration that has not ended may still write, so the time makes this digest match no other.
+    ended = sorted((name, one.ended_at or clocks.now()) for name, one in own_tables.find_migrations(database).items())
+    basis = __version__, sorted(map(str, target.recipients)), restores.find_time(), columns, ended
+    return hashlib.sha256(repr(basis).encode()).hexdigest()

@@ -1,0 +1,222 @@
+"""Restores a backup into an empty keyspace.
+
+A fact marks the keyspace from before the first row until after the audit. While it is there, no server starts to answer
+and no backup is made. The next restore then empties the keyspace and begins again.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
+
+import orjson
+from cassandra.metadata import protect_name
+
+from store_manager import clocks
+from store_manager.dao import metadata, table_copies
+from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.errors import OutcomeUnknown
+from store_manager.maintenance import clock_reset
+from store_manager.maintenance.audit import runs as audits
+from store_manager.maintenance.audit.findings import Finding, GracePeriod
+from store_manager.maintenance.backups import files, rolling_forward, tables, undeclared_data
+from store_manager.maintenance.backups.errors import BackupInvalid, KeyspaceInUse, RestoreRefused
+from store_manager.schema import migrations, syncs
+from store_manager.schema.runner import SyncOptions
+from store_manager.services.access import callers, keys, staff
+from store_manager.services.events import watermark
+from store_manager.services.indexes import legacy_search
+from store_manager.services.system import backup_records, restores, upgrades
+from store_manager.services.system.backup_records import RESTORING
+from store_manager.services.till_records import uploads
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable, Iterator
+
+    from store_manager.database.connections import Database
+    from store_manager.database.statements import BatchPart
+    from store_manager.models import AccessKey, StaffMember
+    from store_manager.settings import Settings
+
+MAX_BATCH_BYTES = 16_000
+"""Of JSON. Cassandra refuses a batch of several partitions from 50 kB on, by its own measure."""
+
+PARALLEL_BATCHES = 32
+"""About 0.5 MB are on their way. A node with 512 MB of heap accepts 12 MB from one client before it pushes back."""
+
+
+@dataclass(frozen=True)
+class Restored:
+    """The keys and the people that had access in the backup, and what the audit could not repair."""
+
+    keys: list[AccessKey]
+    staff: list[StaffMember]
+    wrong: list[Finding]
+
+
+class Restore:
+    """A verified backup, and a keyspace that can take it. Only `run` writes."""
+
+    def __init__(
+        self,
+        database: Database,
+        settings: Settings,
+        backup: files.Source,
+        skipped: Collection[str] = (),
+        *,
+        servers_stopped: bool = False,
+        confirmed: Collection[str] = (),
+    ) -> None:
+        """Raise `BackupInvalid` or `RestoreRefused` unless the restore can be done without the `skipped` leftovers."""
+        self._database, self._settings, self.backup = database, settings, backup
+        self._servers_stopped = servers_stopped
+        self._tables = tables.list_copiers()
+        self.manifest = files.verify(backup)
+        if self.manifest.previous:
+            raise BackupInvalid(f"{backup} is an increment, and was not merged with the backups that it needs")
+        self._require_known_schema(set(skipped), confirmed)
+        self._require_empty()
+
+    def run(
+        self, on_progress: Callable[[str, int], object], *, keep_keys: bool = False, confirmed: Collection[str] = ()
+    ) -> Restored:
+        """Create the tables, write the rows, run later migrations, roll forward, and audit."""
+        options = SyncOptions(confirmed=confirmed, servers_stopped=self._servers_stopped)
+        on_progress("tables", 0)
+        self._require_empty()  # the operator may have taken long to answer
+        # Empty tables too: a tombstone would hide a restored row. The table with the mark comes last.
+        self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
+        syncs.sync(self._database, self._settings, options=options)
+        self._truncate(["schema_migrations", "schema_marks", "store_facts"])  # the backup says what was migrated
+        metadata.record(RESTORING, self.manifest.began_at)
+        self._write_rows(on_progress)
+        on_progress("migrations", 0)
+        syncs.sync(self._database, self._settings, options=options)
+        legacy_search.read_state()
+        upgrades.read()
+        on_progress("recent changes", 0)
+        with callers.as_service():
+            rolling_forward.outdate_sums(self.manifest.sold_at, self.manifest.booked_at)
+            rolling_forward.roll_forward(map(UUID, self.manifest.recent_orders))
+            valid = [key for key in keys.list_all() if key.revoked_at is None and key.ends_at > clocks.now()]
+            for key in () if keep_keys else valid:
+                keys.revoke(key)
+            members = [member for member in staff.list_all() if member.has_pin]
+            if not keep_keys:
+                staff.clear_secrets()
+        began_at = datetime.fromisoformat(self.manifest.began_at)
+        if (latest := max(began_at, watermark.find_time() or began_at)) > clocks.now() + clocks.USUAL_SKEW:
+            clock_reset.reset_derived_data(self._database, latest)
+        wrong = _repair(on_progress) and _repair(on_progress)  # a repair may have needed a later one
+        backup_records.record_backup(began_at, str(self.backup))
+        restores.record(began_at)
+        uploads.await_tills()
+        metadata.record(RESTORING, "")
+        return Restored(valid, members, wrong)
+
+    def _require_known_schema(self, skipped: set[str], confirmed: Collection[str]) -> None:
+        known = {one.name: one.checksum for one in migrations.read_all(self._settings, None)}
+        accepted = known.keys() & filter(migrations.may_be_confirmed, confirmed)  # changed files, not missing ones
+        differing = sorted(self.manifest.migrations.items() - known.items())
+        unknown = [f"migration {name}" for name, _ in differing if name not in accepted]
+        gone = undeclared_data.find(self.backup, self.manifest, self._tables)
+        lacking = ", ".join(unknown + [name.replace(":", " ") for name in sorted(gone - skipped)])
+        if unknown:
+            raise BackupInvalid(
+                f"This installation lacks the backup's {lacking}. Restore it with release "
+                f"{self.manifest.version}, and name the folder of your own migrations in SCHEMA_MIGRATIONS"
+            )
+        if lacking:
+            raise BackupInvalid(
+                f"No Model declares the backup's {lacking}. To keep these data, restore with the Models that made the "
+                f"backup. To restore without them, use {_name_options(gone)}"
+            )
+        if skipped - gone:
+            raise RestoreRefused(
+                f"Leave out {_name_options(skipped - gone)}: only what the backup has and no Model declares is skipped"
+            )
+
+    def _list_present(self) -> set[str]:
+        return self._tables.keys() & tables.list_present(self._database).keys()
+
+    def _require_empty(self) -> None:
+        present = self._list_present()
+        if "store_facts" in present and metadata.find(RESTORING):
+            return
+        if used := [name for name in self._tables if name in present - tables.UPKEEP and table_copies.has_rows(name)]:
+            raise KeyspaceInUse(
+                f"Keyspace {self._settings.cassandra_keyspace} is not empty: table {used[0]} has rows. Nothing was "
+                "written. Set CASSANDRA_KEYSPACE to a new name"
+            )
+
+    def _truncate(self, names: Iterable[str]) -> None:
+        for name in names:
+            try:
+                self._database.raw.execute(f"TRUNCATE {self._settings.cassandra_keyspace}.{protect_name(name)}")
+            except DRIVER_ERRORS as error:
+                raise RestoreRefused(f"Table {name} can't be emptied. A restore needs every node: {error}") from error
+
+    def _write_rows(self, on_progress: Callable[[str, int], object]) -> None:
+        pending, done = deque[Future[None]](), 0
+        with ThreadPoolExecutor(PARALLEL_BATCHES, thread_name_prefix="restore") as pool:
+            for batch in self._read_batches():
+                pending.append(pool.submit(table_copies.write, batch))
+                if len(pending) > PARALLEL_BATCHES:
+                    pending.popleft().result()
+                on_progress("rows", done := done + len(batch))
+            for one in pending:
+                one.result()
+        self._write_counters()
+
+    def _write_counters(self) -> None:
+        """Add each count once to its empty table. If that is in doubt, the next restore empties the table again."""
+        counting = {name for name, table in self._tables.items() if table.counters and name in self.manifest.columns}
+        for table, values, _, _ in self._read_rows(counting) if counting else ():
+            try:
+                self._tables[table].add_counts(values)
+            except OutcomeUnknown as error:
+                raise RestoreRefused(f"A write to table {table} got no response. Run the restore again") from error
+
+    def _read_rows(self, names: Collection[str]) -> Iterator[tuple[str, dict[str, Any], int, int | None]]:
+        """Yield the rows of these tables without leftovers: table, values, write time and expiry."""
+        for table, rows in files.read(self.backup, self.manifest):
+            for values, written_us, expires_s in rows if table in names else ():
+                yield table, undeclared_data.remove(values, self._tables[table], set()), written_us, expires_s
+
+    def _read_batches(self) -> Iterator[list[BatchPart]]:
+        """Yield the rows that have not expired. Those of a partition follow each other, so they share batches."""
+        batch: list[BatchPart] = []
+        size, now_s = 0, int(clocks.system_time().timestamp())
+        plain = {name for name, table in self._tables.items() if not table.counters}
+        for table, values, written_us, expires_s in self._read_rows(plain):
+            if (expires_s and expires_s <= now_s) or (table == "store_facts" and values["name"] == RESTORING):
+                continue
+            # If this clock is behind, a write time in its future would hide the store's next writes.
+            times = min(written_us, (now_s - 1) * 1_000_000), expires_s - now_s if expires_s else 0
+            row_bytes = len(orjson.dumps(values))
+            if batch and size + row_bytes > MAX_BATCH_BYTES:
+                yield batch
+                batch, size = [], 0
+            batch.append(self._tables[table].make_insert(values, *times))
+            size += row_bytes
+        if batch:
+            yield batch
+
+
+def _name_options(names: Iterable[str]) -> str:
+    return " ".join(f"--skip {name}" for name in sorted(names))
+
+
+def _repair(on_progress: Callable[[str, int], object]) -> list[Finding]:
+    """Bring indexes, claims and sums in line with their sources. Return what is still wrong."""
+    wrong = []
+    for event in audits.run(audits.plan(GracePeriod(timedelta(0))), repair=True):
+        if not isinstance(event, Finding):
+            on_progress(f"audit of {event.check}", event.looked_at)
+        elif not event.repaired:
+            wrong.append(event)
+    return wrong

@@ -1,0 +1,74 @@
+"""Lets the restored stocks, cards, tills and journal follow the orders that changed during the backup.
+
+Recovery applies only the last change of an order, and here several may be missing. Every step is one of the services'
+idempotent writes. A step can only be refused if the store was already damaged. The restore then goes on, and its audit
+reports the fault.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from contextlib import suppress
+from datetime import datetime
+from operator import attrgetter
+from typing import TYPE_CHECKING
+
+from store_manager.dao import orders
+from store_manager.errors import InsufficientBalance, ShiftNotFound
+from store_manager.models.orders import PENDING, Order
+from store_manager.models.stocks import StockPlace
+from store_manager.services.indexes import sales_sums
+from store_manager.services.money import journal
+from store_manager.services.orders import crash_recovery, effects, stock_replay
+from store_manager.services.stock.rules import Action
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from uuid import UUID
+
+
+def outdate_sums(sold_at: Iterable[str], booked_at: Iterable[str]) -> None:
+    """Have the sums of these quarter-hours made again: increments have changed them since the full backup."""
+    for moment in map(datetime.fromisoformat, sold_at):
+        sales_sums.note_change(moment)
+    for moment in map(datetime.fromisoformat, booked_at):
+        journal.note_change(moment)
+
+
+def roll_forward(order_ids: Iterable[UUID]) -> None:
+    """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
+    recent = sorted(filter(None, map(orders.find, order_ids)), key=attrgetter("head.created_at"))
+    decided = [order for order in recent if order.head.status != PENDING]
+    for order in _follow_in_stocks(decided):
+        _follow_returns_and_cards(order)
+        sales_sums.note_change(order.head.created_at)
+    books = [one for order in decided for one in effects.books_of(order)]
+    for book in sorted(books, key=attrgetter("booking.position")):
+        with suppress(ShiftNotFound):
+            book.apply()
+    for order in recent:
+        if not order.head.settled:
+            crash_recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
+
+
+def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
+    """Take the units of these orders, and return the orders with the values that have left the stocks.
+
+    A stock may lack a delivery that changed its cost. The order then gets the stock's value, so that the books agree.
+    """
+    by_stock, taken = defaultdict(list), defaultdict(list)
+    for order in oldest_first:
+        for product_id in order.stock_demand:
+            by_stock[StockPlace(product_id, order.location)].append(order)
+    for place, of_stock in by_stock.items():
+        for one in stock_replay.follow_orders(place, of_stock).values:
+            taken[one.order_id].append(one)
+    return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
+
+
+def _follow_returns_and_cards(order: Order) -> None:
+    returns = (move for move in effects.moves_of(order) if move.action is Action.RETURN)
+    rest: list[effects.Effect] = [*returns, *effects.unused_debits_of(order), *effects.credits_of(order)]
+    for effect in rest:
+        with suppress(InsufficientBalance):
+            effect.apply()

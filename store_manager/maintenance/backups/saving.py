@@ -1,0 +1,245 @@
+"""Makes a backup: one file, or the next generation in a folder or bucket."""
+
+from __future__ import annotations
+
+import os
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import backup_chains
+from store_manager.hosting.node.file_checksums import Inventory
+from store_manager.maintenance.backups import chains, disk_marker, encryption, files, generations, storages, tables
+from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFailed, StorageFailed
+from store_manager.maintenance.backups.full_copy import StoreCopy
+from store_manager.maintenance.backups.incremental_copy import FullBackupNeeded, IncrementCopy
+from store_manager.maintenance.backups.targets import Target
+from store_manager.schema import own_tables
+from store_manager.schema.tables import declared_tables
+from store_manager.services.system import alarms, backup_records, kept_backups, restores
+from store_manager.services.till_records import seals
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.database.connections import Database
+    from store_manager.models import BackupChain
+    from store_manager.settings import Settings
+
+MARGIN_S = 30.0
+"""How much earlier than its commit a write may be dated, by its duration and by the clocks of the nodes."""
+
+TIMEOUT_S = 10.0
+
+DAMAGE_SHOWN = timedelta(days=3)
+"""How long a disk stays suspect after it has damaged a backup."""
+
+_NEWEST_DIGEST, _DAMAGE_FOUND = "backup-newest-digest", "backup-damage-found"
+
+
+@dataclass(frozen=True)
+class Saved:
+    """A verified backup. `unsaved` names the tables and columns that no Model declares."""
+
+    address: str
+    manifest: files.Manifest
+    size_bytes: int
+    unsaved: list[str]
+    damage: str = ""
+    """What is wrong with the backups before it. This one is then a full backup."""
+
+
+def with_long_timeouts(settings: Settings) -> Settings:
+    """Return the settings with timeouts for whole pages and batches."""
+    return replace(
+        settings,
+        cassandra_read_timeout_s=max(settings.cassandra_read_timeout_s, TIMEOUT_S),
+        cassandra_write_timeout_s=max(settings.cassandra_write_timeout_s, TIMEOUT_S),
+    )
+
+
+def is_possible(database: Database) -> bool:
+    """Tell whether the keyspace has a store that is recent enough for a backup."""
+    return tables.list_present(database).keys() >= {"orders", "store_facts"}
+
+
+def save(database: Database, target: Target | Path, *, on_progress: Callable[[str, int], object]) -> Saved:
+    """Back up the store. Older backups are deleted only after the new one was read back from its place."""
+    if isinstance(target, Path):
+        target = Target(storages.Folder(target.parent), target.name)
+    keyspace, present = database.session.keyspace, tables.list_present(database)
+    if "orders" not in present:
+        raise BackupFailed(f"There is no store in keyspace {keyspace}: check CASSANDRA_KEYSPACE")
+    if "store_facts" not in present:
+        raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
+    backup_records.require_finished_restore()
+    seals.read_key()  # it must be in the backup, to open the records that tills get later
+    if target.watcher and isinstance(target.place, storages.Folder):
+        try:
+            disk_marker.require_disk(target.place)
+        except BackupDiskMissing as error:
+            alarms.begin(target.watcher, "BACKUP_DISK_MISSING", error.message)
+            raise
+    existing, saved = _list_existing(target, keyspace), None
+    damage = _find_damage(database, target, existing)
+    if not damage and (base := chains.find_base(database, target, existing)):
+        with suppress(FullBackupNeeded):
+            saved = _save(database, target, existing, base, on_progress)
+    saved = replace(saved or _save(database, target, existing, None, on_progress), damage=damage)
+    if target.watcher:
+        alarms.write_note(_NEWEST_DIGEST, f"{saved.address}\n{target.place.read_digest(Path(saved.address).name)}")
+        _update_alarms(target.watcher, saved)
+    return saved
+
+
+def _find_damage(database: Database, target: Target, existing: list[str]) -> str:
+    """Describe the damage of the newest backup or of its chain, if there is any."""
+    if not existing:
+        return ""
+    newest = target.place.address_of(existing[0])
+    # A chain's record is found by the end of its last file, so only this note shows damage there.
+    noted, _, digest = (alarms.read_note(_NEWEST_DIGEST) or "").partition("\n")
+    if noted == newest and digest != target.place.read_digest(existing[0]):
+        return f"{newest} is damaged"
+    last = chains.find_last(database, target, existing)
+    is_broken = last and last.files_digest and not chains.is_intact(target, last, existing)
+    return f"{newest}, or a backup that it needs, is damaged or gone" if is_broken else ""
+
+
+def _update_alarms(settings: Settings, saved: Saved) -> None:
+    alarms.write_note(kept_backups.NEWEST, saved.address)
+    alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED")
+    if saved.damage:
+        alarms.begin(settings, "BACKUP_DAMAGED", saved.damage)
+        alarms.write_note(_DAMAGE_FOUND, clocks.now().isoformat())
+    elif (
+        not (clocks.now() - DAMAGE_SHOWN).isoformat()
+        < (alarms.read_note(_DAMAGE_FOUND) or "")
+        < clocks.now().isoformat()
+    ):
+        alarms.end(settings, "BACKUP_DAMAGED")
+
+
+def _save(
+    database: Database,
+    target: Target,
+    existing: list[str],
+    base: BackupChain | None,
+    on_progress: Callable[[str, int], object],
+) -> Saved:
+    """Write an increment on top of `base`, or else a full backup."""
+    keyspace, began_at, place = database.session.keyspace, clocks.now(), target.place
+    dated = (
+        generations.name_after(base.last_file, began_at) if base else generations.name_of(keyspace, began_at, existing)
+    )
+    name = target.name or dated + (encryption.SUFFIX if target.recipients else "")
+    skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
+    since_us = int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
+    manifest = files.Manifest(keyspace, began_at.isoformat())
+    if base:
+        manifest.previous, manifest.previous_began_at = base.last_file, base.began_at.isoformat()
+    chain = chains.begin(database, target, name, since_us, timedelta(seconds=MARGIN_S))
+    with _writing(target, name, manifest) as writer:
+        arguments = tables.list_copiers(tables.list_present(database)), writer, since_us, on_progress
+        copy = IncrementCopy(*arguments, base) if base else StoreCopy(*arguments)
+        copy.run()
+        _require_sound_files(database)
+        is_empty = not manifest.columns.keys() & {"products", "orders", "users"}
+        if is_empty and existing and not backup_records.was_empty(place.address_of(existing[0])):
+            kept = place.address_of(name) if target.name else place
+            raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
+    address = place.address_of(name)
+    if target.is_recorded:
+        backup_records.record_backup(began_at, address, is_empty=is_empty)
+    duration = clocks.now() - began_at
+    if target.is_recorded and not base:
+        backup_records.record_duration(duration)
+    if chain:
+        chain.file_end, chain.began_at, chain.open_shifts = writer.file_end, began_at, copy.list_open_shifts()
+        chain.duration_s = duration.total_seconds() if base else 0.0
+        chain.files_digest = chains.digest_files(target, [name], base.files_digest if base else "")
+        backup_chains.save(chain)
+    if not target.name:
+        _delete_old(target, keyspace, name, [one for one in existing if one != name])
+    return Saved(address, manifest, writer.size_bytes, list_unsaved(database))
+
+
+def _require_sound_files(database: Database) -> None:
+    """Raise DataDamaged if the node of `run` has a damaged index, with which it may have left out rows."""
+    home = Path(os.environ.get("LAB_HOME") or ".lab")
+    Inventory(home / str(database.cluster.metadata.cluster_name) / "node1").check_indexes()
+
+
+def _list_existing(target: Target, keyspace: str) -> list[str]:
+    """Return the backups that a new one may replace, newest first."""
+    if target.name:
+        path = Path(target.place.address_of(target.name))
+        if path.exists() and not path.is_file():
+            raise BackupFailed(f"{path} is neither a regular file nor a folder")
+        return [target.name] if path.exists() else []
+    existing = generations.select(target.place.list_names(), keyspace)
+    if existing and target.retention and target.retention.thins and target.is_recorded:
+        _require_own(target.place, keyspace, existing)
+    return existing
+
+
+def _require_own(place: storages.Place, keyspace: str, existing: list[str]) -> None:
+    """Keep a new store with the old settings, or a shop that was left behind by a move, from burying real backups."""
+    last = backup_records.find_time()
+    if last is None:
+        reason = "this one has never made any"
+    # One may be this store's own, if it died before it recorded that backup.
+    elif generations.count_since(existing, keyspace, max(last, restores.find_time() or last)) > 1:
+        reason = "they are newer than the last of this one"
+    else:
+        return
+    raise BackupFailed(
+        f"{place} has backups of another store, because {reason}. Restore the newest one, or choose another folder. "
+        f"If they can go, run `store-manager backup {place}` once"
+    )
+
+
+@contextmanager
+def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[files.Writer]:
+    """Write a backup into its place. If it is to be encrypted, no unencrypted byte gets there."""
+    if not target.recipients:
+        path = Path(target.place.address_of(name))
+        with files.writing(path, manifest) as writer:
+            yield writer
+        writer.size_bytes, writer.file_end = path.stat().st_size, target.place.read_end(name)
+        return
+    with files.open_scratch() as plain, files.open_scratch() as encrypted:
+        with files.packing(plain, manifest, target.shop) as writer:
+            yield writer
+        files.verify(files.OpenBackup(name, plain))
+        encryption.encrypt(plain, encrypted, target.recipients)
+        writer.size_bytes, writer.file_end = encrypted.tell(), files.read_end(encrypted)
+        target.place.put(name, encrypted)
+
+
+def _delete_old(target: Target, keyspace: str, newest: str, earlier: list[str]) -> None:
+    expired = target.retention.choose_expired(newest, earlier) if target.retention and kept_backups.are_known() else []
+    for kept in kept_backups.list_names().intersection(earlier):
+        chain = generations.list_chain(kept, earlier)
+        expired = [name for name in expired if name not in chain[: chain.index(kept) + 1]]
+    try:
+        for name in target.place.list_abandoned(keyspace) + expired:
+            target.place.delete(name)
+    except (StorageFailed, OSError) as error:
+        written = target.place.address_of(newest)
+        raise BackupFailed(f"{written} was written, but an old backup can't be deleted: {error}") from error
+
+
+def list_unsaved(database: Database) -> list[str]:
+    """Return the tables and columns of the keyspace that no Model declares, as `schema plan` names them."""
+    copiers, left_out = tables.list_copiers(), {table.name for table in declared_tables(tables.LEFT_OUT)}
+    unsaved = []
+    for table, columns in tables.list_present(database).items():
+        if table in copiers:
+            unsaved += [f"column:{table}.{name}" for name in columns - copiers[table].columns.keys()]
+        elif table not in left_out and not table.startswith(own_tables.PREFIX):
+            unsaved.append(f"table:{table}")
+    return sorted(unsaved)

@@ -1,0 +1,40 @@
+"""Which tables a backup has: those of all Models, and the record of the migrations."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao.table_copies import TableCopier
+from store_manager.models import MODELS, BackupChain, Lease, PlannedChange, Repair
+from store_manager.schema.own_tables import SchemaMigration
+from store_manager.schema.tables import declared_tables
+
+if TYPE_CHECKING:
+    from store_manager.database.connections import Database
+    from store_manager.models import StoreModel
+
+SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_sums"})
+"""An increment leaves these out. The restored store makes the missing and the outdated sums again."""
+
+UPKEEP = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
+"""The tables that have rows even in a store that nobody has used."""
+
+LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange)
+"""These describe the cluster, its servers and their running calls, not the store."""
+
+
+def list_copiers(present: dict[str, set[str]] | None = None) -> dict[str, TableCopier]:
+    """Return the tables by name, limited to the `present` columns if they are given."""
+    models: tuple[type[StoreModel], ...] = (*(model for model in MODELS if model not in LEFT_OUT), SchemaMigration)
+    owned = {model.table_name() for model in models if model.__written_by__}
+    return {
+        table.name: TableCopier(table.model, names, is_owned=table.model.table_name() in owned)
+        for table in declared_tables(models)
+        if (names := set(table.shape) if present is None else present.get(table.name))
+    }
+
+
+def list_present(database: Database) -> dict[str, set[str]]:
+    """Return the columns of each table in the keyspace. Before an upgrade, the Models declare more."""
+    keyspace = database.cluster.metadata.keyspaces.get(database.session.keyspace)
+    return {name: set(table.columns) for name, table in keyspace.tables.items()} if keyspace else {}

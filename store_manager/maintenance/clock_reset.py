@@ -1,0 +1,61 @@
+"""Resets what the store has derived under a later clock, and flags the sales of a wrong one. It deletes no booking."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import clock_resets, journal, listings
+from store_manager.dao import recovery as checkpoints
+from store_manager.dao import webhooks as webhook_rows
+from store_manager.models import LargeSalesSum, LocationSum, SalesSum
+from store_manager.models.access_keys import ENROLMENT, LINK
+from store_manager.services.access import callers, keys
+from store_manager.services.catalogue import supplier_names
+from store_manager.services.events import webhooks
+from store_manager.services.money.journal import FIRST_TIME
+from store_manager.services.orders import corrections
+from store_manager.services.recovery import recovery
+from store_manager.services.system import backup_records
+
+if TYPE_CHECKING:
+    from datetime import datetime
+
+    from store_manager.database.connections import Database
+
+
+def reset_derived_data(database: Database, latest: datetime) -> None:
+    """Let a store go on whose clock went back from `latest` (naive UTC). It can be repeated.
+
+    No server may run, and no write time may be in the future.
+    """
+    latest += 2 * clocks.USUAL_SKEW
+    clock_resets.record(latest)
+    now = clocks.now()
+    # Recovery would reach the intents of the future only when their time has come.
+    list(recovery.recover(recovery.Limits(pending=now - latest - clocks.WORST_SKEW, unpaid=None)))
+    position = listings.time_of(now - clocks.USUAL_SKEW)
+    checkpoints.move_back_to(position)
+    for row in webhook_rows.list_all():
+        webhook_rows.change(row, position=position, has_gap=True, **webhooks.HEALTHY)
+    for model in (LocationSum, LargeSalesSum, SalesSum):
+        database.raw.execute(f"TRUNCATE {model.table_name().format(keyspace=database.keyspace)}")
+    journal.forget_sums(FIRST_TIME, latest)
+    supplier_names.read_again()
+    backup_records.announce_repair(0)
+    with callers.as_service():
+        for key in keys.list_all():
+            if key.kind in (LINK, ENROLMENT) and key.created_at > now:
+                keys.revoke(key)
+
+
+def flag_sales(first: datetime, last: datetime) -> None:
+    """Put the sales between two times (naive UTC) on the list of sales to review. Idempotent."""
+    after: str | None = listings.time_of(first)
+    while after:
+        entries, after = listings.walk(
+            listings.ORDERS, listings.ALL, after=after, before=listings.time_of(last), limit=100, oldest_first=True
+        )
+        with callers.as_service():
+            for entry in entries:
+                corrections.flag_wrong_clock(entry.key)

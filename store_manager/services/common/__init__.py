@@ -1,1 +1,0 @@
-"""What services of all areas share."""

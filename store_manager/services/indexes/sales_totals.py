@@ -1,0 +1,274 @@
+"""Tallies: numbers of orders, units and amounts of money by a key, and how they are stored."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass, replace
+from datetime import datetime
+from decimal import Decimal
+from enum import StrEnum
+from fractions import Fraction
+from itertools import repeat
+from typing import TYPE_CHECKING, Any, TypeAlias
+
+import orjson
+
+from store_manager.models.handovers import RETURNED
+from store_manager.models.order_money import read_pricing
+from store_manager.models.order_values import value_goods
+from store_manager.models.orders import PENDING
+from store_manager.money import round_amount
+from store_manager.services.indexes import periods
+from store_manager.services.text import actor_names, normalization
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from store_manager.models.order_money import LinePricing
+    from store_manager.models.orders import Order, OrderLine, OrderRow
+
+EPOCH = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
+
+MONEY_PLACES = 4
+"""Amounts are summed as whole numbers of 1/10,000: no currency has more decimal places."""
+
+MAX_JSON_NUMBER = 2**63 - 1
+
+ENTRIES_PER_PART = 2_000
+
+_WITH_SAVING, _WITH_WRITE_OFF = 2, 4
+"""The lengths of a stored key with its further amounts."""
+
+
+class Dimension(StrEnum):
+    """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits.
+
+    The key of a clerk is the identity of their name in hex digits, and the label is the name.
+    """
+
+    TIME = "time"
+    PRODUCT = "product"
+    CUSTOMER = "customer"
+    PROMOTION = "promotion"
+    CLERK = "clerk"
+
+
+@dataclass(slots=True)
+class Sold:
+    """What was sold under one key of a tally. Amounts are in 1/10,000, and None where no sale had such an amount."""
+
+    orders: int
+    units: int
+    revenue: int
+    label: Any = None
+    """The latest SKU, name and any unit of a product; a promotion's name in a list; a clerk's name."""
+    costed_revenue: int | None = None
+    """The part of the revenue whose cost is known."""
+    cost: int | None = None
+    written_off: int | None = None
+    """The cost of returned units that did not go back into the stock."""
+    saving: int | None = None
+    """What a promotion took off."""
+
+    def add(self, later: Sold) -> None:
+        """Add the sales of a later period, whose label is newer."""
+        self.orders += later.orders
+        self.units += later.units
+        self.revenue += later.revenue
+        self.label = later.label
+        if later.cost is not None:
+            self.costed_revenue = (self.costed_revenue or 0) + (later.costed_revenue or 0)
+            self.cost = (self.cost or 0) + later.cost
+        if later.written_off is not None:
+            self.written_off = (self.written_off or 0) + later.written_off
+        if later.saving is not None:
+            self.saving = (self.saving or 0) + later.saving
+
+    def copy(self) -> Sold:
+        """Return a copy, several times faster than `dataclasses.replace`."""
+        return Sold(
+            self.orders,
+            self.units,
+            self.revenue,
+            self.label,
+            self.costed_revenue,
+            self.cost,
+            self.written_off,
+            self.saving,
+        )
+
+
+Tally: TypeAlias = dict[Any, Sold]
+"""What was sold, by the keys of a `Dimension`."""
+
+
+def to_time(number: int) -> datetime:
+    """Return the start (naive UTC) of a quarter-hour in a tally by time."""
+    return EPOCH + number * periods.QUARTER_HOUR
+
+
+def to_money(amount: int | None) -> Decimal:
+    """Return an amount of a tally in the store's currency; a missing one is zero."""
+    return Decimal(amount or 0).scaleb(-MONEY_PLACES)
+
+
+def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
+    """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing.
+
+    Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
+    A return without an order and an imported credit note take units off, but count as no order.
+    """
+    head = order.head
+    products: Tally = {}
+    promotions: Tally = {}
+    pieces = 0
+    taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
+    written_off: dict[int, int] = defaultdict(int)
+    for handover in order.returns:
+        for item in handover.items:
+            taxes_refunded[item.line] += sum(item.taxes.values())
+            written_off[item.line] += item.quantity if handover.kind == RETURNED and not item.restock else 0
+    for line in order.present_lines:
+        if line.pricing.card_id:
+            continue
+        row = line.row
+        taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
+        units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
+        unit = line.pricing.unit
+        label = [row.sku, row.name, unit] if unit else _label_of(row)
+        sold = Sold(int(row.quantity > 0 and bool(units or amount)), units, amount, label)
+        _note_costs(sold, line.pricing, written_off[row.line])
+        if units or amount or sold.cost or sold.written_off:
+            add(products, {row.product_id.hex: sold})
+            pieces += max(-1, min(units, 1)) if unit else units
+            add(promotions, _tally_savings(order, line, units, amount))
+    # The value that left the stock replaces the costs of the lines.
+    for product_id, goods in value_goods(order).items():
+        if goods.value is not None and (product_id.hex in products or goods.written_off):
+            row = next(line for line in order.lines if line.product_id == product_id)
+            sold = products.setdefault(product_id.hex, Sold(0, 0, 0, _label_of(row)))
+            sold.costed_revenue, sold.cost = sold.revenue, _to_number(goods.value)
+            sold.written_off = _to_number(goods.written_off) or None
+    if not products:
+        return {dimension: {} for dimension in Dimension}
+    for sold in (*products.values(), *promotions.values()):
+        sold.orders = min(sold.orders, 1)
+    sale = total(products.values())
+    sale.orders, sale.units = min(sale.orders, 1), pieces
+    number = (placed_at - EPOCH) // periods.QUARTER_HOUR
+    customers: Tally = {head.user_id.hex: sale} if head.user_id else {}
+    return {
+        Dimension.TIME: {number: sale},
+        Dimension.PRODUCT: products,
+        Dimension.CUSTOMER: customers,
+        Dimension.PROMOTION: promotions,
+        Dimension.CLERK: _tally_clerk(order, sale),
+    }
+
+
+def _label_of(row: OrderRow) -> list[str]:
+    """Return the SKU and the name of a line's product. Packs count under their base product."""
+    return list(read_pricing(row.pricing).base_label or (row.sku, row.name))
+
+
+def _tally_clerk(order: Order, sale: Sold) -> Tally:
+    """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
+    signature = None if order.terms.imported_number else order.name_for(PENDING)
+    name = actor_names.names_in(signature)[0] if signature else None
+    return {normalization.identity_of(name or "").encode().hex(): replace(sale, label=name)}
+
+
+def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Tally:
+    """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
+    tally, sold = {}, line.row.quantity
+    for one in order.terms.promotions:
+        if (saving := line.pricing.savings.get(str(one.promotion_id))) and (units or amount):
+            cost = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
+            pieces = min(units, 1) if line.pricing.unit else units
+            tally[one.promotion_id.hex] = Sold(1, pieces, amount, [one.name], saving=_to_number(cost))
+    return tally
+
+
+def _note_costs(sold: Sold, pricing: LinePricing, not_restocked: int) -> None:
+    if pricing.cost is None:
+        return
+    sold.costed_revenue, sold.cost = sold.revenue, _to_number(pricing.cost * sold.units / pricing.price_per)
+    if not_restocked and pricing.tracked:  # a product without a stock is never restocked
+        sold.written_off = _to_number(pricing.cost * not_restocked / pricing.price_per)
+
+
+def _to_number(amount: Decimal) -> int:
+    return int(amount.scaleb(MONEY_PLACES))
+
+
+def decode(parts: Iterable[str]) -> Tally:
+    """Return the tally that was stored in these parts."""
+    tally: Tally = {}
+    for part in parts:
+        add_part(tally, part)
+    return tally
+
+
+def add_part(tally: Tally, part: str) -> None:
+    """Add a stored part of a later period. It makes no object for a key that the tally has: most of a report's time."""
+    names, *numbers, labels = (columns := orjson.loads(part))[:5]
+    for name, orders, units, revenue, label in zip(names, *numbers, labels or repeat(None), strict=False):
+        sold = tally.get(name)
+        if sold is None:
+            tally[name] = Sold(orders, units, int(revenue), label)
+        else:
+            sold.orders += orders
+            sold.units += units
+            sold.revenue += int(revenue)
+            sold.label = label
+    for further in columns[5:]:
+        sold = tally[further[0]]
+        if len(further) == _WITH_SAVING:
+            sold.saving = (sold.saving or 0) + int(further[1])
+            continue
+        sold.costed_revenue = (sold.costed_revenue or 0) + int(further[1])
+        sold.cost = (sold.cost or 0) + int(further[2])
+        if len(further) == _WITH_WRITE_OFF:
+            sold.written_off = (sold.written_off or 0) + int(further[3])
+
+
+def encode(tally: Tally) -> list[str]:
+    """Return a tally in parts, at least one; the same ones for the same sales.
+
+    A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
+    """
+    names = sorted(tally)
+    parts = []
+    for first in range(0, len(names) or 1, ENTRIES_PER_PART):
+        some = names[first : first + ENTRIES_PER_PART]
+        sold = [tally[name] for name in some]
+        orders, units, labels = [one.orders for one in sold], [one.units for one in sold], [one.label for one in sold]
+        # JSON's numbers end at 64 bits here.
+        revenues = [one.revenue if abs(one.revenue) <= MAX_JSON_NUMBER else str(one.revenue) for one in sold]
+        further = [[name, *amounts] for name in some if (amounts := _write_further_amounts(tally[name]))]
+        parts.append(orjson.dumps([some, orders, units, revenues, labels if any(labels) else None, *further]).decode())
+    return parts
+
+
+def _write_further_amounts(sold: Sold) -> list[str]:
+    """Return two or three amounts about costs, or a promotion's saving alone, or none."""
+    return [str(one) for one in (sold.costed_revenue, sold.cost, sold.written_off, sold.saving) if one is not None]
+
+
+def add(tally: Tally, more: Tally) -> None:
+    """Add the sales of a later period, whose labels are newer."""
+    for key, sold in more.items():
+        sum_ = tally.get(key)
+        if sum_ is None:
+            tally[key] = sold.copy()
+        else:
+            sum_.add(sold)
+
+
+def total(parts: Iterable[Sold]) -> Sold:
+    """Return the sum of these sales, without a label."""
+    whole = Sold(0, 0, 0)
+    for sold in parts:
+        whole.add(sold)
+    whole.label = None
+    return whole

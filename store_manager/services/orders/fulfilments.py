@@ -1,0 +1,183 @@
+"""Transfers of an order's units: they are handed over in parts, given up, or come back.
+
+A conditional write notes a handover in the order, and so decides it. Then the stock follows, exactly once. Any process
+can finish that after a crash, because the order is not settled until it is done.
+
+Invariant: of no line more units are handed over than were ordered, nor come back than were handed over, and no more
+money comes back than they had cost. What is ordered and not handed over stays reserved.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import orders as order_rows
+from store_manager.errors import OrderStateConflict
+from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
+from store_manager.models.order_money import read_pricing
+from store_manager.models.orders import CANCELLED, FULFILLED, PAID
+from store_manager.services.documents.protocol import step_key_of
+from store_manager.services.indexes import change_log
+from store_manager.services.money import pricing
+from store_manager.services.orders import lifecycle, payment_entries, refunds, settling
+from store_manager.services.orders.refunds import ReturnedItem
+from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.orders import Order
+    from store_manager.services.orders.baskets import Item
+    from store_manager.services.orders.payment_entries import Stamp, Tender
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+MAX_HANDOVERS = 100
+"""How many hand-overs in parts and returns one order can have, because each reader gets them all."""
+
+
+def hand_over(
+    order_id: UUID, items: list[Item], version: int | None = None, key: IdempotencyKey | None = None
+) -> Order:
+    """Hand over some units of a paid order, and return it. It is FULFILLED once nothing is left.
+
+    Raises `OrderNotFound`, `OrderStateConflict` also for more units than are left, `ReferenceInvalid` for a product
+    that is not in the order, `VersionStale`; with an idempotency key also `KeyReused`.
+    """
+
+    def step(order: Order) -> Order | None:
+        lifecycle.check_allowed(order, FULFILLED)
+        wanted = [ReturnedItem(item.product_id, item.quantity, unit=item.unit) for item in items]
+        chosen = refunds.choose(order, wanted, HANDED_OVER)
+        if _leaves_nothing(order, chosen):
+            return lifecycle.end(order, FULFILLED, make_stamp(None, key))
+        moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
+        return add_handover(order, HANDED_OVER, moved, make_stamp(None, key))
+
+    return lifecycle.advance(order_id, version, key, step)
+
+
+def return_items(
+    order_id: UUID,
+    items: Sequence[ReturnedItem],
+    *,
+    refund: Decimal | None = None,
+    note: str | None = None,
+    refund_methods: Sequence[Tender] = (),
+    till: str | None = None,
+    location: str | None = None,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+) -> Order:
+    """Take back units that were handed over, or pay back a `refund` without units, and return the order.
+
+    By default, the refund is what the units had cost. `refund_methods` are those of `payment_entries.plan_refunds`.
+    Raises as `lifecycle.advance`, `refunds.for_return` and `make_return_stamp`.
+    """
+
+    def step(order: Order) -> Order | None:
+        if not items:
+            _require_status(order, PAID, FULFILLED)
+        moved, stamp = refunds.for_return(order, items, refund), make_return_stamp(order, till, location, key)
+        return add_handover(order, RETURNED, moved, stamp, note, refund_methods, money=refund)
+
+    return lifecycle.advance(order_id, version, key, step)
+
+
+def give_up(
+    order_id: UUID,
+    items: Sequence[ReturnedItem],
+    *,
+    refund_methods: Sequence[Tender] = (),
+    till: str | None = None,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+) -> Order:
+    """Release and refund units that were not handed over; without `items`, all of them. Raises as `return_items`.
+
+    If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over.
+    """
+
+    def step(order: Order) -> Order | None:
+        is_begun = any(line.handed_over for line in order.present_lines)
+        if items or is_begun:
+            _require_status(order, PAID)
+        else:
+            lifecycle.check_allowed(order, CANCELLED)
+        wanted = items or [
+            ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
+            for line in order.lines_as_sold
+            if (left := line.row.quantity - line.handed_over - line.given_up)
+        ]
+        chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
+        is_last = _leaves_nothing(order, chosen)
+        if is_last and not is_begun:
+            return lifecycle.end(order, CANCELLED, make_stamp(till, key), refund_methods)
+        moved = refunds.for_units(order, chosen)
+        return add_handover(
+            order, GIVEN_UP, moved, make_stamp(till, key), refund_methods=refund_methods, fulfils=is_last
+        )
+
+    return lifecycle.advance(order_id, version, key, step)
+
+
+def add_handover(
+    order: Order,
+    kind: str,
+    items: list[HandoverItem],
+    stamp: Stamp,
+    note: str | None = None,
+    refund_methods: Sequence[Tender] = (),
+    *,
+    fulfils: bool = False,
+    money: Decimal | None = None,
+) -> Order | None:
+    """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed.
+
+    `refund_methods` and `money` are those of `payment_entries.plan_refunds`.
+    """
+    head, number = order.head, len(order.handovers) + 1
+    if number > MAX_HANDOVERS:
+        message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
+        raise OrderStateConflict(message, order_status=head.status)
+    if any(item.quantity % read_pricing(order.lines[item.line].pricing).units_per_item for item in items):
+        upgrades.TO_1_3.require_finished("A return of a part of a pack")  # 1.2.0 would take the pack back whole
+    location = stamp.location if kind == RETURNED and stamp.location else order.location
+    handover = Handover(
+        number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
+    )
+    payment_entries.require_way_used(order, handover.refund, refund_methods, money)
+    paid_back = payment_entries.plan_refunds(
+        order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
+    )
+    with lifecycle.changing(order, stamp.at, change_log.additions_of_order(head.order_id, stamp.at, stamp.by)):
+        changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils)
+        return changed and settling.ensure_settled(changed)
+
+
+def make_stamp(till: str | None, key: IdempotencyKey | None) -> Stamp:
+    """Return the stamp of a handover that is made now."""
+    return payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
+
+
+def make_return_stamp(order: Order, till: str | None, location: str | None, key: IdempotencyKey | None) -> Stamp:
+    """Return the stamp of a return at the till's location, else at the named one, else at that of the order.
+
+    Raises as `locations.resolve_allowed`.
+    """
+    stamp = make_stamp(till, key)
+    return stamp._replace(location=locations.resolve_allowed(stamp.location or location or order.location))
+
+
+def _leaves_nothing(order: Order, chosen: Sequence[refunds.Units]) -> bool:
+    return sum(units.quantity for units in chosen) == sum(order.remaining.values())
+
+
+def _require_status(order: Order, *statuses: str) -> None:
+    present = order.head.status
+    if present not in statuses:
+        raise OrderStateConflict(f"The order is {present}; it must be {' or '.join(statuses)}.", order_status=present)

@@ -1,0 +1,95 @@
+"""Finds consignments in their lists."""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import chain, islice
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.dao import consignments, listings
+from store_manager.dao.consignments import LISTING
+from store_manager.models.consignments import CLOSED, DRAFT, SENT, Consignment
+from store_manager.models.locations import ALL
+from store_manager.services.indexes.consignment_listings import OPEN, scope_of
+from store_manager.services.indexes.sales_totals import EPOCH
+from store_manager.services.requests import paging
+from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from datetime import datetime
+    from uuid import UUID
+
+
+def _find_scope(kind: str, state: str, location: str) -> str:
+    """Return the smallest list that is complete. Servers of 1.1.0 write only those of the chain."""
+    return scope_of(kind, state, location if upgrades.TO_1_2.is_finished() else ALL)
+
+
+def find_page(
+    kind: str,
+    *,
+    limit: int,
+    cursor: str | None = None,
+    status: str | None = None,
+    location: str | None = None,
+    supplier_id: UUID | None = None,
+    number: str | None = None,
+) -> paging.Page[Consignment]:
+    """Return a page of the consignments at the caller's locations, newest first."""
+    location = location and locations.resolve_allowed(location, allows_closed=True)
+    statuses = (DRAFT, SENT) if status == OPEN else (status,)
+
+    def keep(one: Consignment) -> bool:
+        return (
+            one.head.kind == kind
+            and (status is None or one.head.status in statuses)
+            and location in (None, *one.locations)
+            and supplier_id in (None, one.head.supplier_id)
+            and any(map(locations.is_allowed, one.locations))
+        )
+
+    if number:
+        scope = f"number {number}"
+    elif status in (DRAFT, SENT, OPEN):
+        scope = _find_scope(kind, OPEN, location or ALL)
+    elif supplier_id:
+        scope = f"supplier {supplier_id}"
+    else:
+        scope = f"{kind} at {location}" if location else kind
+    walk = partial(listings.walk, LISTING, scope)
+    return paging.read_page(walk, consignments.find_many, cursor=cursor, limit=limit, keep=keep)
+
+
+def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
+    """Return the newest purchase orders from a supplier, of all locations."""
+    return list(islice(_walk(f"supplier {supplier_id}", listings.BEFORE_ALL, listings.AFTER_ALL), limit))
+
+
+def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:
+    """Yield the drafts and the sent consignments of a location, and perhaps some others."""
+    return _walk(_find_scope(kind, OPEN, location), listings.BEFORE_ALL, listings.AFTER_ALL)
+
+
+def list_closed(kind: str, location: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
+    """Yield the consignments of a location that ended in a range (naive UTC), and perhaps others."""
+    end = listings.time_of(before) if before else listings.AFTER_ALL
+    return _walk(_find_scope(kind, CLOSED, location), listings.time_of(since), end)
+
+
+def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consignment]:
+    """Yield once each consignment of a location that had not ended at a moment (naive UTC), and perhaps others."""
+    seen = set()
+    # The open ones come first: a consignment is listed as closed before it leaves their list.
+    for one in chain(list_open(kind, location), list_closed(kind, location, max(moment, EPOCH) - clocks.USUAL_SKEW)):
+        if one.head.consignment_id not in seen:
+            seen.add(one.head.consignment_id)
+            yield one
+
+
+def _walk(scope: str, after: str, before: str | None) -> Iterator[Consignment]:
+    while before is not None:
+        entries, before = listings.walk(LISTING, scope, after=after, before=before, limit=paging.MAX_PORTION)
+        yield from consignments.find_many(entry.key for entry in entries).values()

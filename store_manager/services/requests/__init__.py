@@ -1,0 +1,1 @@
+"""What every use case needs: idempotency keys, optimistic locking and pagination."""

@@ -1,0 +1,285 @@
+"""Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to take back.
+
+A delivery, a count or store credit must be booked once. Each of its pieces has a key that follows from the lines and
+the reference, so the same file finds its earlier batches, until they are undone. Products, prices, customers,
+suppliers and purchase orders describe a state: each import has new keys, and changes only what differs in the store.
+
+Invariant: under one reference, only one reading of a delivery is booked. Its keys follow from the reference alone, so
+the record of each piece is a claim: of two that are sent at once, one is written. An undo frees the reference.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections import Counter
+from dataclasses import dataclass
+from itertools import islice
+from typing import TYPE_CHECKING
+
+from store_manager import clocks
+from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
+from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, REFUSED
+from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, runs
+from store_manager.services.batches.previews import COMPARED_KINDS
+from store_manager.services.catalogue import products, supplier_matches
+from store_manager.services.customers import users
+from store_manager.services.orders import imported_sales
+from store_manager.services.orders.imported_sales import PastSale
+from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
+from store_manager.services.shop import regions, shop
+from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.layout.headers import original_headers
+from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS, STOCK
+from store_manager.services.spreadsheets.layout.names import read_header
+from store_manager.services.spreadsheets.options import Check, Target
+from store_manager.services.system import upgrades
+from store_manager.services.text.normalization import identity_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+    from datetime import datetime
+    from typing import Any
+    from uuid import UUID
+
+    from store_manager.models import BatchLine, Product
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
+    from store_manager.settings import Settings
+
+    ReadLines = Callable[[str, list[dict[str, Any]]], list[dict[str, Any]]]
+    """Given a kind of batch and the values of lines, returns the lines as the batch takes them."""
+
+MAX_NAME = 80
+"""How much of a file's name its reference has."""
+
+MAX_SEARCHED = 1_000
+"""Among how many of the latest batches the name of a file is searched."""
+
+MAX_REASONS = 3
+"""How many reasons a refusal gives for the rows that were skipped."""
+
+
+@dataclass(frozen=True)
+class Plan:
+    """How the lines of a file are sent; `begun` are the pieces that were sent before, counted from 0."""
+
+    reference: str
+    key: str
+    begun: frozenset[int]
+    can_undo: bool
+    """Whether batches with this reference stand."""
+    retried: frozenset[int]
+    """The lines of begun pieces that are tried again and need a new preview, counted from 0 through the file."""
+
+    def key_of(self, piece: int) -> str:
+        """Return the idempotency key of a piece."""
+        return f"{self.key}-{piece}"
+
+    def is_open(self, piece: int, number: int) -> bool:
+        """Tell whether a line of a piece is yet to be decided, so that a preview shows it."""
+        return piece not in self.begun or piece * MAX_LINES + number in self.retried
+
+
+def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Callable[[str], bool]) -> Target:
+    """Return what the reader has to know of this store, and of the permissions of the user."""
+    current, today = shop.read(), clocks.day_of(clocks.now(), regions.timezone_of(settings))
+    classes = sorted((one.name for one in current.tax_classes), key=lambda name: name != current.default_tax_class)
+    unfinished = tuple(upgrades.list_unfinished())  # the same for all rows of a file
+    return Target(
+        regions.currency_of(settings),
+        regions.timezone_of(settings),
+        prices_include_tax=current.prices_include_tax if current.taxes else None,
+        tax_classes=[one.name for one in current.tax_classes],
+        untaxed_class=next((one.name for one in current.tax_classes if not one.taxes), None),
+        tax_rates={name: list(current.rates(name, today).values()) for name in classes},
+        recall=lambda headers: column_choices.recall(original_headers(headers)),
+        find_confirmed=lambda headers: column_choices.find_confirmed(original_headers(headers)),
+        locations=current.all_locations,
+        find_order=lambda number: purchase_lines.find_order(number) if number else None,
+        find_booked=_find_booked,
+        list_receipts=arrived_lines.Receipts().list_at,
+        has_finished=lambda upgrade: upgrade not in unfinished,
+        may=may,
+        check=check,
+        find_products=_find_products,
+        find_by_name=_find_by_name,
+        find_by_supplier_skus=supplier_matches.find_by_supplier_skus,
+        recall_matches=supplier_matches.recall,
+        find_customer_name=_find_customer_name,
+        has_other_sale=lambda values: _has_other_sale(PastSale(**read_lines(HISTORY, [values])[0])),
+    )
+
+
+def _find_booked(reference: str) -> dict[str, datetime]:
+    standing = (head for head in find_batches(reference) if not head.taken_back_at)
+    return {head.kind: head.created_at for head in standing if head.kind in (ADJUSTMENTS, ARRIVALS)}
+
+
+def _has_other_sale(sale: PastSale) -> bool:
+    _, stored = imported_sales.find(sale)
+    return stored is not None and not sale.is_stored_as(stored)
+
+
+def _find_products(codes: list[dict[str, str]]) -> list[Product | None]:
+    parts = (codes[start : start + MAX_LINES] for start in range(0, len(codes), MAX_LINES))
+    return [next(iter(found), None) for part in parts for found in products.find_named(part)]
+
+
+def _find_by_name(name: str) -> list[Product]:
+    try:
+        found = products.find_page(limit=MAX_LINES, cursor=None, search=name).items
+    except RequestInvalid:  # the name has no word
+        return []
+    return [product for product in found if identity_of(product.name) == identity_of(name)]
+
+
+def _find_customer_name(email: str | None, phone: str | None) -> str | None:
+    try:
+        if email:
+            return next((one.name for one in users.find_page(limit=1, cursor=None, email=email).items), None)
+        return phone if phone and users.find_same(phone, phone) else None
+    except RequestInvalid:  # no customer can have such a value
+        return None
+
+
+def remember_columns(sheet: Sheet) -> None:
+    """Use the columns that the user has assigned for all later files with these headers.
+
+    The price in a supplier's file is left out: the next list must not become the selling prices without a question.
+    """
+    names = sheet.layout.header.names
+    assigned = {
+        column: field
+        for column, field in sheet.layout.assigned.items()
+        if field != "price" or not (sheet.kind.name in FROM_SUPPLIERS or _is_advised(sheet, column))
+    }
+    if names[0] != "@A":  # nothing tells one file without a header from another
+        column_choices.remember(original_headers(names), assigned)
+    if sheet.layout.was_confirmed and sheet.accepted:
+        confirm_layout(sheet)
+
+
+def confirm_layout(sheet: Sheet) -> None:
+    """Read later files with these headers as this one, without a confirmation.
+
+    A supplier's list whose advised prices became the selling prices is left out: the next one may only change costs.
+    So is a file whose rows are all wrong: it is probably misread.
+    """
+    layout = sheet.layout
+    if not sheet.accepted:
+        layout.notes.append(Fault("not_remembered"))
+        return
+    takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
+    if layout.header.names[0] != "@A" and not takes_advice:
+        column_choices.confirm(original_headers(layout.header.names), sheet.kind.name, layout.assigned)
+
+
+def _is_advised(sheet: Sheet, column: int) -> bool:
+    return "cost" in sheet.layout.fields and read_header(sheet.layout.header.names[column]).field == "advised_price"
+
+
+def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
+    """Return the reference of a file that people have not given one: its name, and what tells its lines apart.
+
+    Raises `SpreadsheetUnreadable` for a delivery that is no invoice. Once its file was corrected, nothing else would
+    tell that it was booked already.
+    """
+    if sheet.reference:
+        return sheet.reference
+    if sheet.kind.name == DELIVERY:
+        raise Fault("reference_missing").as_error(language)
+    return f"{name[:MAX_NAME]} {sheet.digest[:8]}".strip()
+
+
+def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
+    """Return how to send a file under this reference.
+
+    Raises `ReferenceTaken` if other lines of a delivery were booked under it: they would be booked again. Raises
+    `SpreadsheetUnreadable` for a file without any line.
+    """
+    if not sheet.lines.count:
+        raise _no_rows_error(sheet)
+    is_delivery = sheet.kind.name == DELIVERY
+    same = (ADJUSTMENTS, ARRIVALS) if is_delivery else (sheet.kind.batch_kind,)
+    heads = [head for head in find_batches(reference) if head.kind in same]
+    standing = {head.batch_id for head in heads if head.taken_back_at is None}
+    ended = len(heads) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(heads)
+    claim = _find_claim(sheet, reference, heads, read_lines) if is_delivery else None
+    key = claim or _hash(sheet.digest, identity_of(reference), ended)
+    ids = {_id_of(sheet, key, piece): piece for piece in range(-(-sheet.accepted // MAX_LINES))}
+    if is_delivery and not standing <= ids.keys() and not _only_corrects_costs(sheet):
+        if sheet.layout.invoice:
+            advice = "To book it in another way, undo that first. To correct its costs, say that its goods arrived."
+            raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
+        message = f"Another delivery was booked as “{reference}”."
+        raise ReferenceTaken(f"{message} Undo that one first, or give this one another reference.")
+    begun = [head for head in heads if head.batch_id in standing and head.batch_id in ids]
+    if begun:  # a key accepts only the same request again, so the reference keeps its first spelling
+        reference = begun[0].reference
+    retried = frozenset(
+        ids[head.batch_id] * MAX_LINES + line.number
+        for head in begun
+        if head.kind in COMPARED_KINDS
+        for line in runs.get(head.batch_id).lines
+        if line.outcome == REFUSED
+    )
+    return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing), retried)
+
+
+def _find_claim(sheet: Sheet, reference: str, heads: list[BatchLine], read_lines: ReadLines) -> str | None:
+    """Return the key that all readings of a delivery share; None if other batches stand under its reference."""
+    if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
+        return None
+    last_undone = next((head.batch_id for head in heads if head.taken_back_at), None)
+    key = DELIVERY_KEY + _hash(identity_of(reference), last_undone)
+    others = {head.batch_id: head for head in heads if not head.taken_back_at}
+    for piece, lines in split(sheet) if others else ():
+        head = others.get(_id_of(sheet, key, piece))
+        if head and runs.has_lines(head, read_lines(sheet.kind.batch_kind, [line.values for line in lines])):
+            del others[head.batch_id]
+    return None if others else key
+
+
+def _hash(*parts: object) -> str:
+    return hashlib.sha256("\n".join(map(str, parts)).encode()).hexdigest()[:40]
+
+
+def _id_of(sheet: Sheet, key: str, piece: int) -> UUID:
+    return runs.key_of(sheet.kind.batch_kind, f"{key}-{piece}").resource_id
+
+
+def _only_corrects_costs(sheet: Sheet) -> bool:
+    return all(line.refused or arrived_lines.ARRIVED_AS in line.values for line in sheet.lines) and sheet.accepted > 0
+
+
+def _no_rows_error(sheet: Sheet) -> SpreadsheetUnreadable:
+    reasons = Counter(one.message for one in sheet.skipped).most_common(MAX_REASONS)
+    fault = Fault("no_rows", sentence="no_costs" if sheet.kind.name == COSTS else "")
+    said = [fault, *(Fault("rows_skipped", count=f"{count:,}", why=why) for why, count in reasons)]
+    message = " ".join(one.say(sheet.language) for one in said)
+    return SpreadsheetUnreadable(message, reason=fault.reason, **sheet.layout.explain())
+
+
+def find_references(name: str) -> list[str]:
+    """Return the references of the latest imports that stand, and came from a file with this name."""
+    standing = (head.reference or "" for head in islice(find_batches(None), MAX_SEARCHED) if not head.taken_back_at)
+    return [one for one in dict.fromkeys(standing) if one.rpartition(" ")[0] == name[:MAX_NAME]]
+
+
+def find_batches(reference: str | None) -> Iterator[BatchLine]:
+    """Yield all batches, or those with this reference, newest first."""
+    cursor: str | None = None
+    while True:
+        page = runs.find_page(limit=100, cursor=cursor, reference=reference)
+        yield from page.items
+        cursor = page.next
+        if cursor is None:
+            return
+
+
+def split(sheet: Sheet) -> Iterator[tuple[int, list[Line]]]:
+    """Yield the pieces of a file: their numbers, and their lines that are not refused."""
+    right = (line for line in sheet.lines if not line.refused)
+    number = 0
+    while lines := list(islice(right, MAX_LINES)):
+        yield number, lines
+        number += 1

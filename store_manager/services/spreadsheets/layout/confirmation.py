@@ -1,0 +1,65 @@
+"""Confirm once, then remember: a person checks the first file with new headers, and later ones are read alike.
+
+The exports of the store and of recognised programs need no confirmation. Where no person is asked, a note names each
+column of numbers that is not read.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.services.spreadsheets.faults import Choice, Fault, Question
+from store_manager.services.spreadsheets.layout import kinds, programs, unread
+from store_manager.services.spreadsheets.layout.columns import Layout, Remembered
+from store_manager.services.spreadsheets.layout.names import fold_name, letter_of, read_header
+from store_manager.services.spreadsheets.layout.own_exports import is_own_export
+
+if TYPE_CHECKING:
+    from store_manager.services.spreadsheets.layout.headers import HeaderRow
+    from store_manager.services.spreadsheets.options import Hints, Target
+
+
+def find_layout(header: HeaderRow, hints: Hints, target: Target) -> Layout:
+    """Return how a file is read, by what was confirmed for its headers and by what the user says now. Raises Fault."""
+    confirmed, recalled = target.find_confirmed(header.names), target.recall(header.names)
+    kind = hints.kind or _recall_kind(header, list(confirmed))
+    if kind is None:
+        layout = Layout(header, hints, target, Remembered(None, recalled))
+        if layout.kind.name not in confirmed:
+            return layout
+        kind = layout.kind.name
+    if kind in confirmed:
+        return Layout(header, hints, target, Remembered(kind, confirmed[kind]))
+    fields = kinds.KINDS[kind].fields  # such as the column of costs in a delivery, when its costs are taken
+    fitting = {column: field for one in confirmed.values() for column, field in one.items() if field in fields}
+    return Layout(header, hints, target, Remembered(None, fitting | recalled))
+
+
+def _recall_kind(header: HeaderRow, confirmed: list[str]) -> str | None:
+    """Return the kind that these headers always had, unless the file tells its own."""
+    is_export = is_own_export(header.names) or programs.recognise(list(map(fold_name, header.names))).name
+    # A delivery has the same headers. Read as counts, it would replace the stock.
+    may_be_delivery = confirmed == [kinds.STOCK] and any(read_header(one).field == "quantity" for one in header.names)
+    return confirmed[0] if len(confirmed) == 1 and not (is_export or may_be_delivery) else None
+
+
+def require_decisions(layout: Layout, hints: Hints, target: Target) -> None:
+    """Raise Fault if a person has to confirm the layout or decide on a column. Otherwise note what is not read."""
+    undecided, describe = layout.list_undecided(), layout.header.describe
+    if hints.can_confirm and (undecided or not (layout.is_confirmed or layout.is_export)):
+        raise Fault("unconfirmed")
+    likely = {one: fields for one in undecided if (fields := unread.find_likely_fields(layout, one, target.currency))}
+    if likely and hints.is_unattended:
+        choices = [
+            Choice(
+                "is_field" if field else "is_not_read",
+                None,
+                {f"@{letter_of(column)}": field},
+                {"columns": describe(column), "field": field},
+            )
+            for column, fields in likely.items()
+            for field in (*fields, "")
+        ]
+        raise Question("unread_numbers", choices, columns=describe(*likely))
+    layout.notes += [Fault(f"may_be_{fields[0]}", columns=describe(column)) for column, fields in likely.items()]
+    layout.notes += [Fault("numbers_not_read", columns=describe(one)) for one in undecided if one not in likely]

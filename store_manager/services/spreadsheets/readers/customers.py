@@ -1,0 +1,197 @@
+"""Turns the rows of a file of customers into lines."""
+
+from collections.abc import Iterator
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+from store_manager.models.parties import DETAILS
+from store_manager.money import minor_unit
+from store_manager.services.batches.balance_lines import MAX_OPEN_INVOICES
+from store_manager.services.batches.customer_lines import TERMS
+from store_manager.services.money.opening_balances import MAX_POINTS
+from store_manager.services.spreadsheets import balance_columns
+from store_manager.services.spreadsheets.faults import Choice, Fault, Question
+from store_manager.services.spreadsheets.header_patterns import Headers
+from store_manager.services.spreadsheets.layout.guesses import is_nothing
+from store_manager.services.spreadsheets.layout.kinds import CUSTOMERS
+from store_manager.services.spreadsheets.layout.names import letter_of
+from store_manager.services.spreadsheets.readers.lines import LineReader
+from store_manager.services.spreadsheets.readers.rows import Row, Source
+from store_manager.services.spreadsheets.sheets import Line, Sheet
+from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3
+from store_manager.services.text.normalization import identity_of
+
+IMPORTED_EXEMPTION = "Imported as exempt"
+"""The reason of an exemption for which the file has only a yes."""
+
+_GRANTS_EXEMPTIONS, _BRINGS_BALANCES = "batch_prices", "batch_balances"
+_NO_EXEMPTION = frozenset({"no", "n", "false", "0", "none", "non", "faux"})
+
+
+class CustomerReader(LineReader):
+    """Customers, known by their e-mail address, or else by their name and phone."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(source)
+        self._obstacle = ""
+        """The reason why no balance of this file comes in."""
+        if not self.target.may(_BRINGS_BALANCES):
+            self._obstacle = "credit_not_allowed"
+        elif not self.target.has_finished(TO_1_1):
+            self._obstacle = "credit_waits"
+        else:
+            self._require_clear_balance()
+        fields = self.layout.fields.keys()
+        self._lists_invoices = "debt" in fields and bool(fields & {"order", "due_on"}) and not self._obstacle
+
+    def _require_clear_balance(self) -> None:
+        """Ask who owes a balance, unless its header or the user says so."""
+        header, assigned = self.layout.header, self.layout.assigned
+        of_credit = Headers(header, assigned).find(balance_columns.CREDIT)
+        for column in self.layout.fields.get("opening_balance", ()):
+            if column not in (*assigned, *of_credit) and not all(map(is_nothing, header.first_values_of(column))):
+                named = {"columns": header.describe(column)}
+                answers = {"owed_by_customer": "debt", "owed_by_shop": "opening_balance", "is_not_read": ""}
+                choices = [
+                    Choice(text, CUSTOMERS, {f"@{letter_of(column)}": one}, named) for text, one in answers.items()
+                ]
+                raise Question("unclear_balance", choices, **named)
+
+    def read(self, row: Row) -> None:
+        """Read a customer; first and last name become one name. Without either, a new one is called by the company."""
+        row.require("email", "phone", "name", "first_name", "company")
+        row.put("name", " ".join(filter(None, (row.get("first_name"), row.get("name")))) or None)
+        row.copy("email", "phone")
+        if "name" not in row.values and (company := row.get("company")):
+            stored = self.target.find_customer_name(row.values.get("email"), row.values.get("phone"))
+            row.put("name", company if stored in (None, company) else None)
+        if "name" not in row.values:
+            row.notes.append(Fault("no_name"))
+            if "email" not in row.values:  # with an address, the batch names only a customer who is new
+                row.put("name", row.values.get("phone"))
+        elif row.filled.keys().isdisjoint(("email", "phone")):
+            row.notes.append(Fault("only_name"))
+        self._read_exemption(row)
+        if "opening_balance" in row.filled:
+            self._read_credit(row)
+        if "debt" in row.filled:
+            self._read_debt(row)
+        if "points" in row.filled:
+            self._read_points(row)
+        self._read_details(row)
+        if not self._lists_invoices:
+            self.report_repeat(row, "email")
+
+    def _read_details(self, row: Row) -> None:
+        """Give the line its terms, address and numbers. A wrong part of an address does not keep the customer out."""
+        if self.target.may("set_account") and self.target.has_finished(TO_1_2):
+            row.copy(*TERMS)
+        elif row.filled.keys() & TERMS:
+            row.notes.append(Fault("terms_not_allowed"))
+        for name in filter(row.filled.__contains__, DETAILS):
+            text = row.copy_aside().get(name) or ""
+            value = {name: text.upper() if name == "country" else " ".join(text.split())}
+            if text and name not in dict(self.target.check(CUSTOMERS, value)) and self.target.has_finished(TO_1_2):
+                row.values |= value
+            else:
+                row.notes.append(Fault("detail_left_out", columns=self.layout.header.describe(row.filled[name][0])))
+
+    def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
+        """Yield one line for all open invoices of a customer. A debt comes in once, so a wrong row refuses them all."""
+        if not self._lists_invoices:
+            yield from super().combine(rows, sheet)
+            return
+        customers: dict[str, tuple[Line, list[dict[str, Any]]]] = {}
+        for row in rows:
+            key = row.raw("email") or " ".join(map(row.raw, ("first_name", "name", "company", "phone")))
+            line, invoices = customers.setdefault(identity_of(key), (row.line, []))
+            invoices.append(self._read_invoice(row))
+            if line is not row.line:
+                line.values |= row.values | line.values
+                line.wrong += row.line.wrong
+                line.refused |= row.line.refused
+                line.depends_on += (row.number,)
+        for line, invoices in customers.values():
+            sheet.add_notes(line.row, [] if line.refused else self._put_invoices(line, invoices))
+            yield line
+
+    def _read_invoice(self, row: Row) -> dict[str, Any]:
+        moment = row.get("due_on")
+        day = moment and datetime.fromisoformat(moment).astimezone(self.target.timezone).date().isoformat()
+        invoice = {name: value for name, value in {"due_on": day, "number": row.get("order")}.items() if value}
+        for _, message in self.target.check(CUSTOMERS, {"open_invoices": [invoice | {"amount": "1"}]}):
+            row.report("order", Fault("invalid", message=message))
+        return invoice | {"amount": Decimal(row.get("debt") or 0)}
+
+    def _put_invoices(self, line: Line, invoices: list[dict[str, Any]]) -> list[Fault]:
+        """Give a line its debt, and return the notes. Credit notes lower the invoices that are due first."""
+        credit, owed = -sum(min(one["amount"], 0) for one in invoices), []
+        notes = [Fault("credit_notes")] if credit else []
+        for one in sorted(invoices, key=lambda one: one.get("due_on", "9")):
+            taken = min(max(one["amount"], 0), credit)
+            credit -= taken
+            if one["amount"] > taken:
+                owed.append(one | {"amount": f"{one['amount'] - taken:f}"})
+        if not owed:
+            return [Fault("negative_debt")] if credit else notes
+        line.values["debt"] = f"{sum(Decimal(one['amount']) for one in owed):f}"
+        if not self.target.has_finished(TO_1_3) or len(owed) > MAX_OPEN_INVOICES:
+            return [*notes, Fault("debt_undated", limit=MAX_OPEN_INVOICES)]
+        line.values["open_invoices"] = owed
+        return notes
+
+    def _read_debt(self, row: Row) -> None:
+        debt = row.get("debt")
+        if self._obstacle:
+            row.notes.append(Fault(self._obstacle))
+        elif self._lists_invoices:
+            self.check_currency(row, "debt")
+            row.notes.append(Fault("read_as_debt"))
+        elif Decimal(debt or 0) < 0:
+            row.notes.append(Fault("negative_debt"))
+        elif Decimal(debt or 0) > 0:
+            row.put("debt", debt)
+            self.check_currency(row, "debt")
+            row.notes.append(Fault("read_as_debt"))
+
+    def _read_points(self, row: Row) -> None:
+        """Give the line its points. Wrong ones do not keep the customer out, but `1,250` needs an answer."""
+        aside = row.copy_aside()
+        points = aside.get("points")
+        if points == 0:
+            return
+        if not self.target.may(_BRINGS_BALANCES):
+            row.notes.append(Fault("credit_not_allowed"))
+        elif not self.target.has_finished(TO_1_2):
+            row.notes.append(Fault("credit_waits"))
+        elif any(one.reason == "unclear_number" for one in aside.line.wrong):
+            row.get("points")
+        elif points is None or points % 1 or not 0 < points <= MAX_POINTS:
+            row.notes.append(Fault("points_not_whole", limit=f"{MAX_POINTS:,}"))
+        else:
+            row.put("points", points)
+            currency = self.target.currency
+            row.notes.append(Fault("read_as_points", value=f"{minor_unit(currency):f} {currency}"))
+
+    def _read_exemption(self, row: Row) -> None:
+        reason = None if row.word("tax_exemption") in _NO_EXEMPTION else row.get("tax_exemption")
+        if row.get("tax_exempt") or row.get("taxable") is False:
+            reason = reason or IMPORTED_EXEMPTION
+        if self.target.may(_GRANTS_EXEMPTIONS):
+            row.put("tax_exemption", reason)
+            row.copy("exempt_from")
+        elif reason or "exempt_from" in row.filled:
+            row.notes.append(Fault("exemption_not_allowed"))
+
+    def _read_credit(self, row: Row) -> None:
+        if self._obstacle:
+            row.notes.append(Fault(self._obstacle))
+            return
+        balance = row.get("opening_balance")
+        if Decimal(balance or 0) < 0:
+            row.notes.append(Fault("debt_not_kept"))
+        elif Decimal(balance or 0) > 0:
+            row.put("store_credit", balance)
+            self.check_currency(row, "opening_balance")
+            row.notes.append(Fault("read_as_credit"))

@@ -1,0 +1,433 @@
+"""Turns the rows of a catalogue into lines: products with their variants, stock, cost and tax class."""
+
+import re
+from collections.abc import Iterator
+from decimal import Decimal
+from itertools import zip_longest
+from typing import Any
+
+import orjson
+
+from store_manager.models.locations import MAIN
+from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.formats.cells import is_empty, read_code
+from store_manager.services.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
+from store_manager.services.spreadsheets.layout.names import fold_name, rate_in
+from store_manager.services.spreadsheets.measures import MEASURES, OTHER_MEASURES
+from store_manager.services.spreadsheets.readers import packs, units
+from store_manager.services.spreadsheets.readers.by_location import ValuesByLocation
+from store_manager.services.spreadsheets.readers.counts import StockReader
+from store_manager.services.spreadsheets.readers.markup import plain_text
+from store_manager.services.spreadsheets.readers.repeats import Repeats
+from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Skip, Source
+from store_manager.services.spreadsheets.readers.skus import NO_OPTION
+from store_manager.services.spreadsheets.sheets import Line, Sheet
+from store_manager.services.text import normalization
+
+_SHARED = ("name", "handle", "category", "description", "supplier", "tax_class", "active", "archived", "by_weight")
+"""The fields that a variant takes from its parent, or from the first row of its product."""
+
+_OPEN_PRICES = frozenset({"variable", "open", "libre"})
+_NO_PRICES = frozenset(
+    {"on request", "price on request", "call for price", "poa", "tbd", "market price", "sur demande", "sur devis"}
+    | {"consultar", "a consultar", "sob consulta", "auf anfrage", "su richiesta", "op aanvraag"}
+)
+_DEFAULT_TAX_CLASSES = frozenset({"standard", "default", "taxable goods"})
+
+_SWATCH = re.compile(r"^(#[0-9a-fA-F]{3,8}|rgba?\([\d ,.]+\)):(?=.*\S)")
+"""What Wix writes before the name of a colour."""
+
+MAX_HEADING_CELLS = 3
+
+_WRONG = "wrong"
+"""Stands for a parent's price that can't be read."""
+
+Shared = dict[str, Any]
+
+
+class ProductReader(StockReader):
+    """Products, one variant a row."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(source)
+        self._parents: dict[str, Shared] = {}
+        self._seen: set[int] = set()
+        self._repeats = None if self.layout.has_own_columns else Repeats(self.layout, self.target)
+        tracker, names = self.layout.program.tracker, enumerate(self.layout.header.names)
+        self._trackers = [column for column, name in names if tracker and re.fullmatch(tracker, fold_name(name))]
+        self._by_location = ValuesByLocation(self.places, self.layout, self.target)
+        self._packs = packs.NewPacks(self.layout, self.target)
+        self._above: Shared = {}
+        self._handles_with_variants: set[str] = set()
+        self._has_variations = "parent" in self.layout.fields
+        self._tax_classes = {fold_name(name): name for name in self.target.tax_classes}
+        # The store's own export has plain text, which may well look like HTML.
+        self._is_own = "low_stock_at" in self.layout.header.names
+
+    def survey(self, row: Row) -> None:
+        """Note the parents, which may stand below their variants."""
+        self._set_cells_aside(row)
+        super().survey(row)
+        self._packs.survey(row)
+        if self._repeats:
+            self._repeats.survey(row)
+        self._has_variations |= "variation" in row.raw("goods_type")
+        if self._is_typed_variant(row):
+            self._handles_with_variants.add(row.raw("handle"))
+        if (
+            "parent" in self.layout.fields
+            and "parent" not in row.filled
+            and ("price" not in row.filled or _is_parent(row))
+        ):
+            keys = filter(None, (row.raw("sku"), row.raw("id"), f"id:{row.raw('id')}"))
+            self._parents |= dict.fromkeys(keys, self._read_shared(row))
+
+    def read(self, row: Row) -> None:
+        """Read a product."""
+        has_lost_code = self._set_cells_aside(row)
+        inherited = self._parents.get(row.raw("parent")) or self._continued(row)
+        shared = inherited | self._read_shared(row)
+        if not self._is_typed_variant(row):
+            self._above = shared
+        elif inherited.get("active") is False:
+            shared["active"] = False
+        row.line.depends_on = inherited.get("rows", ())
+        self._skip_if_no_product(row, shared, is_variant=bool(inherited))
+        row.put("sku", self.skus.read(row, handle=shared.get("handle", ""), name=shared.get("name", "")))
+        if "sku" not in row.values and not row.line.refused:
+            row.require("sku", "name", "handle")
+        self._read_name(row, shared, inherited)
+        self._read_family(row)
+        located = self._by_location.set_aside(row)
+        self._read_prices(row, inherited)
+        self._read_texts(row, shared)
+        self._read_tax_class(row, shared.get("tax_class"))
+        scale = self._read_unit(row, shared)
+        self._read_stock(row, scale)
+        row.copy("supplier_sku", "pack_size", "purchase_cost")
+        if self._repeats is None:
+            self._skip_if_copy(row)
+        elif "sku" in row.values:
+            self._repeats.settle(row)
+            self._open_missing_price(row)
+        if has_lost_code and "sku" in row.values:
+            self._refuse_if_known(row)
+        self._by_location.read(row, located, scale)
+        self._report_repeated_product(row)
+        self._read_barcodes(row)
+
+    def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
+        """Yield a line for each row."""
+        return self._packs.combine(rows, sheet)
+
+    def _set_cells_aside(self, row: Row) -> bool:
+        """Leave out a pack that tells no variants apart, and damaged codes. Tell whether the row has lost a code."""
+        if "name" not in row.filled or self.layout.has_own_columns:
+            return False
+        packed = self.layout.packed_names
+        if packed is not None and normalization.identity_of(row.raw("name")) not in packed:
+            row.filled.pop("option", None)
+        field = "sku" if "sku" in row.filled else "id"
+        while field in row.filled:
+            try:
+                read_code(row.cells[row.filled[field][0]])
+            except Fault as fault:
+                if fault.reason != "shortened":
+                    break
+                row.report("code", fault, row.filled[field].pop(0))
+                if not row.filled[field]:
+                    del row.filled[field]
+            else:
+                break
+        return bool(row.line.wrong)
+
+    def _refuse_if_known(self, row: Row) -> None:
+        """Refuse a row that has lost its code if the store has its product: another SKU would make a second one."""
+        sku = normalization.identity_of(row.values["sku"])
+        namesakes = {normalization.identity_of(one.sku) for one in self.target.find_by_name(row.values.get("name", ""))}
+        row.line.refused |= bool(namesakes) and not any(sku.startswith(one) for one in namesakes)
+        row.notes.append(Fault("code_lost"))
+
+    def _read_shared(self, row: Row) -> Shared:
+        shared = {field: row.get(field) for field in _SHARED if field in row.filled}
+        if shared.get("name") and self.layout.program.name:
+            shared["name"] = plain_text(shared["name"])
+        if "name" in shared:
+            shared["rows"] = (row.number,)
+        if shared.get("tax_class") == "parent":
+            del shared["tax_class"]
+        if "surcharge" in self.layout.fields and not _lacks_price(row):
+            shared["price"] = row.get("price") or _WRONG
+        if "option_name" in row.filled:
+            filled, columns = row.filled["option_name"], self.layout.fields["option_name"]
+            shared["option_names"] = [row.get("option_name", one) if one in filled else None for one in columns]
+        return {field: value for field, value in shared.items() if value is not None}
+
+    def _is_typed_variant(self, row: Row) -> bool:
+        variant_type = self.layout.program.variant_type
+        return variant_type is not None and row.word("goods_type") == variant_type
+
+    def _continued(self, row: Row) -> Shared:
+        """Return what a row takes from the row above it, if both are about one product."""
+        if "handle" in row.filled:
+            return (
+                self._above
+                if normalization.identity_of(row.raw("handle"))
+                == normalization.identity_of(self._above.get("handle", ""))
+                else {}
+            )
+        is_variant = "option" in row.filled and row.filled.keys().isdisjoint(("sku", "barcode", "id"))
+        return self._above if (self.layout.program.continues_rows or is_variant) and "name" not in row.filled else {}
+
+    def _skip_if_no_product(self, row: Row, shared: Shared, *, is_variant: bool) -> None:
+        has_variants = row.raw("handle") in self._handles_with_variants and "name" in row.filled
+        # Some files leave out all variations, so the priced row of a variable product is all that there is.
+        stands_alone = not self._has_variations and row.word("goods_type") == "variable" and "price" in row.filled
+        if (_is_parent(row) and not stands_alone) or (has_variants and not self._is_typed_variant(row)):
+            raise Skip("parent")
+        if not row.filled.keys() & {"sku", "barcode", "price", "on_hand", "option"} and (
+            is_variant or self._is_heading(row)
+        ):
+            raise Skip("no_variant" if is_variant else "heading")
+        if row.filled.keys() == {"sku"} and "price" in self.layout.fields:
+            raise Skip("heading")
+        if shared.get("archived") or shared.get("active") is False:
+            raise Skip("archived")
+        if set(row.get_all("for_sale")) == {False}:
+            raise Skip("not_for_sale")
+
+    def _is_heading(self, row: Row) -> bool:
+        """Tell whether a row says only one thing. A name beside several cells that are not read is a product."""
+        has_details = sum(not is_empty(cell) for cell in row.cells) > MAX_HEADING_CELLS
+        return len(row.filled) == 1 and not ("name" in row.filled and has_details)
+
+    def _skip_if_copy(self, row: Row) -> None:
+        """Skip a row that says the same as an earlier one. With stock it may be a second shelf, which is reported."""
+        if row.line.wrong or row.values.get("initial_quantity") or row.values.get("quantity"):
+            return
+        fingerprint = hash(f"{row.values} {[*map(row.raw, ('barcode', 'pack_of', 'pack_units'))]}".casefold())
+        if fingerprint in self._seen:
+            raise Skip("copy")
+        self._seen.add(fingerprint)
+
+    def _report_repeated_product(self, row: Row) -> None:
+        """Report a product that an earlier row has. A generated SKU is not in the file, so name the cell behind it."""
+        source = next((field for field in ("sku", "id", "handle", "barcode", "name") if field in row.filled), "sku")
+        if "sku" not in row.values or row.values["sku"] == row.raw("sku") or source not in row.filled:
+            self.report_repeat(row, "sku")
+        elif (first := self.first_row_of(row, "sku", row.values["sku"])) != row.number:
+            row.report("sku", Fault("repeated", text=row.raw(source), row=first), row.filled[source][0])
+
+    def _read_name(self, row: Row, shared: Shared, inherited: Shared) -> None:
+        """Give the line a name that tells it from the other variants, and its family."""
+        name, family = shared.get("name"), inherited.get("name") or shared.get("name")
+        # Where parents have rows of their own, the options of a product without a parent only describe it.
+        is_single = "parent" in self.layout.fields and "parent" not in row.filled
+        is_single |= (
+            bool(self.layout.program.name)
+            and not {"simple", "variable"}.isdisjoint(row.word("goods_type").split())
+            and "parent" not in row.filled
+        )
+        is_single |= bool(self.layout.program.variant_type) and not self._is_typed_variant(row)
+        options = {} if is_single else self._read_options(row, shared.get("option_names", ()))
+        if name and family and not options and name != family:
+            options = {"Variant": name.removeprefix(family).strip(" -,/") or name}
+        if name and options:
+            label = " / ".join(options.values())
+            if name == family and fold_name(label) != "regular" and not f" {name}".endswith(f" {label}"):
+                name = f"{name} {label}"
+            if self.first_row_of(row, "variant", f"{family}\n{label}") != row.number:
+                row.notes.append(Fault("same_variant"))
+            elif fold_name(label) != "regular":
+                row.values |= {"family": family, "options": options}
+        row.put("name", name)
+
+    def _read_family(self, row: Row) -> None:
+        """Read a family as the store exports it, with its options as JSON."""
+        if (family := row.get("family")) and (options := row.get("options")):
+            try:
+                row.values |= {"family": family, "options": orjson.loads(options)}
+            except ValueError:
+                row.notes.append(Fault("no_options"))
+
+    def _read_options(self, row: Row, names: list[str | None]) -> dict[str, str]:
+        options: dict[str, str] = {}
+        for column, named in zip_longest(self.layout.fields.get("option", ()), names):
+            value = row.get("option", column) if column in row.filled.get("option", ()) else None
+            if value and fold_name(value) not in NO_OPTION:
+                name = named or self.layout.header.names[column]
+                pairs = zip(name.split("|"), value.split("|", name.count("|")), strict=False)
+                options |= {key.strip(): _SWATCH.sub("", text).strip() for key, text in pairs}
+        return options
+
+    def _read_prices(self, row: Row, inherited: Shared) -> None:
+        if "price" in inherited and "price" not in row.filled:
+            if inherited["price"] == _WRONG:
+                row.report("price", Fault("parent_price_wrong", row=inherited.get("rows", (row.number,))[0]))
+            else:
+                row.put("price", inherited["price"])
+        elif row.raw("price").lower() in _OPEN_PRICES:
+            row.values |= {"price": "0", "open_price": True}
+            row.notes.append(Fault("open_price"))
+        elif self.layout.has_own_columns or not _lacks_price(row):
+            self.read_price(row)
+        if "price" in row.values and (surcharge := row.get("surcharge")):
+            row.put("price", f"{Decimal(row.values['price']) + Decimal(surcharge):f}")
+        row.copy("open_price", "cost")
+        if not (self.layout.has_own_columns or Decimal(row.values.get("cost", 1))):
+            del row.values["cost"]  # programs write 0 for a cost that nobody has entered
+            row.notes.append(Fault("no_cost"))
+        if not (self.layout.has_own_columns or row.values.get("open_price") or Decimal(row.values.get("price", 1))):
+            row.notes.append(Fault("free"))
+        self._read_sale(row)
+
+    def _read_sale(self, row: Row) -> None:
+        if (sale := row.get("sale_price")) is None:
+            return
+        if "on_sale" in self.layout.fields and not row.get("on_sale"):
+            row.notes.append(Fault("not_on_sale"))
+            return
+        if not self._is_own and not 0 < Decimal(sale) < Decimal(row.values.get("price", "Infinity")):
+            row.notes.append(Fault("no_reduction"))
+            return
+        dates: dict[str, Any] = {field: row.get(field) for field in ("sale_from", "sale_until") if field in row.filled}
+        if None not in dates.values():  # without its dates, the sale would never end
+            row.values |= {"sale_price": sale, "sale_from": None, "sale_until": None, **dates}
+
+    def _open_missing_price(self, row: Row) -> None:
+        """Let the till ask for the price of a new product without one. A price that the store has stays."""
+        if not _lacks_price(row) or "price" in row.values or "name" not in row.values or self.layout.may_hide_price:
+            return
+        known = self.target.find_product(row.values["sku"])
+        # The second case keeps the lines the same after their import, so that the file finds them again.
+        if row.values.get("open_price", True) and (known is None or (known.open_price and not known.price)):
+            row.values |= {"price": "0", "open_price": True}
+            row.notes.append(Fault("no_price"))
+            if "sale_price" in row.values:
+                row.report("sale_price", Fault("sale_without_price"))
+                row.values.pop("sale_from", None)
+                row.values.pop("sale_until", None)
+
+    def _read_texts(self, row: Row, shared: Shared) -> None:
+        category, description, program = shared.get("category"), shared.get("description"), self.layout.program
+        if category and program.name:
+            first = re.split(program.category_list, plain_text(category))[0]
+            category = first.split(program.category_path)[-1].replace("\\,", ",").strip() or None
+            if category != shared["category"]:
+                row.notes.append(Fault("one_category"))
+        if description and not self._is_own:
+            description = plain_text(description) or None
+        row.put("category", category)
+        row.put("description", description)
+        row.put("supplier", shared.get("supplier"))
+
+    def _read_tax_class(self, row: Row, name: str | None) -> None:
+        taxes = {column: row.get("has_tax", column) for column in row.filled.get("has_tax", ())}
+        if row.get("taxable") is False or set(taxes.values()) == {False}:
+            row.put("tax_class", self.target.untaxed_class)
+            if self.target.untaxed_class is None:
+                row.notes.append(Fault("no_untaxed_class"))
+        elif taxes and None not in taxes.values():
+            rates = sorted(rate_in(self.layout.header.names[one]) or 0 for one, applies in taxes.items() if applies)
+            found = next(
+                (
+                    one
+                    for one, own in self.target.tax_rates.items()
+                    if sorted(filter(None, own)) == list(filter(None, rates))
+                ),
+                None,
+            )
+            row.put("tax_class", found)
+            if found is None:
+                row.notes.append(Fault("no_class_of_rates", rates=" + ".join(f"{rate}%" for rate in rates)))
+        elif name and fold_name(name) in self._tax_classes:
+            row.put("tax_class", self._tax_classes[fold_name(name)])
+        elif name and fold_name(name) not in _DEFAULT_TAX_CLASSES:
+            row.notes.append(Fault("no_tax_class", name=name))
+
+    def _read_unit(self, row: Row, shared: Shared) -> int:
+        """Give the line its unit, and return how many of it the file counts as one."""
+        measure = units.unit_of(row) or units.measure_of_amount(row, "price")
+        measure = measure or ("kg" if shared.get("by_weight") else "")
+        for field in ("price", "cost", "sale_price"):
+            if (own := units.measure_of_amount(row, field)) and MEASURES[own] != MEASURES.get(measure):
+                row.report(field, Fault("other_unit", sentence="other_price_unit", unit=own))
+        if "price_per" in row.filled:
+            row.copy("unit", "price_per")
+            return 1
+        if measure not in MEASURES:
+            if measure in OTHER_MEASURES or shared.get("by_weight"):
+                row.notes.append(Fault("by_piece", unit=measure))
+            else:
+                units.note_unknown(row)
+            return 1
+        row.values |= {"unit": MEASURES[measure], "price_per": 1000}
+        row.notes.append(Fault("by_measure", unit=measure))
+        return 1000
+
+    def _read_stock(self, row: Row, scale: int) -> None:
+        row.copy("tracked", "scale_code")
+        if (minimum := row.get("low_stock_at")) is not None:
+            row.put("low_stock_at", minimum * scale)
+        is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
+        trackers = [cell for column in self._trackers for cell in row.cells[column : column + 1]]
+        has_no_tracker = bool(self._trackers) and all(map(is_empty, trackers))
+        if self.layout.program.name and row.raw("on_hand").replace("_", "").lower() == "instock":
+            row.values.setdefault("tracked", False)  # the program only says that there are some
+        elif (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
+            row.values.setdefault("tracked", False)
+        if "pack_of" in row.filled and not self.layout.program.name:  # its stock is that of its base product
+            return
+        if row.values.get("tracked") is False:
+            row.notes.append(Fault("untracked"))
+            return
+        counts = self.read_counts(row, negative_as_zero=True)
+        if counts is None:
+            if "name" in row.values and "price" in row.values and not self._is_own:
+                row.notes.append(Fault("no_stock"))
+        elif self.hints.replace_stock or self.hints.counted_at:
+            _put_stocks(row, "quantity", counts, scale)
+            if "quantity" in row.values:
+                self.read_count_time(row)
+        else:
+            _put_stocks(row, "initial_quantity", counts, scale)
+            row.notes.append(Fault("initial_stock"))
+
+    def _read_barcodes(self, row: Row) -> None:
+        found = [(column, row.get("barcode", column)) for column in row.filled.get("barcode", ())]
+        found += [(column, row.get("barcodes", column)) for column in row.filled.get("barcodes", ())]
+        codes: dict[str, str] = {}
+        for column, text in () if row.line.refused else found:
+            for code in filter(None, (part.strip(" '") for part in re.split(r"[,;|\n]", text or ""))):
+                if (first := self.first_row_of(row, "barcode", code)) == row.number:
+                    codes.setdefault(normalization.identity_of_barcode(code), code)
+                else:
+                    row.report("barcode", Fault("repeated", text=code, row=first), column)
+        others = list(codes.values())
+        if others and "barcode" in row.filled:
+            row.put("barcode", others.pop(0))
+        row.put("barcodes", others or None)
+
+
+def _put_stocks(row: Row, name: str, counts: dict[str, Decimal], scale: int) -> None:
+    """Give a line the units at one location as this field, and the others as `other_stocks`."""
+    units = {}
+    for location in sorted(counts, key=lambda code: (code != MAIN, code)):
+        row.put(name, counts[location] * scale)
+        if name not in row.values:
+            return
+        units[location] = row.values[name]
+    first = next(iter(units))
+    row.put(name, units.pop(first))
+    row.put("location", None if first == MAIN else first)
+    row.put("other_stocks", units or None)
+
+
+def _lacks_price(row: Row) -> bool:
+    return "price" not in row.filled or row.raw("price") in NO_VALUE or row.word("price") in _NO_PRICES
+
+
+def _is_parent(row: Row) -> bool:
+    """Tell whether a row only groups other rows. A bundle with a price of its own is a product."""
+    types = PARENT_TYPES.intersection(row.word("goods_type").split())
+    return bool(types) and ("price" not in row.filled or "bundle" not in types)

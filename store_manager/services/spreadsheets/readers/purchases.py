@@ -1,0 +1,222 @@
+"""Reads purchase orders, and deliveries against them. The rows of one order become one line."""
+
+import re
+from collections.abc import Iterator
+from datetime import datetime
+from decimal import Decimal
+from functools import cache
+from typing import Any
+
+from store_manager.models.consignments import CLOSED, DRAFT, MAX_LINES, SENT
+from store_manager.models.locations import MAIN
+from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.purchase_columns import OWN_ORDERS
+from store_manager.services.spreadsheets.readers import packs
+from store_manager.services.spreadsheets.readers.costs import SupplierReader, counted_field
+from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
+from store_manager.services.spreadsheets.sheets import Line, Sheet, WrongCell
+from store_manager.services.text.normalization import identity_of
+
+_PARTLY, _CANCELLED = "partly", "cancelled"
+_STATUSES = {
+    _PARTLY: "parti?(al|ally|ly|el|elle|ellement)( .+)?|.+ (partiel|parcial).*|parcial.*",
+    CLOSED: "complete[de]?|closed|done|(fully )?received|terminee?|recue?|(clotur|ferm|livr)ee?|cerrad[oa]|recibid[oa]",
+    SENT: "sent|approved|ordered|open|confirmed|submitted|(envoy|approuv|confirm|valid|command)ee?|enviad[oa]",
+    DRAFT: "draft|pending|new|rfq|brouillon|en attente|borrador|pendiente",
+    _CANCELLED: "cancell?ed|rejected|void|voided|(annul|refus|rejet)ee?|(cancel|anul|rechaz)ad[oa]",
+}
+_OF_THE_ORDER = ("supplier", "order_status", "freight", "location")
+"""The fields that an order has once. One of its rows is enough to give them."""
+
+
+class _OrderReader(SupplierReader):
+    """What orders and deliveries share. Each row first becomes a line with one item."""
+
+    _size = 1
+    """The units in each piece of the last item: more than 1 if its row names a pack."""
+    _price_per = 1
+    """The units that the cost of the last item is for."""
+
+    def read_item(self, row: Row, field: str) -> dict[str, Any] | None:
+        """Return the product of a row, its units in this field and its cost; None if it names no product."""
+        if (named := self.require_product(row)) is None:
+            return None
+        product, self._size = packs.unpack(row, named, self.target)
+        self._price_per = product.price_per
+        if not product.tracked:
+            row.report("sku", Fault("no_stock_kept", name=product.name))
+        units = self.count(row, field, are_cases=field == "cases")
+        row.item.quantity = units // self._size
+        cost = self.value_row(row, product, units, self._size)
+        if cost is None and (given := row.get("cost")) is not None and not Decimal(given):
+            row.notes.append(Fault("no_cost", sentence="free_goods"))
+            cost = "0"
+        return {"sku": product.sku, **({} if cost is None else {"unit_cost": cost}), "quantity": units}
+
+    def count(self, row: Row, field: str, *, are_cases: bool = False) -> int:
+        """Return a quantity of a row in the units of its product; 0 if it is empty or wrong."""
+        self.put_units(row, field, row.get(field), are_cases=are_cases)
+        units: int = row.values.pop(field, 0)
+        if units < 0:
+            row.report(field, Fault("negative_units", text=units))
+        return max(units, 0) * self._size
+
+    def less_rejected(self, row: Row, received: int) -> int:
+        """Return the received units that the shop has kept."""
+        if rejected := self.count(row, "rejected"):
+            row.notes.append(Fault("less_rejected"))
+        if rejected > received:
+            row.report("rejected", Fault("too_many_rejected"))
+        return max(received - rejected, 0)
+
+    def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
+        """Yield a line for each order. A wrong cell in one of its rows refuses it as a whole."""
+        orders: dict[str, Line] = {}
+        for row in rows:
+            line = orders.setdefault(identity_of(row.values.get("number", f"\n{row.number}")), row.line)
+            line.depends_on += (row.number,)
+            if line is not row.line:
+                self._add_row(line, row)
+        for line in orders.values():
+            if len(line.values.get("items", ())) > MAX_LINES:
+                fault = Fault("too_many_items", limit=MAX_LINES)
+                line.wrong.append(WrongCell(str(line.row), fault.reason, fault.say(sheet.language)))
+                line.refused = True
+            self.finish(line, sheet)
+            yield line
+
+    def _add_row(self, line: Line, row: Row) -> None:
+        for name, value in list(row.values.items()):
+            if name == "items":
+                line.values.setdefault(name, []).extend(value)
+            elif name == "expected_on":
+                line.values[name] = max(value, line.values.get(name, value))
+            elif name != "number" and _differs(line.values.setdefault(name, value), value):
+                row.report(name, Fault("other_order", row=line.row))
+        line.wrong += row.line.wrong
+        line.refused |= row.line.refused
+
+    def finish(self, line: Line, sheet: Sheet) -> None:
+        """Change a line once it has all its rows."""
+
+
+def _differs(one: Any, other: Any) -> bool:
+    return identity_of(str(one)) != identity_of(str(other))
+
+
+class PurchaseReader(_OrderReader):
+    """Purchase orders. Only an order that is complete or partly received adds to the stock."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(source)
+        self._is_stored = cache(lambda number: self.target.find_order(number) is not None)
+        self._heads: dict[tuple[str, str], Row] = {}
+        """By order and field: the first row that gives it."""
+        if "order" not in self.layout.fields and not self.hints.reference:
+            raise Fault("reference_missing", sentence="order_number_missing")
+        if "supplier" not in self.layout.fields and not self.hints.supplier:
+            raise Fault("supplier_missing")
+
+    def survey(self, row: Row) -> None:
+        """Note what a row says of its whole order."""
+        super().survey(row)
+        for field in row.filled.keys() & _OF_THE_ORDER:
+            self._heads.setdefault((identity_of(row.raw("order")), field), row)
+
+    def _row_with(self, row: Row, field: str) -> Row:
+        return row if field in row.filled else self._heads.get((identity_of(row.raw("order")), field), row)
+
+    def supplier_of(self, row: Row) -> str:
+        """Return the supplier of a row's order."""
+        return super().supplier_of(self._row_with(row, "supplier"))
+
+    def read(self, row: Row) -> None:
+        """Read an item with its order."""
+        status = self._read_status(row)
+        if self.layout.program is OWN_ORDERS and self._is_stored(row.raw("order")):
+            raise Skip("copy", sentence="order_stored")  # its goods would arrive a second time
+        if "order" in self.layout.fields:
+            row.require("order")
+        row.require("quantity")
+        item = self.read_item(row, "quantity")
+        units = item["quantity"] if item else 0
+        if not units and self.layout.program is OWN_ORDERS:  # it arrived without being ordered
+            units = self.count(row, "received")
+        if item and not units and not row.line.refused:
+            raise Skip("no_value")
+        received = self._read_received(row, status, units) if item else 0
+        counts = {"received": received, "free": min(self.count(row, "free"), received)}
+        row.values.clear()
+        row.put("number", row.get("order") if "order" in self.layout.fields else self.hints.reference)
+        row.put("items", item and [item | {"quantity": units} | {name: one for name, one in counts.items() if one}])
+        row.put("status", SENT if status == _PARTLY else status)
+        row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
+        if "supplier" not in row.values:
+            row.require("supplier")
+        if (location := self.places.locate(self._row_with(row, "location"))) != MAIN:
+            row.put("location", location)
+        if (freight := self._row_with(row, "freight").get("freight")) and Decimal(freight):
+            row.put("freight", self.round_money(Decimal(freight)))
+        if moment := row.get("expected_on"):
+            row.put("expected_on", datetime.fromisoformat(moment).astimezone(self.target.timezone).date().isoformat())
+
+    def _read_status(self, row: Row) -> str | None:
+        head = self._row_with(row, "order_status")
+        if not (word := head.word("order_status")):
+            return None
+        status = next((status for status, words in _STATUSES.items() if re.fullmatch(words, word)), None)
+        if status == _CANCELLED:
+            raise Skip("cancelled", sentence="order_cancelled")
+        if status is None:
+            row.report("order_status", Fault("unknown_order_status", text=head.raw("order_status")))
+        elif status == DRAFT:
+            row.notes.append(Fault("draft_status", text=head.raw("order_status").lower()))
+        return status
+
+    def _read_received(self, row: Row, status: str | None, ordered: int) -> int:
+        received = self.count(row, "received")
+        if status == DRAFT or (status == SENT and self.layout.program is not OWN_ORDERS):  # ours stay SENT in part
+            if received:
+                row.notes.append(Fault("receipt_ignored"))
+            return 0
+        if status == CLOSED and "received" not in self.layout.fields:
+            row.notes.append(Fault("received_in_full"))
+            received = ordered
+        if kept := self.less_rejected(row, received):
+            row.notes.append(Fault("adds_stock"))
+        if kept > ordered:
+            row.notes.append(Fault("more_than_ordered"))
+        return kept
+
+    def finish(self, line: Line, sheet: Sheet) -> None:
+        """Leave out the freight of an order of which nothing has arrived."""
+        if not any("received" in item for item in line.values.get("items", ())):
+            notes = [Fault("freight_left_out")] if line.values.pop("freight", None) else []
+            notes += [] if "status" in line.values or line.refused else [Fault("becomes_draft")]
+            sheet.add_notes(line.row, notes)
+
+
+class ArrivalReader(_OrderReader):
+    """A delivery against one purchase order."""
+
+    def read(self, row: Row) -> None:
+        """Read the units that arrived. Without a cost, they have that of the order."""
+        field = counted_field(row)
+        if field not in row.filled or row.get(field) == 0:
+            raise Skip("no_value")
+        item = self.read_item(row, field)
+        units = self.less_rejected(row, item["quantity"]) if item else 0
+        if item and units != item["quantity"] and row.item.amount:
+            row.item.amount = Decimal(self.round_money(row.item.amount * units / item["quantity"]))
+        row.item.quantity = units // self._size
+        if not (units or row.line.refused):
+            raise Skip("no_value")
+        row.values.clear()
+        row.put("number", self.layout.purchase_order)
+        if item and units == item["quantity"] and row.item.amount is not None and not row.line.refused:
+            self.keep_total(row, self._price_per, units)
+        parts = [{"quantity": one["delta"], "unit_cost": one["unit_cost"]} for one in row.parts]
+        row.put("items", item and [item | part for part in parts or [{"quantity": units}]])
+        row.put("allow_more", self.hints.allow_more or None)
+        if (freight := row.get("freight")) and Decimal(freight):
+            row.put("freight", self.round_money(Decimal(freight)))

@@ -1,0 +1,59 @@
+"""Finds what an owner would not expect of a file: prices that fall by half or to the cost, and new names."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from store_manager.money import round_amount
+from store_manager.services.spreadsheets import imports
+from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.layout import kinds
+from store_manager.services.text.normalization import identity_of
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.models.products import Product
+    from store_manager.services.spreadsheets.options import Target
+    from store_manager.services.spreadsheets.sheets import Sheet
+
+REASONS = ("below_cost", "price_halved", "renamed")
+"""The most harmful first."""
+
+
+class Surprise(NamedTuple):
+    """A change that a row would make."""
+
+    row: int
+    reason: str
+    message: str
+
+
+def find(sheet: Sheet, target: Target) -> list[Surprise]:
+    """Return the surprises of a file, in the order of `REASONS`."""
+    found: list[Surprise] = []
+    for _, lines in imports.split(sheet) if sheet.kind.name in (kinds.PRODUCTS, kinds.PRICES, kinds.COSTS) else ():
+        codes = [{key: line.values[key]} for line in lines for key in ["sku" if "sku" in line.values else "barcode"]]
+        for line, product in zip(lines, target.find_products(codes), strict=True):
+            faults = _compare(line.values, product, target, sheet.language)
+            found += [Surprise(line.row, one.reason, one.say(sheet.language)) for one in faults]
+    return sorted(found, key=lambda one: REASONS.index(one.reason))
+
+
+def _compare(values: dict[str, Any], product: Product | None, target: Target, language: str) -> Iterator[Fault]:
+    def show(amount: Decimal) -> str:
+        return f"{round_amount(amount, target.currency):f}".replace(".", "," if language == "fr" else ".")
+
+    name = product.name if product else values.get("name")
+    old_price, old_cost = (product.price, product.cost) if product else (None, None)
+    price = Decimal(values["price"]) if "price" in values else old_price
+    cost = Decimal(values["cost"]) if "cost" in values else old_cost
+    if price is not None and name and (price, cost) != (old_price, old_cost):
+        is_open = not price and values.get("open_price", product and product.open_price)
+        if target.shows_costs and cost and price <= cost and not is_open:
+            yield Fault("below_cost", name=name, price=show(price), cost=show(cost))
+        if old_price and 2 * price <= old_price:
+            yield Fault("price_halved", name=name, before=show(old_price), price=show(price))
+    if product and identity_of(values.get("name", product.name)) != identity_of(product.name):
+        yield Fault("renamed", name=name, after=values["name"])

@@ -1,0 +1,157 @@
+"""Writes what a store has as a spreadsheet file that `reading` reads back to the same values."""
+
+from __future__ import annotations
+
+import csv
+import io
+import json
+import re
+from abc import ABC, abstractmethod
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+from tempfile import SpooledTemporaryFile
+from typing import TYPE_CHECKING, Any, cast
+
+from store_manager.services.spreadsheets.formats.cells import needs_apostrophe, trim
+from store_manager.services.spreadsheets.formats.escapes import escape
+from store_manager.services.spreadsheets.layout.own_exports import COLUMNS
+from store_manager.services.spreadsheets.sheets import SPOOLED
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from typing import BinaryIO
+
+Value = str | int | Decimal | None
+
+_WIDTHS = {"name": 40, "description": 60, "email": 32}
+_USUAL_WIDTH = 18
+
+_UNWRITABLE = re.compile("[\x00-\x08\x0b-\x1f\ufffe\uffff]|_(?=x[0-9A-Fa-f]{4}_)")
+"""Characters that XML can't hold, and what begins like the way in which the format writes them."""
+
+
+class Writer(ABC):
+    """A file that gets row after row. Use it as a context manager: it is complete at the end."""
+
+    def __enter__(self) -> Writer:  # noqa: PYI034 - the subclasses add nothing
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind is None:
+            self.finish()
+
+    @abstractmethod
+    def write(self, row: Iterable[Value]) -> None:
+        """Add a row."""
+
+    @abstractmethod
+    def finish(self) -> None:
+        """Write what is left; the file stays open."""
+
+
+class CsvWriter(Writer):
+    """CSV in UTF-8, with the byte-order mark without which Excel does not read that."""
+
+    def __init__(self, file: BinaryIO, columns: Sequence[str]) -> None:
+        self._text = io.TextIOWrapper(file, "utf-8-sig", newline="", write_through=True)
+        self._rows = csv.writer(self._text)
+        self._rows.writerow(columns)
+
+    def write(self, row: Iterable[Value]) -> None:
+        """Add a row."""
+        self._rows.writerow(escape(trim(value)) if isinstance(value, str) else value for value in row)
+
+    def finish(self) -> None:
+        """Give the file back."""
+        self._text.detach()
+
+
+class WorkbookWriter(Writer):
+    """`.xlsx`, in which text stays text, and prices and units are numbers."""
+
+    def __init__(self, file: BinaryIO, what: str, columns: Sequence[str]) -> None:
+        from openpyxl import Workbook  # noqa: PLC0415 - only these files need it, and it takes a while
+        from openpyxl.cell import WriteOnlyCell  # noqa: PLC0415
+        from openpyxl.styles import Font  # noqa: PLC0415
+        from openpyxl.utils import get_column_letter  # noqa: PLC0415
+
+        self._file, self._new_cell = file, WriteOnlyCell
+        self._book = Workbook(write_only=True)
+        self._sheet = self._book.create_sheet(what)
+        self._sheet.freeze_panes = "A2"
+        headers = []
+        for number, name in enumerate(columns, 1):
+            self._sheet.column_dimensions[get_column_letter(number)].width = _WIDTHS.get(name, _USUAL_WIDTH)
+            header = self._make_text(name)
+            header.font = Font(bold=True)
+            headers.append(header)
+        self._sheet.append(headers)
+
+    def write(self, row: Iterable[Value]) -> None:
+        """Add a row."""
+        self._sheet.append([self._make_text(value) if isinstance(value, str) else self._make(value) for value in row])
+
+    def _make(self, value: Value) -> Any:
+        cell = self._new_cell(self._sheet, value)
+        if isinstance(value, Decimal):
+            places = -int(value.as_tuple().exponent)
+            cell.number_format = f"0.{'0' * places}" if places > 0 else "0"
+        return cell
+
+    def _make_text(self, text: str) -> Any:
+        text = trim(text)
+        if needs_apostrophe(text):
+            text = f"'{text}"
+        cell = self._new_cell(self._sheet, _UNWRITABLE.sub(lambda found: f"_x{ord(found[0]):04X}_", text))
+        cell.data_type = "s"  # openpyxl takes `=1+1` for a formula
+        cell.number_format = "@"  # so that a barcode stays text when somebody corrects it
+        return cell
+
+    def finish(self) -> None:
+        """Write the file."""
+        self._book.save(self._file)
+
+
+def cell_of(value: Any) -> Value:
+    """Return any value of a product as the cell that is read back to it."""
+    match value:
+        case bool():
+            return "yes" if value else "no"
+        case datetime():
+            return f"{value.isoformat()}Z"
+        case dict() if not any(isinstance(one, str) for one in value.values()):
+            return "; ".join(f"{location}: {one}" for location, one in value.items())
+        case dict():
+            return json.dumps(value, ensure_ascii=False)
+        case list() | tuple():
+            return "; ".join(value)
+    return cast("Value", value)
+
+
+def open_writer(file: BinaryIO, what: str, *, is_workbook: bool, columns: tuple[str, ...] = ()) -> Writer:
+    """Return a writer for one of `COLUMNS`, which writes to this file. `columns` replaces its usual ones."""
+    columns = columns or COLUMNS[what]
+    return WorkbookWriter(file, what, columns) if is_workbook else CsvWriter(file, columns)
+
+
+@dataclass(frozen=True)
+class _Place:
+    key: str
+    start: int
+
+
+def sort_rows(rows: Iterable[list[Value]], key_of: Callable[[list[Value]], str]) -> Iterator[list[Value]]:
+    """Yield rows in the order of their keys; only the keys are kept in memory."""
+    with SpooledTemporaryFile(SPOOLED) as spool:
+        places = []
+        for row in rows:
+            places.append(_Place(key_of(row), spool.tell()))
+            tagged = [{"decimal": str(value)} if isinstance(value, Decimal) else value for value in row]
+            spool.write(json.dumps(tagged).encode() + b"\n")
+        for place in sorted(places, key=lambda one: one.key):
+            spool.seek(place.start)
+            yield [
+                Decimal(value["decimal"]) if isinstance(value, dict) else value
+                for value in json.loads(spool.readline())
+            ]

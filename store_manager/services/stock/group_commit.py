@@ -1,0 +1,498 @@
+"""Stock writers: one for each stock in this process, which writes all waiting operations as one conditional batch.
+
+A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
+write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
+version: when several processes compete, the one that loses reads the new balance and tries again (`backoff`).
+
+The balance and the reservations that a batch starts from may be outdated: they are left from the last batch, assumed,
+or from a plain read. Then the batch does not apply. But no condition checks an operation that writes nothing. So an
+operation is only refused, or found to be done already, by what was read at SERIAL.
+"""
+
+from __future__ import annotations
+
+import copy
+import math
+import threading
+import time
+from collections import deque
+from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import TimeoutError as FutureTimeout
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, NamedTuple
+from uuid import UUID, uuid5
+
+import structlog
+
+from store_manager import clocks
+from store_manager.dao import commits, conditional, intents, products, stocks
+from store_manager.dao.caches import StoreCache
+from store_manager.database import context
+from store_manager.database.stats import StatementStats
+from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.models.events import STOCK
+from store_manager.models.intents import Scope
+from store_manager.models.locations import MAIN
+from store_manager.models.stocks import (
+    DONE,
+    HEAD,
+    HELD,
+    MOVEMENT,
+    NO_OPERATION,
+    OPERATION,
+    VOID,
+    Stock,
+    StockId,
+    StockMovement,
+    StockOperation,
+    StockPlace,
+)
+from store_manager.services.access import callers
+from store_manager.services.catalogue import low_stock
+from store_manager.services.documents.intents import Intent
+from store_manager.services.requests import outcomes
+from store_manager.services.requests.optimistic_locking import ABSENT
+from store_manager.services.stock import averages, flows, recounts, rules
+from store_manager.services.stock.backoff import Backoff
+from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Drains
+from store_manager.services.stock.rules import BY_HAND, Action, Balance, Decision, Operation, Reservation
+from store_manager.services.system import upgrades
+from store_manager.utils import clock_records
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+    from datetime import datetime
+
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import LedgerMovement
+    from store_manager.services.stock.moving_average import Lot
+
+MAX_BATCH_SIZE = 32
+"""How many operations one batch contains at most."""
+
+THREADS = 64
+"""How many products this process can write at the same time."""
+
+REGROUP_PAUSE_S = 0.001
+MAX_REGROUP_PAUSES = 4
+
+MIN_BATCH_TIMEOUT_S = 2.0
+"""A batch may take this long even if its callers give up sooner: an unknown outcome costs more work later."""
+
+CHANGE_RESERVATIONS = frozenset({Action.RELEASE, Action.FULFIL, Action.PUT_BACK, Action.CHANGE, Action.HAND_OVER})
+"""What is done to a reservation that usually exists already."""
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class CompletedOperation:
+    """The result of an operation, and its movement if it made a new version of the stock."""
+
+    decision: Decision
+    movement: StockMovement | None
+
+
+class _Plan(NamedTuple):
+    """What a batch will write and answer if the stock still has the balance `before`."""
+
+    operations: list[Operation]
+    completed: list[CompletedOperation]
+    changes: list[stocks.StockChange]
+    before: Balance
+    at: datetime
+
+
+@dataclass(frozen=True)
+class _QueuedOperation:
+    operation: Operation
+    end_s: float
+    stats: StatementStats | None
+    future: Future[CompletedOperation] = field(default_factory=Future)
+
+
+class StockWriters:
+    """The writers of this process. A product has one while operations wait."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._queues: dict[StockId, deque[_QueuedOperation]] = {}
+        self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
+        self._prefetched: StoreCache[dict[StockId, Stock]] = StoreCache(dict)
+        self._drains = Drains()
+        self._backoff = Backoff()
+
+    def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
+        """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
+
+        With `skips_busy`, products that have a writer are left out: it knows their balance.
+        """
+        heads = stocks.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
+        with self._lock:
+            if len(self._prefetched.value) > MAX_REMEMBERED_PRODUCTS:
+                self._prefetched.value.clear()
+            for stock_id, head in heads.items():
+                known = self._prefetched.value.get(stock_id)
+                if known is None or known.version < head.version:
+                    self._prefetched.value[stock_id] = head
+        return heads
+
+    def submit(self, stock_id: StockId, operation: Operation) -> Future[CompletedOperation]:
+        """Queue an operation for its product's writer; wait for the result with `await_completion`."""
+        terms = context.current()
+        queued = _QueuedOperation(operation, math.inf if terms.end_s is None else terms.end_s, terms.stats)
+        with self._lock:
+            queue = self._queues.get(stock_id)
+            if queue is not None:
+                queue.append(queued)
+                return queued.future
+            self._queues[stock_id] = deque([queued])
+        try:
+            self._pool.submit(self._run, stock_id)
+        except RuntimeError as error:  # no thread can be started
+            self._fail_queue(stock_id, error)
+        return queued.future
+
+    def _run(self, stock_id: StockId) -> None:
+        """Write batches for a product until its queue is empty."""
+        try:
+            head = self._prefetched.value.pop(stock_id, None)
+            # The same reading of the clock decides which operations have expired and how long the batch of the others
+            # may take. With two readings, a process that was frozen in between would gain time for operations about
+            # which recovery has decided meanwhile.
+            while batch := self._dequeue(stock_id, started_s := time.monotonic()):
+                end_s = max(started_s + MIN_BATCH_TIMEOUT_S, *(queued.end_s for queued in batch))
+                if end_s == math.inf:  # a caller without a deadline
+                    end_s = started_s + conditional.MAX_RETRY_S
+                head = self._write_batch(stock_id, batch, head, end_s)
+                if pause_s := self._backoff.choose_pause_s(stock_id):
+                    time.sleep(pause_s)
+                elif len(batch) > 1 or self._queues.get(stock_id):
+                    self._regroup(stock_id, len(batch))
+        except BaseException as error:
+            self._fail_queue(stock_id, error)
+            log.exception("stock_writer_failed", product_id=str(stock_id))
+
+    def _fail_queue(self, stock_id: StockId, cause: BaseException) -> None:
+        """Fail every queued operation of a product; the next one starts a new writer."""
+        with self._lock:
+            queue = self._queues.pop(stock_id, deque())
+        for queued in queue:
+            if queued.future.set_running_or_notify_cancel():
+                error = DatabaseUnavailable("The writer of this product's stock has failed; nothing was changed.")
+                error.__cause__ = cause
+                queued.future.set_exception(error)
+
+    def _regroup(self, stock_id: StockId, answered: int) -> None:
+        """Give the callers that were just answered a moment to submit their next operation for the next batch.
+
+        Otherwise the callers of a hot product split into two groups that take turns forever: each batch contains only
+        one group, and each caller also waits for the batch of the other one.
+        """
+        queue = self._queues.get(stock_id, ())
+        waiting = len(queue)
+        everybody = min(waiting + answered, MAX_BATCH_SIZE)
+        for _ in range(MAX_REGROUP_PAUSES):
+            if waiting >= everybody:
+                return
+            time.sleep(REGROUP_PAUSE_S)
+            before, waiting = waiting, len(queue)
+            if waiting == before:
+                return  # the missing callers have nothing more to submit
+
+    def _dequeue(self, stock_id: StockId, now_s: float) -> list[_QueuedOperation]:
+        """Take the next batch from a product's queue; an empty one ends the writer.
+
+        Operations with the same id, such as a reservation and its release by recovery, go into different batches:
+        Cassandra refuses a batch that both inserts a row and has a condition on it.
+        """
+        batch: list[_QueuedOperation] = []
+        operation_ids: set[UUID] = set()
+        with self._lock:
+            # The pool may still run a writer whose thread could not be started; by then its queue is gone.
+            queue = self._queues.get(stock_id, deque())
+            while queue and len(batch) < MAX_BATCH_SIZE and queue[0].operation.operation_id not in operation_ids:
+                queued = queue.popleft()
+                if queued.end_s > now_s and queued.future.set_running_or_notify_cancel():
+                    batch.append(queued)
+                    operation_ids.add(queued.operation.operation_id)
+            if not batch:
+                self._queues.pop(stock_id, None)
+        return batch
+
+    def _write_batch(
+        self, stock_id: StockId, batch: list[_QueuedOperation], head: Stock | None, end_s: float
+    ) -> Stock | None:
+        """Write a batch and answer its callers; return the new balance, None if it is not known."""
+        started_s, is_shared = time.monotonic(), self._backoff.is_shared(stock_id)
+        try:
+            stats = StatementStats()
+            with context.statements(end_s=end_s, stats=stats):
+                operations = [queued.operation for queued in batch]
+                copied = self._drains.copied.value.get(stock_id)
+                completed, head, lost = _commit_operations(stock_id, operations, None if is_shared else head, copied)
+        except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
+            for queued in batch:
+                # Each caller adds details of its own to a StoreError; other errors can't always be copied.
+                queued.future.set_exception(copy.copy(error) if isinstance(error, StoreError) else error)
+            return None
+        if batch[0].stats is not None:  # the callers share these statements, so only one of them counts them
+            batch[0].stats.absorb(stats)
+        for queued, one in zip(batch, completed, strict=True):
+            queued.future.set_result(one)
+        self._backoff.note_batch(stock_id, lost_races=lost, took_s=time.monotonic() - started_s)
+        if head is not None:
+            # Replace what was read before this batch, and keep the balance for a sale that takes its units next.
+            prefetched = self._prefetched.value
+            if stock_id in prefetched or any(one.in_one_piece and one.action is Action.RESERVE for one in operations):
+                prefetched[stock_id] = head
+            self._drains.consider(head, is_shared=self._backoff.is_shared(stock_id))
+        return head
+
+
+def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
+    """Wait for the result of a submitted operation until the request's deadline.
+
+    Raises `Contended` if the operation was not started by then, `OutcomeUnknown` if it was, and the writer's errors.
+    """
+    try:
+        completed = future.result(context.remaining_s())
+    except FutureTimeout:
+        if future.cancel():
+            raise Contended("Too many requests change the stock of this product; nothing was changed.") from None
+        raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
+    if completed.movement is not None:  # the writer's thread has sent the statement, outside the request's context
+        context.note_change()
+    return completed
+
+
+def _commit_operations(
+    stock_id: StockId, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
+) -> tuple[list[CompletedOperation], Stock | None, int]:
+    """Read, plan and write until the batch applies. `head` is the balance to start from, None to read it.
+
+    Returns the result of each operation, the new balance, and how often another process was faster.
+    """
+    place = operations[0].place or StockPlace(stock_id)
+    # A first count needs no read: its batch applies only if there is no stock yet.
+    skips_first_read = head is not None or operations[0].expected_version == ABSENT
+    is_serial = False
+    failed_versions: set[int] = set()
+    for attempt, pause_s in enumerate(conditional.attempts(pause=False)):
+        if attempt > 0 or not skips_first_read:
+            head = stocks.find(stock_id, serial=is_serial)
+        plan = _plan(place, head, operations, failed_versions, is_serial=is_serial)
+        if plan is None:
+            is_serial = True
+            continue
+        lost_races = len(failed_versions - {plan.before.version})
+        if not plan.changes:
+            return plan.completed, head, lost_races
+        if (after := _write(place, head, plan, copied)) is not None:
+            return plan.completed, after, lost_races
+        operations = plan.operations  # they keep the product that the plan has read
+        failed_versions.add(plan.before.version)
+        time.sleep(pause_s)
+    raise Contended("Other requests kept changing the stock of this product; nothing was changed.")
+
+
+def _plan(
+    place: StockPlace, head: Stock | None, operations: list[Operation], failed_versions: set[int], *, is_serial: bool
+) -> _Plan | None:
+    """Decide the operations and build their rows. Return None if the stock must be read at SERIAL first."""
+    stock_id, balance = place.stock_id, Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
+    if not upgrades.TO_1_3.is_finished():
+        balance = replace(balance, recounted=None)
+    if not is_serial and balance.version in failed_versions:
+        return None  # a replica is behind, or a reservation was not as assumed
+    recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
+    decisions = rules.decide_all(balance, operations, recorded)
+    if not is_serial and not all(decision.changes for decision in decisions):
+        return None  # no condition would check the decision that writes nothing
+    befores = [balance, *(decision.last for decision in decisions)]
+    if any(map(rules.may_need_cost, befores, decisions)):
+        average = averages.find(place, head) if any(map(rules.needs_average, befores, decisions)) else None
+        operations = _with_costs(place, operations, average)
+        decisions = rules.decide_all(balance, _without_early_costs(operations), recorded)
+    completed, changes, at = [], [], _time_movement(head)
+    for decision in decisions:
+        if decision.changes:
+            changes.append(build_change(stock_id, decision, at, recorded))
+        completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
+    return _Plan(operations, completed, changes, balance, at)
+
+
+def _time_movement(head: Stock | None) -> datetime:
+    """Return the time of a movement. Reports would take one of a clock that is behind as the end of all before it."""
+    now = clocks.now()
+    if head and head.updated_at and head.updated_at > now + clocks.USUAL_SKEW:
+        # A smaller leap back is more often a correction, and does little harm to the reports if it is none.
+        doubt = clock_records.find_doubt() // clocks.TICK * clocks.TICK
+        if doubt.total_seconds() < -clock_records.LONG_PAUSE_S:
+            return now - doubt
+    return now
+
+
+def _write(place: StockPlace, head: Stock | None, plan: _Plan, copied: stocks.LedgerCopy | None) -> Stock | None:
+    """Send the batch, which also deletes the `copied` movements. Return the new balance, None if a condition failed."""
+    before, product = plan.before, _known_product(plan.operations)
+    if copied is not None and copied.drained != before.drained:
+        copied = None  # an earlier batch has deleted them
+    drained = copied.last_version if copied else before.drained
+    after = build_head(place, plan.completed[-1].decision.last, plan.at, drained)
+    has_loss = any(flows.may_be_loss(movement) for change in plan.changes for movement in change.movements)
+    after.lost_at = plan.at if has_loss else head and head.lost_at
+    is_new_at_branch = head is None and place.location != MAIN  # a branch lists only the stocks that it has
+    if is_new_at_branch or after.available < before.available:
+        low_stock.add_before_fall(place, product, None if is_new_at_branch else before.available, after.available)
+    _note_intent(place, before.version, plan.operations)
+    for movement in (one for change in plan.changes for one in change.movements):
+        if flows.needs_replay(movement) and upgrades.TO_1_3.is_finished():
+            intend_replay(place, movement).write()
+    if not stocks.commit(head, after, plan.changes, copied):
+        return None
+    commits.note(after)
+    if product is not None and not is_new_at_branch and after.available > before.available:
+        low_stock.remove_after_rise(
+            product, place.location, before.available, after.available, min(plan.at, clocks.now())
+        )
+    return after
+
+
+def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -> None:
+    """Write an intent for the event feed, unless the intents of documents cover all these operations.
+
+    The service's own operations always need one, because the audit repairs a document long after its intent.
+    """
+    if any(not (one.order_id or one.consignment_id) or one.made_by == callers.SERVICE.name for one in operations):
+        with outcomes.preparing():
+            intents.note_versions(STOCK, [(place.product_id, version)], place.location)
+
+
+def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
+    """Return the intent by which recovery lets a late cost follow its goods."""
+    return Intent(Scope.UNDOING, place.stock_id, movement.created_at, movement.movement_id)
+
+
+def _known_product(operations: list[Operation]) -> Product | None:
+    return next((one.product for one in operations if one.product is not None), None)
+
+
+def _with_costs(place: StockPlace, operations: list[Operation], average: Lot | None) -> list[Operation]:
+    """Give every operation the stock's average and the product, which is read unless a caller has just read it."""
+    product = _known_product(operations) or products.find(place.product_id)
+    return [replace(one, product=one.product or product, average=average or one.average) for one in operations]
+
+
+def _without_early_costs(operations: list[Operation]) -> list[Operation]:
+    """Keep a product's cost from giving a stock its first value while 1.0.0 may run, which would not update it.
+
+    A value that exists or is given shows that the upgrade is finished, even if this process does not know it yet.
+    """
+    if upgrades.TO_1_1.is_finished():
+        return operations
+    return [replace(one, product=None) if one.value is None and one.unit_cost is None else one for one in operations]
+
+
+def _read_reservations(
+    stock_id: StockId, operations: list[Operation], *, is_serial: bool, is_retry: bool = False
+) -> dict[UUID, Reservation]:
+    """Return what is recorded of these operations.
+
+    In the first attempt, a reservation is assumed to be new and not read. If it is not, the batch does not apply,
+    because it inserts the reservation only if it does not exist. Likewise, the reservation that a sale has just made
+    is assumed to be held.
+    """
+    reads_all = is_serial or is_retry
+    recorded, to_read = {}, []
+    for operation in operations:
+        if operation.in_one_piece and operation.action is Action.FULFIL and not reads_all:
+            recorded[operation.operation_id] = Reservation(operation.quantity, HELD)
+        elif operation.action in CHANGE_RESERVATIONS or (reads_all and operation.is_remembered):
+            to_read.append(operation.operation_id)
+    rows = stocks.find_operations(stock_id, to_read, serial=is_serial) if to_read else {}
+    for key, row in rows.items():
+        recorded[key] = Reservation(row.held, row.operation_state, row.order_version, row.moved_value, row.done_version)
+    return recorded
+
+
+def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
+    """Return the first row of a stock with this balance."""
+    is_main, keeps_surplus = place.location == MAIN, balance.found.units and upgrades.TO_1_3.is_finished()
+    surplus = {Flow.SURPLUSES.value: tuple(balance.found)} if keeps_surplus else {}
+    return Stock(
+        product_id=place.stock_id,
+        kind=HEAD,
+        sequence=0,
+        operation_id=NO_OPERATION,
+        on_hand=balance.on_hand,
+        reserved=balance.reserved,
+        version=balance.version,
+        value=balance.value,
+        updated_at=at,
+        drained=drained,
+        counted=balance.counted or None,
+        missing=tuple(balance.missing) if balance.missing.units else None,
+        sold_ahead=tuple(balance.sold_ahead) if balance.sold_ahead.units else None,
+        flows=surplus | recounts.to_stored(balance.recounted or ()),
+        branch=None if is_main else place.location,
+        branch_product_id=None if is_main else place.product_id,
+    )
+
+
+def build_change(
+    stock_id: StockId, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
+) -> stocks.StockChange:
+    """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
+    operation = decision.operation
+    has_own_movement_id = operation.action not in BY_HAND
+    reason = operation.reason or (VOID if decision.state == VOID else operation.action.value)
+    # A reservation and its end have the same operation id, but are two movements; so are hand-overs in parts.
+    name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
+    movement = StockMovement(
+        product_id=stock_id,
+        kind=MOVEMENT,
+        sequence=decision.after.version,
+        operation_id=operation.operation_id,
+        movement_id=uuid5(operation.operation_id, name) if has_own_movement_id else operation.operation_id,
+        delta=decision.delta,
+        reserved_delta=decision.reserved_delta,
+        reason=reason,
+        note=operation.note,
+        order_id=operation.order_id,
+        created_at=at,
+        created_by=operation.made_by,
+        value_delta=decision.value_delta,
+        opening_value=decision.opening_value,
+        correction_value=decision.correction_value,
+        flows={flow.value: tuple(part) for flow, part in (decision.parts or {}).items()},
+        consignment_id=operation.consignment_id,
+        late_costs=list(map(tuple, operation.late_costs)),
+    )
+    if (operation.is_undo or reason == flows.UNDO_REASON) and upgrades.TO_1_3.is_finished():
+        movement.is_undo = operation.is_undo  # a drain by a server of 1.2.0 would lose it
+    if operation.happened_at and operation.happened_at < at and upgrades.TO_1_3.is_finished():
+        movement.happened_at = operation.happened_at
+    second = decision.already_sold
+    already_sold = build_change(stock_id, second, at, {}).movement if second else None
+    if decision.state is None:
+        return stocks.StockChange(movement, already_sold=already_sold)
+    record = StockOperation(
+        product_id=stock_id,
+        kind=OPERATION,
+        sequence=0,
+        operation_id=operation.operation_id,
+        order_id=operation.order_id,
+        held=decision.held,
+        operation_state=decision.state,
+        changed_at=at,
+        request_digest=operation.digest,
+        done_version=decision.after.version if decision.state == DONE or decision.reserving else None,
+        order_version=operation.order_version,
+        consignment_id=operation.consignment_id,
+        moved_value=decision.value,
+    )
+    first = decision.reserving
+    reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
+    return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)

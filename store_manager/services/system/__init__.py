@@ -1,0 +1,1 @@
+"""The state of the store itself: alarms, leases, backups, restores and upgrades."""

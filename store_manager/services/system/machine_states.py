@@ -1,0 +1,81 @@
+"""The machines of a shop of `setup`, as `run` last saw them. It tells its server through a file."""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field
+from typing import TYPE_CHECKING
+
+from store_manager.settings.loading import find_machines_folder
+from store_manager.utils import durable_files
+
+if TYPE_CHECKING:
+    from store_manager.settings import Settings
+
+WAITING, COPYING, READY = "waiting", "copying", "ready"
+ALL = 3
+_FILE = "state.json"
+
+
+@dataclass(frozen=True)
+class Machine:
+    """One machine. It is `up` if it sells, or waits for its data without a fault."""
+
+    number: int
+    name: str
+    address: str
+    up: bool
+
+
+@dataclass(frozen=True)
+class Machines:
+    """`members` is empty until the shop has invited a machine. `alarms` has those of the others, with their details."""
+
+    members: list[Machine] = field(default_factory=list)
+    step: str = WAITING
+    percent: int = 0
+    alarms: dict[str, str] = field(default_factory=dict)
+    answering_nodes: int = ALL
+    """What the server itself sees, as a second opinion."""
+
+    @property
+    def count(self) -> int:
+        """The number of machines."""
+        return len(self.members) or 1
+
+    @property
+    def up(self) -> int:
+        """The number of machines that are up."""
+        return sum(one.up for one in self.members) if self.members else 1
+
+    @property
+    def may_fail(self) -> int:
+        """How many machines may fail now without harm: 0 or 1."""
+        return int(self.step == READY and self.up == self.answering_nodes == ALL)
+
+    def describe(self) -> str:
+        """Say whether a machine may fail now."""
+        if self.may_fail:
+            return "The shop has three machines, and any one of them may fail."
+        if self.up < self.count:
+            return f"{self.up} of the shop's {self.count} machines work, so none may fail now."
+        if self.step == COPYING:
+            return f"The data are being copied between the machines: {self.percent} %."
+        if self.count < ALL:
+            return f"The shop has {self.count} of three machines. `store-manager machines invite` adds the next one."
+        return "The shop has three machines. The data are copied as soon as they are all ready."
+
+
+def save(state: Machines) -> None:
+    """Replace the file. On a full disk, the former one stays."""
+    with suppress(OSError):
+        durable_files.write(find_machines_folder() / _FILE, json.dumps(asdict(state)))
+
+
+def find(settings: Settings) -> Machines | None:
+    """Return the machines, or None for a store that `setup` did not prepare."""
+    with suppress(OSError, ValueError):
+        values = json.loads((find_machines_folder() / _FILE).read_bytes())
+        return Machines(**values | {"members": [Machine(**one) for one in values["members"]]})
+    return Machines() if settings.store_address else None

@@ -1,0 +1,1 @@
+"""Normalizes and parses what people type or scan."""

@@ -1,0 +1,50 @@
+"""A change that needs several new claims at once, such as more barcodes or the restoring of a product.
+
+1. The row notes the claims that it requests.
+2. Each value is claimed.
+3. The row is changed, if it still has the version of step 1. This commits the change.
+
+Invariant: a requested claim is taken over only after the request was withdrawn, which makes step 3 fail. So a crash
+before step 3 changes nothing and blocks no value.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from store_manager.services.unique_values.resources import ClaimKey, RowT, UniqueResource, release_all
+
+
+def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
+    """Change a row; return False if it was changed meanwhile. Raises the `error` of a value that another row has."""
+    row_id, after = resource.id_of(row), row.replace(**changes)
+    had, needed = {} if row.state == resource.ended else resource.claims_of(row), resource.claims_of(after)
+    new = [key for key in needed if key not in had]
+    for key in new:
+        if (holder_id := resource.find_holder(key)) and holder_id != row_id:
+            raise resource.taken_error(after, key, holder_id)
+    if new:
+        request = {"requested_claims": [list(key) for key in new]}
+        if not resource.rows.change(row, request):
+            return False
+        row = row.replace(version=row.version + 1, **request)
+    for key in new:
+        if (holder_id := resource.claim(key, row_id)) != row_id:
+            resource.rows.change(row, {"requested_claims": None})
+            _release_unwanted(resource, row, new)
+            raise resource.taken_error(after, key, holder_id)
+    former = [*had, *resource.requested_by(row), resource.pending_claim_of(row)]
+    held = resource.find_held(row, [key for key in former if key not in needed])
+    is_changed = resource.update(row, changes | {"requested_claims": None, resource.changeable.pending: None})
+    if is_changed:
+        release_all(held)
+    else:
+        _release_unwanted(resource, row, new)
+    return is_changed
+
+
+def _release_unwanted(resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:
+    # The claims are read before the row: one that is requested again meanwhile gets a new id, and stays.
+    if held := resource.find_held(row, keys):
+        present = resource.read(resource.id_of(row))
+        release_all(claim for claim in held if not resource.wants(present, ClaimKey(claim.kind, claim.value)))

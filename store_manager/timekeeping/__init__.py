@@ -1,1 +1,0 @@
-"""Keeps a wrong clock from doing lasting harm to the shop of `run` (ADR 048)."""

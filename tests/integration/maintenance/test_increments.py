@@ -1,0 +1,175 @@
+"""A full backup with its increments has the same rows as one full backup, whatever has written them."""
+
+from datetime import UTC, timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager import clocks
+from store_manager.dao import orders
+from store_manager.maintenance.backups import encryption, fetching, incremental_copy
+from store_manager.maintenance.backups.errors import BackupInvalid
+from store_manager.models.parties import Party
+from store_manager.services.customers import erasures
+from store_manager.services.money import books, gift_cards, shifts
+from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales
+from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.shop import shop
+from store_manager.services.system import backup_records, restores
+from tests.support import backups, crashes
+from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.increments import SECRET, Chain
+from tests.support.shop import shops
+from tests.support.shop.invoices import BUYER, SELLER
+from tests.support.shop.ledgers import balance
+from tests.support.shop.tills import TillClient, configured_shop
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def counter(database):  # noqa: ARG001
+    with configured_shop(tills=[{"till": (name := uuid4().hex)}]):
+        yield name
+
+
+@pytest.fixture
+def chain(database, settings, tmp_path):
+    shops.new_product()
+    return Chain(database, settings, tmp_path)
+
+
+def new_product():
+    return shops.new_product(20, price=Decimal("10.00"))
+
+
+def sell(product, till, **more):
+    return sales.sell(Basket([Item(product.product_id, 1)], "CAD", **more), [Tender("CASH")], till).head.order_id
+
+
+def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatch):
+    shop.change(SELLER)
+    product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
+    untouched, sold = sell(new_product(), counter), sell(product, counter)
+    placed = placing.place(user.user_id, [Item(product.product_id, 1)], "CAD").head.order_id
+    item = {"sku": product.sku, "quantity": Decimal(1), "price": Decimal(1)}
+    past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), [item])
+    imported_sales.add(imported := imported_sales.find(past)[0], past, "CAD")
+    assert not chain.save()
+
+    lifecycle.cancel(placed)
+    imported_sales.remove(imported)
+    placing.place(user.user_id, [Item(product.product_id, 1)], "CAD")
+    invoices.cancel(invoices.issue(sold, UTC, buyer=Party(**BUYER))[0].number, UTC)
+    invoices.issue(sold, UTC, buyer=Party(**BUYER))
+    sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
+    shops.drain(monkeypatch, product.product_id)
+    with crashes.crash_in(books, "record_booking"):
+        sell(product, counter)
+    assert chain.save()
+    assert chain.saved.manifest.columns.keys() >= incremental_copy.FOLLOWED - {"consignments", "batches"}
+    assert f"orders {untouched}" not in chain.saved.manifest.editions
+
+    gift_cards.issue()
+    erasures.erase(shops.new_user().user_id, None)
+    assert chain.compare() == {}
+
+
+def test_only_new_and_undone_deliveries_are_copied(chain, app):
+    api, item = TillClient(app), {"product_id": str(new_product().product_id), "delta": 3, "reason": "RECEIVED"}
+
+    def deliver():
+        return api.post("/batches/adjustments", {"lines": [item], "reference": uuid4().hex})["batch_id"]
+
+    untouched, undone = deliver(), deliver()
+    chain.save()
+    new = deliver()
+    assert api.send("DELETE", f"/batches/{undone}").json["lines"][0]["taken_back"] == "changed"
+    assert chain.compare() == {}
+    copied = {key for key in (untouched, undone, new) if f"batches {key}" in chain.saved.manifest.editions}
+    assert copied == {undone, new}
+
+
+def test_a_change_without_an_intent_is_caught(chain, counter):
+    sold = sell(new_product(), counter)
+    chain.save()
+    orders.fence(orders.find(sold))
+    assert chain.compare().keys() == {"orders"}
+
+
+def test_what_intents_do_not_tell_causes_a_full_backup(chain, database, travel):
+    def lose_intents():
+        database.raw.execute(f"TRUNCATE {database.session.keyspace}.order_intents")
+
+    def upload_record():
+        insert = f"INSERT INTO {database.session.keyspace}.till_records (restored_at, position, at) VALUES (1, '', 1)"
+        database.raw.execute(insert)
+
+    assert [chain.save(), chain.save()] == [False, True]
+    for cause in ((chain.folder / chain.names[0]).unlink, restores.record, lose_intents, upload_record):
+        cause()
+        assert not chain.save()
+    assert chain.save()
+    database.raw.execute(f"TRUNCATE {database.session.keyspace}.till_records")
+    backup_records.announce_repair(0)
+    assert [chain.save(), chain.save(backup_increments="auto")] == [False, False]
+    backup_records.record_duration(timedelta(minutes=6))
+    assert chain.save(backup_increments="auto")
+    travel.by(days=7)
+    assert not chain.save()
+
+
+def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):
+    for _ in range(4):
+        chain.save()
+    full, good, bad, last = chain.names
+    with fetching.fetch(str(chain.folder / full), chain.settings, SECRET.encode) as named, chain.fetch() as newest:
+        assert (named.later_increment, newest.later_increment) == (str(chain.folder / last), "")
+    for spoil, fault in (
+        (lambda path: path.write_bytes(path.read_bytes()[:-9]), "truncated"),
+        (lambda path: path.unlink(), "missing"),
+    ):
+        spoil(chain.folder / bad)
+        with pytest.raises(BackupInvalid, match=f"{bad} is {fault}.*last state.*{good}"), chain.fetch():
+            pass
+
+
+def test_an_empty_increment_is_named_with_the_last_state_and_a_wrong_key_denies_no_backup(chain):
+    def refuse(key):
+        with pytest.raises(BackupInvalid) as refusal, fetching.fetch(str(chain.folder), chain.settings, key.encode):
+            pass
+        return refusal.value.message
+
+    assert [chain.save(), chain.save()] == [False, True]
+    full, increment = chain.names
+    unchecked = "Earlier backups can't be checked without their secret key"
+    assert refuse(encryption.create_key()[0]).endswith(f"another key. Use the key file of this shop. {unchecked}")
+    assert refuse(SECRET[:-1]).endswith("compare it with your copy")
+    (chain.folder / increment).write_bytes(b"")
+    assert refuse(SECRET).endswith(f"name {chain.folder / full}")
+    assert refuse("").endswith(f"{increment} is not a backup of Store Manager. {unchecked}")
+
+
+def test_an_increment_of_a_selling_store_is_restored(chain, counter, database, settings, cassandra):
+    hot, cold = new_product(), new_product()
+    sell(cold, counter)
+    chain.save()
+    sell(hot, counter)
+
+    steps = {"journal", "shifts", "stocks", "orders", "recent changes, round 1"}
+
+    def keep_selling(step, _rows):
+        if step in steps:
+            steps.remove(step)
+            sell(hot, counter)
+            sell(cold, counter)
+
+    assert chain.save(keep_selling)
+    (key := chain.folder / "key").write_text(SECRET)
+    with own_keyspace(database, settings, kept=cassandra.temporary) as target:
+        assert "Audit: 0 wrong" in backups.run(target, "restore", chain.folder, "--key", key, "--yes")
+        with used(target):
+            assert (balance(hot.product_id), balance(cold.product_id)) == ((14, 0), (14, 0))
+            assert shifts.current(counter).last_number == 12

@@ -1,0 +1,77 @@
+"""The history checker on the real database: it finds nothing in the store as it is, and each bug that is planted.
+
+Here a script does once what each bug spoils. That shoppers who know of no bug meet each of them is practised by
+`make drill DRILLS=histories`.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import pytest
+
+from benchmarks.histories.checks import Rule, check
+from benchmarks.histories.histories import OperationKind, Outcome
+from benchmarks.histories.money_checks import MoneyRule
+from tests.support.planted import planted_money_bugs as money
+from tests.support.planted.planted_bugs import BUGS, Plant, act_at_random, act_by_script, record
+from tests.support.waiting import until
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from flask import Flask
+
+
+ORDERS = 12
+
+pytestmark = pytest.mark.slow  # each test records a whole history
+
+
+def nothing(_: pytest.MonkeyPatch) -> None:
+    pass
+
+
+def test_the_store_as_it_is_keeps_every_rule_while_many_shop(app: Flask, tmp_path: Path) -> None:
+    missing = {OperationKind.PLACE, OperationKind.FULFIL, OperationKind.CANCEL}
+
+    def shop_until_each_kind_succeeded(app, shop, tell):
+        """A fixed number of orders may by chance contain no cancellation."""
+
+        def note(attempt):
+            tell(attempt)
+            if attempt.outcome is Outcome.OK:
+                missing.discard(attempt.kind)
+
+        until(lambda: act_at_random(app, shop, note, ORDERS) or not missing, "each kind of operation has succeeded")
+
+    assert check(record(app, tmp_path / "history.jsonl", shop_until_each_kind_succeeded, nothing)) == []
+
+
+@pytest.mark.smoke
+def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app: Flask, tmp_path: Path) -> None:
+    history = record(app, tmp_path / "history.jsonl", act_by_script, nothing)
+    assert check(history) == []
+    assert {one.kind for one in history.operations if one.was_unknown and one.outcome is Outcome.OK} >= {
+        OperationKind.PLACE,
+        OperationKind.ADJUST,
+    }
+
+
+@pytest.mark.parametrize(("plant", "rule"), BUGS)
+def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: Path) -> None:
+    assert rule in {breach.rule for breach in check(record(app, tmp_path / "history.jsonl", act_by_script, plant))}
+
+
+@pytest.mark.smoke
+def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, nothing)
+    assert check(history) == []
+    assert [one.result.code for one in history.operations if one.result.code] == ["INSUFFICIENT_BALANCE"] * 3
+    assert {rule for _, rule in money.BUGS} == set(MoneyRule)
+
+
+@pytest.mark.parametrize(("plant", "rule"), money.BUGS)
+def test_a_planted_money_bug_is_found(plant, rule, app, tmp_path):
+    history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, plant)
+    assert rule in {breach.rule for breach in check(history)}

@@ -1,0 +1,174 @@
+"""Uses a page as people do: by what its labels and buttons say. Each step waits until the page allows it."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from selenium.common import exceptions
+from selenium.webdriver import ActionChains, Keys
+from selenium.webdriver.support.select import Select
+
+from tests.support.browser.browsers import find_barriers
+from tests.support.waiting import eventually
+
+PATIENCE_S = float(os.environ.get("PAGE_PATIENCE_S", "60"))
+OUT_OF_REACH = (exceptions.ElementClickInterceptedException, exceptions.ElementNotInteractableException)
+"""A bar that sticks to an edge covers the element, or WebKit's driver has not scrolled sideways to it."""
+REDRAWN = (*OUT_OF_REACH, exceptions.StaleElementReferenceException, exceptions.NoSuchElementException)
+
+# An exact name wins over one that only begins with the text.
+FIND = """
+const [selector, wanted, within] = arguments;
+const plain = (text) => (text ?? "").replace(/\\s+/g, " ").trim();
+const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0] ?? one).innerText);
+const dialog = document.activeElement?.closest("dialog:modal") ?? [...document.querySelectorAll("dialog:modal")].at(-1);
+const usable = [...(within ?? dialog ?? document).querySelectorAll(selector)]
+  .filter((one) => one.checkVisibility() && !one.disabled && one.getAttribute("aria-disabled") !== "true");
+return usable.find((one) => nameOf(one) === plain(wanted))
+  ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
+"""
+FIND_ROW = """
+return [...document.querySelectorAll("tr, li")]
+  .findLast((one) => one.checkVisibility() && one.innerText.replace(/\\s+/g, " ").includes(arguments[0]));
+"""
+FIELDS = "input, select, textarea"
+FOLLOW_FOLDED_ENTRY = """
+const link = !document.querySelector("dialog:modal")
+  && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
+return link && (link.click(), true);
+"""
+PRESSABLE = "button, a[href], summary, input[type=radio], input[type=checkbox]"
+
+
+class Visitor:
+    def __init__(self, driver, site):
+        self.driver, self.site = driver, site
+
+    def open(self, address, *, language="en", width=1280, dark=False):
+        """Load a page, also if only the part after # differs from the present one."""
+        self.resize(width, dark=dark)
+        path, mark, route = address.partition("#")
+        self.driver.get("about:blank")
+        self.driver.get(f"{self.site.address}{path}{'&' if '?' in path else '?'}lang={language}{mark}{route}")
+
+    def resize(self, width, height=844, *, dark=False):
+        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+        scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
+        self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [scheme]})
+
+    def sign_in(self, role, name="Marie", **limit):
+        """Give the browser a session. Call it before `open`."""
+        cookie = {"name": "store_session", "value": self.site.sign_in(role, name, **limit), "url": self.site.address}
+        self.driver.execute_cdp_cmd("Network.setCookie", cookie | {"httpOnly": True})
+
+    def wait(self, condition, what):
+        """Return the condition's first true result; fail with the page's text if there is none."""
+
+        def attempt():
+            try:
+                return condition()
+            except REDRAWN:
+                return None
+
+        found = eventually(attempt, PATIENCE_S)
+        assert found, f"waited in vain for {what}; the page says: {self.text()[:3000]}"
+        return found
+
+    def find(self, selector, name, row=None):
+        """Return the usable element of this name, or None. An open dialog hides the rest of the page."""
+        within = row and self.driver.execute_script(FIND_ROW, row)
+        return None if row and not within else self.driver.execute_script(FIND, selector, name, within)
+
+    def click(self, name, *, row=None):
+        """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text.
+
+        It also follows an entry that the back office's menu has folded away.
+        """
+
+        def press():
+            if found := self.find(PRESSABLE, name, row):
+                try:
+                    found.click()
+                except OUT_OF_REACH:
+                    self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
+                    raise
+            return found or (not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name))
+
+        self.wait(press, f"the button {name!r}")
+
+    def field(self, label, *, row=None):
+        return self.wait(lambda: self.find(FIELDS, label, row), f"the field {label!r}")
+
+    def fill(self, label, text, *, row=None):
+        """Replace the content of a field, choose an option by its text, or give a file field a path."""
+        self.wait(lambda: self._enter(self.find(FIELDS, label, row), text), f"the field {label!r} to take {text!r}")
+
+    def _enter(self, field, text):
+        if field is None:
+            return False
+        kind = field.get_attribute("type")
+        if field.tag_name == "select":
+            Select(field).select_by_visible_text(text)
+        elif kind in {"date", "datetime-local", "time", "month"}:  # their keys depend on the browser's locale
+            script = (
+                "arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input', {bubbles: true}))"
+            )
+            self.driver.execute_script(script, field, text)
+        elif kind == "file":
+            field.send_keys(str(text))
+        else:
+            self._replace_text(field, text or Keys.DELETE)
+        return True
+
+    def _replace_text(self, field, keys):
+        field.send_keys(Keys.CONTROL, "a", Keys.NULL, keys)
+
+    def type(self, *keys):
+        """Press keys wherever the focus is, as a scanner does."""
+        ActionChains(self.driver).send_keys(*keys).perform()
+
+    def text(self):
+        """Return the visible text, with one plain space for all white space."""
+        return " ".join(self.driver.execute_script("return document.body?.innerText ?? ''").split())
+
+    def dialog(self):
+        """Return the text of the dialog that has the focus."""
+        script = "return document.activeElement.closest('dialog')?.innerText"
+        return " ".join(self.wait(lambda: self.driver.execute_script(script), "a dialog").split())
+
+    def see(self, *texts):
+        for text in texts:
+            self.wait(lambda text=text: " ".join(text.split()) in self.text(), repr(text))
+
+    def see_no(self, text):
+        self.wait(lambda: " ".join(text.split()) not in self.text(), f"the end of {text!r}")
+
+    def row(self, text):
+        """Return the text of the table row or list item that has this text."""
+        find = self.driver.execute_script
+        return self.wait(lambda: (row := find(FIND_ROW, text)) and " ".join(row.text.split()), f"the row {text!r}")
+
+    def check(self, name=None):
+        """Assert that axe finds nothing and that the page does not scroll sideways."""
+        if name:
+            self.screenshot(name)
+        barriers = find_barriers(self.driver)
+        assert not barriers, barriers
+        assert self.driver.execute_script("return document.documentElement.scrollWidth <= innerWidth")
+
+    def screenshot(self, name):
+        """Save a picture in the folder that `PAGE_SCREENSHOTS` names, if it names one."""
+        if folder := os.environ.get("PAGE_SCREENSHOTS"):
+            Path(folder).mkdir(parents=True, exist_ok=True)
+            self.driver.save_screenshot(f"{folder}/{name}.png")
+
+    def leave(self):
+        """Make the browser forget the site. Return the errors of its console, except for failed requests."""
+        if self.driver.current_url.startswith(self.site.address):
+            self.driver.execute_script("sessionStorage.clear()")
+        self.driver.get("about:blank")
+        self.driver.execute_cdp_cmd("Storage.clearDataForOrigin", {"origin": self.site.address, "storageTypes": "all"})
+        entries = self.driver.get_log("browser")
+        return [entry["message"] for entry in entries if entry["level"] == "SEVERE" and entry["source"] != "network"]

@@ -1,0 +1,294 @@
+"""What a shop's machines conclude, and what they refuse before anything changes. No node runs."""
+
+import errno
+import shutil
+import socket
+from contextlib import contextmanager
+from dataclasses import replace
+from datetime import timedelta
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from click.testing import CliRunner
+from hypothesis import given
+from hypothesis import strategies as st
+
+from store_manager import clocks
+from store_manager.cli import main
+from store_manager.hosting.errors import DeploymentInvalid
+from store_manager.hosting.high_availability import heartbeat, join_client, join_server, member_state, peer_api
+from store_manager.hosting.high_availability.cluster_view import MAX_ABSENCE_S, Status, View
+from store_manager.hosting.high_availability.join_codes import Code
+from store_manager.hosting.high_availability.rosters import (
+    FACTOR_2,
+    FACTOR_3,
+    READY,
+    STREAMING,
+    SURVIVORS,
+    WAITING,
+    Member,
+    Roster,
+)
+from store_manager.hosting.network import mdns
+from store_manager.settings import load
+from store_manager.settings.names import NAMES
+from store_manager.utils import durable_files
+from tests.support.plugins.skips import needs_linux
+
+pytestmark = needs_linux
+
+THREE = Roster(
+    tuple(Member(number, f"id{number}", f"host{number}", number - 1, 6999 + number) for number in (1, 2, 3)), READY
+)
+SELLING = {"factor": 3, "is_serving": True, "can_sell": True}
+CODES = st.builds(
+    Code, st.ip_addresses(v=4).map(str), st.binary(min_size=14, max_size=14), st.binary(min_size=10, max_size=10)
+)
+
+
+def view_of(me, statuses, roster=THREE):
+    members = {one.number: one for one in roster.members}
+    told = {
+        number: Status(members[number].machine_id, "", roster, node_serial=members[number].serial, **values)
+        for number, values in statuses.items()
+    }
+    return View(roster, members[me], told)
+
+
+@given(CODES)
+def test_a_code_is_read_as_people_type_it(code):
+    assert Code.parse(f" {str(code).lower().replace('-', ' ').replace('o', '0').replace('i', '1')}\n") == code
+
+
+@given(CODES, st.integers(0, 5), st.text(max_size=60))
+def test_a_mistyped_code_is_refused(code, place, nonsense):
+    text = str(code)
+    for typed in (
+        text[:place] + text[place + 1 :],
+        text[:place] + ("A" if text[place] != "A" else "B") + text[place + 1 :],
+        nonsense,
+    ):
+        with pytest.raises(DeploymentInvalid, match="mistyped"):
+            Code.parse(typed)
+
+
+@given(st.lists(st.integers(1, 3), max_size=30))
+def test_a_new_node_never_has_the_port_of_a_present_one_and_outranks_the_former(numbers):
+    roster = THREE.at(WAITING)
+    for number in numbers:
+        before, roster = roster, roster.with_new_node(WAITING, number, "new", "host")
+        assert roster.newest.port not in {one.port for one in before.members}
+        assert roster.rank > replace(before, version=1000).rank
+
+
+def test_a_replacement_has_the_port_of_the_node_that_it_replaces():
+    assert THREE.with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7001
+
+
+def test_after_an_unfinished_replacement_the_next_node_has_another_port():
+    assert THREE.at(STREAMING).with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7003
+
+
+def test_no_roster_from_before_factor_3_outranks_a_later_one():
+    assert THREE.rank > THREE.with_new_node(WAITING, 2, "id2", "host2").rank
+
+
+@pytest.mark.parametrize(
+    ("statuses", "holder"),
+    [
+        ({1: SELLING, 2: SELLING, 3: SELLING}, 1),
+        ({1: SELLING, 2: SELLING, 3: SELLING | {"has_name": True}}, 3),
+        ({1: {"is_serving": True, "has_name": True}, 2: SELLING, 3: SELLING}, 2),
+        ({2: SELLING | {"has_name": True}, 3: SELLING | {"has_name": True}}, 2),
+        ({1: {}, 3: {"is_serving": True}}, 3),
+    ],
+    ids=["the first", "it stays", "no quorum", "two holders", "nobody sells"],
+)
+def test_one_machine_gets_the_name(statuses, holder):
+    assert [me for me in statuses if view_of(me, statuses).gets_name] == [holder]
+
+
+def test_only_the_first_machine_leads_before_factor_3():
+    others = {2: SELLING, 3: SELLING}
+    assert [view_of(me, others, THREE.at(FACTOR_2)).leads for me in others] == [False, False]
+    assert [view_of(me, others, THREE.at(FACTOR_3)).leads for me in others] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("own", "others", "fault"),
+    [
+        ({}, [{"skew_s": 300}, {"skew_s": 301}], "differs"),
+        ({}, [{"skew_s": 300}], "differs"),
+        ({}, [{"skew_s": 300}, {"skew_s": 1}], None),
+        ({"lag_s": 3600}, [{"lag_s": 3600}, {"lag_s": 3600}], "gone back"),
+        ({"lag_s": 3600}, [{"lag_s": 3600}, {}], None),
+    ],
+    ids=["outvoted", "one against one", "another is wrong", "all went back", "its former time was wrong"],
+)
+def test_a_machine_with_a_wrong_clock_stops(own, others, fault):
+    found = view_of(1, {1: SELLING | own} | dict(enumerate(others, start=2))).find_fault()
+    assert fault in found if fault else found is None
+
+
+def test_a_machine_that_missed_nine_days_of_sales_must_be_replaced_but_all_may_be_off_for_longer():
+    later = {"time_s": 1000 + MAX_ABSENCE_S + 1}
+    roster = THREE.at(FACTOR_3, replace(THREE.members[2], absent_since_s=1000))
+    assert "--replace 3" in view_of(3, {1: SELLING, 3: later}, roster).find_fault()
+    assert view_of(3, {1: SELLING, 3: later}).find_fault() is None
+
+
+@pytest.fixture
+def folder(tmp_path, monkeypatch):
+    for name in (*NAMES, "LAB_HOME", "LAB_NETWORK", "SUDO_USER"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(mdns, "require_free", lambda _: None)
+    monkeypatch.setattr(mdns, "is_found", lambda _: True)
+    for name in ("first", "new"):
+        (tmp_path / name).mkdir()
+    monkeypatch.chdir(tmp_path / "first")
+    return tmp_path
+
+
+def type_command(*arguments):
+    return CliRunner().invoke(main, list(map(str, arguments)))
+
+
+def set_up(*arguments):
+    Path(".env").write_text("HTTP_PORT=5380\n")
+    done = type_command("setup", "--yes", "--no-autostart", *arguments)
+    assert done.exit_code == 0, done.output
+
+
+@pytest.mark.parametrize(
+    ("arguments", "shops", "setting", "reason"),
+    [
+        ((), ["store-1"], "", "access keys"),
+        (("--address", "127.0.0.1"), ["store-1"], "", "fixed address"),
+        (("--name", "Léa"), ["store-3"], "", "one node"),
+        (("--name", "Léa"), ["store-1"], "CASSANDRA_STOCK_CONSISTENCY=ONE", "need LOCAL_QUORUM"),
+        (("--name", "Léa"), ["store-1"], "", "does not run"),
+    ],
+)
+@pytest.mark.usefixtures("folder")
+def test_a_shop_that_can_not_grow_is_told_why(arguments, shops, setting, reason):
+    if arguments:
+        set_up(*arguments)
+    for shop in shops:
+        Path(".lab", shop).mkdir(parents=True)
+    with Path(".env").open("a") as file:
+        file.write(setting)
+    refused = type_command("machines", "invite")
+    assert (refused.exit_code, reason in refused.output) == (1, True), refused.output
+    assert not member_state.exists()
+
+
+@pytest.mark.usefixtures("folder")
+def test_a_node_whose_first_start_was_interrupted_is_not_started_again():
+    set_up("--name", "Léa")
+    member_state.found("127.0.108.1")
+    waiting = member_state.Membership("id3", THREE.at(STREAMING), "127.0.108.1")
+    assert heartbeat.Keeper(load(), waiting, None).view().needs_node
+    assert not heartbeat.Keeper(load(), replace(waiting, tried_serial=2), None).view().needs_node
+
+
+@pytest.mark.usefixtures("folder")
+def test_a_machine_with_a_full_disk_still_answers_the_others(monkeypatch):
+    def refuse(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    set_up("--name", "Léa")
+    member_state.found("127.0.108.1")
+    keeper = heartbeat.Keeper(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), None)
+    monkeypatch.setattr(durable_files, "write", refuse)
+    assert keeper.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
+
+
+@pytest.fixture
+def invitation(folder, monkeypatch):
+    """The code of a first machine whose node counts as running. The test then types in the new machine's folder."""
+    set_up("--name", "Léa")
+    with Path(".env").open("a") as file:
+        file.write(
+            f"SMTP_PASSWORD=a # b\nSMTP_USERNAME=lea\nSTORE_CERTIFICATES={Path('.lab/certificates').absolute()}\n"
+        )
+    monkeypatch.setenv("HTTP_HOST", "127.0.108.1")
+    member_state.found("127.0.108.1")
+    keeper = heartbeat.Keeper(load(), member_state.find(), None)
+    describe = keeper.describe
+    keeper.describe = lambda: replace(describe(), factor=1)
+    monkeypatch.setattr(member_state.Membership, "save", _saving_only_at(folder / "new"))
+    door = join_server.Admissions(keeper, folder)
+    with peer_api.serving("127.0.108.1", door.answer), _listening("127.0.108.1", 7000, 9042):
+        code = peer_api.call("127.0.108.1", peer_api.make_context(), {"call": "invite", "replace": None})["code"]
+        monkeypatch.chdir(folder / "new")
+        monkeypatch.setenv("HTTP_HOST", "127.0.109.1")
+        yield SimpleNamespace(code=code, keeper=keeper)
+
+
+def _saving_only_at(folder, save=member_state.Membership.save):
+    """Both machines share this process, and so its working directory."""
+    return lambda membership: membership.member.number > 1 and Path.cwd() == folder and save(membership)
+
+
+@contextmanager
+def _listening(address, first, second):
+    with socket.create_server((address, first)), socket.create_server((address, second)):
+        yield
+
+
+def join(invitation):
+    return type_command("setup", "--join", invitation.code, "--yes", "--no-autostart")
+
+
+def test_a_machine_that_joins_gets_the_shops_settings_and_keys_once(invitation):
+    assert "machine 2" in join(invitation).output
+    assert (load().store_address, load().http_port, load().smtp_password) == ("lea.local", 5380, "a # b")
+    secrets = [Path(".env"), *Path().glob(".lab/**/*.key"), *Path().glob(".lab/**/*.pem")]
+    assert {one.stat().st_mode & 0o777 for one in secrets} == {0o600}
+    assert "wrong, used, or older" in join(invitation).output
+
+    assert type_command("reset", "--yes").exit_code == 0
+    assert "has left lea.local" in type_command("run").output
+
+
+def spoil(what, patch):
+    match what:
+        case "another release":
+            patch.setattr(join_client, "describe_build", lambda: "0146a8d1")
+        case "clock differs":
+            patch.setattr(
+                join_client, "clocks", SimpleNamespace(system_time=lambda: clocks.system_time() - timedelta(days=400))
+            )
+        case "on the disk":
+            patch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=2**20))
+        case "can't reach the new machine":
+            patch.setattr(peer_api, "accepts", lambda address, _: address != "127.0.109.1")
+        case "can't reach the shop's":
+            patch.setattr(peer_api, "accepts", lambda address, port: (address, port) != ("127.0.108.1", 9042))
+        case "multicast DNS":
+            patch.setattr(mdns, "is_found", lambda _: False)
+        case "has a shop already":
+            Path(".lab/store-1").mkdir(parents=True)
+        case "older than 15 minutes":
+            patch.setattr(join_server, "time", SimpleNamespace(monotonic=lambda: float("inf")))
+
+
+def test_a_machine_that_does_not_fit_is_refused_before_anything_changes(invitation):
+    for reason in (
+        *("another release", "clock differs", "on the disk", "can't reach the new machine", "can't reach the shop's"),
+        *("multicast DNS", "older than 15 minutes", "has a shop already"),
+    ):
+        with pytest.MonkeyPatch.context() as patch:
+            spoil(reason, patch)
+            refused = join(invitation)
+        assert (refused.exit_code, reason in refused.output) == (1, True), refused.output
+        assert [one for one in Path().rglob("*") if one.is_file()] == []
+        assert len(invitation.keeper.membership.roster.members) == 1
+
+
+@pytest.mark.usefixtures("invitation")
+def test_without_a_certificate_nobody_is_invited_or_told_a_status():
+    for request in ({"call": "invite", "replace": None}, {"call": "exchange", "status": {}}):
+        with pytest.raises(DeploymentInvalid, match="Only the shop's machines"):
+            peer_api.call("127.0.108.1", peer_api.make_guest_context(None), request)

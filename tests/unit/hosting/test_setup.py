@@ -1,0 +1,291 @@
+"""`store-manager setup`, as far as it starts no store and sends no multicast."""
+
+import os
+import socket
+import ssl
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from cryptography import x509
+
+from store_manager import clocks
+from store_manager.cli import main
+from store_manager.errors import SettingError
+from store_manager.hosting.errors import DeploymentInvalid
+from store_manager.hosting.network import (
+    first_page_server,
+    host_names,
+    mdns,
+    owner_links,
+    ports,
+    qr_codes,
+    root_certificate,
+    shop_certificates,
+)
+from store_manager.hosting.setup import launcher
+from store_manager.hosting.system import env_edits
+from store_manager.hosting.system import systemd as units
+from store_manager.settings import Settings, load
+from store_manager.settings.env_files import EnvFile
+from store_manager.settings.names import NAMES
+from tests.support.plugins.skips import needs_linux
+
+QUIET = ("--yes", "--no-autostart")
+
+pytestmark = needs_linux
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    """An empty folder on a network where only `taken.local` is taken."""
+
+    def require_free(settings):
+        if settings.store_address == "taken.local":
+            raise DeploymentInvalid("The name is taken.")
+
+    for name in (*NAMES, "LAB_HOME", "LAB_NETWORK", "SUDO_USER"):
+        monkeypatch.delenv(name, raising=False)
+    (tmp_path / "shop").mkdir()
+    monkeypatch.chdir(tmp_path / "shop")
+    monkeypatch.setattr(mdns, "require_free", require_free)
+    monkeypatch.setattr(units, "UNITS", tmp_path)
+    monkeypatch.setattr(ports, "find_address", lambda *_: None)
+    monkeypatch.setattr(launcher.presence, "is_ready", lambda _: False)
+    return tmp_path / "shop"
+
+
+def set_up(*arguments, typed=None):
+    return CliRunner().invoke(main, ["setup", *map(str, arguments)], input=typed)
+
+
+def read_files(folder):
+    return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+@pytest.mark.parametrize(
+    ("typed", "address"),
+    [
+        (" Chez Léa ", "chez-lea.local"),
+        ("Chez Le\N{COMBINING ACUTE ACCENT}a", "chez-lea.local"),
+        ("L\N{RIGHT SINGLE QUOTATION MARK}Œuf & Cie.", "loeuf-cie.local"),
+        ("CHEZ-LEA.local", "chez-lea.local"),
+        ("24 Straße", "24-strasse.local"),
+        ("""Jo's "$5" Shop""", "jos-5-shop.local"),
+    ],
+)
+def test_a_name_may_be_typed_as_on_the_shop_s_sign(typed, address):
+    assert set_up("--name", typed, *QUIET).exit_code == 0
+    assert (load().store_url, load().store_name) == (f"https://{address}:5000", typed.strip())
+
+
+@pytest.mark.parametrize(
+    ("arguments", "cause"),
+    [
+        ((), "needs --name"),
+        (("--name", " ?! "), "letters a to z"),
+        (("--name", "Лавка 7"), "letters a to z"),
+        (("--name", "x" * 64), "at most 63"),
+        (("--name", "192.168.1.20"), "use --address"),
+        (("--name", "Taken"), "is taken"),
+        (("--address", "203.0.113.9"), "does not have the address"),
+        (("--address", "https://shop.example"), "without https://"),
+    ],
+)
+def test_what_cannot_be_the_shop_s_address_is_refused_with_its_cause(folder, arguments, cause):
+    done = set_up(*arguments, *QUIET)
+    assert (done.exit_code > 0, cause in done.output, read_files(folder)) == (True, True, {})
+
+
+def test_a_wrong_answer_is_asked_again():
+    done = set_up("--no-autostart", typed="Taken\nChez Léa\n192.168.1\nFront = 192.168.1.30\n" + "\n" * 9)
+    assert "is taken" in done.output
+    assert (load().store_address, load().printers) == ("chez-lea.local", ("front=192.168.1.30:9100",))
+
+
+@pytest.mark.parametrize("typed", ["", "Chez Léa\n"])
+def test_an_owner_who_leaves_at_a_question_has_changed_nothing(folder, typed):
+    assert (set_up("--no-autostart", typed=typed).exit_code, read_files(folder)) == (1, {})
+
+
+def test_settings_and_comments_stay_and_only_the_owner_reads_the_files(folder):
+    (folder / ".env").write_text("# Mine\nexport HTTP_HOST = '127.0.0.1'  # where\nHTTP_PORT=7443\nSMTP_HOST=mail")
+    assert set_up("--name", "Léa", *QUIET).exit_code == 0
+    kept = "# Mine\nexport HTTP_HOST =0.0.0.0  # where\nHTTP_PORT=7443\nSMTP_HOST=mail\n"
+    assert (folder / ".env").read_text().startswith(kept)
+    assert {path.stat().st_mode & 0o777 for path in read_files(folder)} == {0o600}
+
+
+@pytest.mark.parametrize("value", ["a #b", "l'été", '"x"', " x ", "a\\1"])
+@pytest.mark.parametrize("name", ["BACKUP_TO", "SMTP_PASSWORD"])
+def test_a_value_is_read_as_it_was_written(folder, name, value):
+    (folder / ".env").write_text(f"{name}=old # note\n")
+    env_edits.update(folder / ".env", {name: value})
+    assert EnvFile(folder / ".env").data == {name: value}
+
+
+def test_a_second_setup_changes_nothing_and_a_former_name_gets_its_root_back(folder):
+    set_up("--name", "Léa", *QUIET)
+    before = read_files(folder)
+    assert (set_up(*QUIET).exit_code, read_files(folder)) == (0, before)
+    assert (set_up("--name", "Max", "--no-autostart", typed="\n").exit_code, read_files(folder)) == (1, before)
+    assert "new certificate" in set_up("--name", "Max", *QUIET).output
+    set_up("--name", "Léa", *QUIET)
+    assert before.items() <= read_files(folder).items()
+
+
+def test_only_a_new_shop_moves_to_ports_that_are_free(monkeypatch):
+    monkeypatch.undo()
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        taken = other.getsockname()[1]
+        monkeypatch.setattr(ports, "FIRST_CHOICES", range(taken - 1, taken + 40))
+        assert ports.choose(Settings(), "127.0.0.1") > taken
+        with pytest.raises(ports.AddressError, match="in use"):
+            ports.choose(Settings(store_address="lea.local", http_port=taken - 1), "127.0.0.1")
+
+
+def test_a_shop_behind_a_proxy_is_left_as_it_is(folder):
+    (folder / ".env").write_text("HTTP_TRUSTED_PROXIES=10.0.0.2\n")
+    done = set_up("--name", "Léa", *QUIET)
+    assert (done.exit_code, "HTTP_TRUSTED_PROXIES" in done.output, len(read_files(folder))) == (1, True, 1)
+
+
+def test_serve_does_not_offer_such_a_shop_without_its_certificate():
+    set_up("--name", "Léa", *QUIET)
+    assert "store-manager run" in CliRunner().invoke(main, ["serve"]).output
+
+
+def test_run_never_makes_another_root_by_itself(folder):
+    set_up("--name", "Léa", *QUIET)
+    (folder / ".lab/certificates/lea.local/root.crt").unlink()
+    with pytest.raises(DeploymentInvalid, match="Put it back"), launcher.presence.on_network(load()):
+        pass
+
+
+def test_the_last_port_leaves_no_room_for_the_first_page():
+    with pytest.raises(SettingError, match="also uses the next"):
+        Settings(store_address="lea.local", http_port=65535)
+
+
+def test_a_browser_is_never_sent_to_the_address_of_all_interfaces():
+    settings = Settings(http_host="0.0.0.0", http_trusted_proxies=("10.0.0.2",))
+    assert "0.0.0.0" not in owner_links.find_url(settings)
+
+
+def shake_hands(settings, name):
+    """Connect in memory, as a strict client that trusts only the shop's root."""
+    server = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    server.load_cert_chain(shop_certificates.server_file_of(settings))
+    client = ssl.create_default_context(cadata=shop_certificates.read_root(settings).certificate_pem)
+    client.verify_flags |= ssl.VERIFY_X509_STRICT
+    there, back = ssl.MemoryBIO(), ssl.MemoryBIO()
+    sides = client.wrap_bio(back, there, server_hostname=name), server.wrap_bio(there, back, server_side=True)
+    for side in sides:
+        with pytest.raises(ssl.SSLWantReadError):
+            side.do_handshake()
+    sides[0].do_handshake()
+
+
+def read_certificate(settings):
+    return x509.load_pem_x509_certificate(shop_certificates.server_file_of(settings).read_bytes())
+
+
+@pytest.mark.parametrize("address", ["lea.local", "127.0.0.1", "till.example.org"])
+def test_the_certificate_keeps_to_what_phones_demand(address):
+    set_up("--address", address, *QUIET)
+    shake_hands(load(), address)
+    served = read_certificate(load())
+    assert served.not_valid_after_utc - served.not_valid_before_utc < timedelta(days=398)
+    assert [*served.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value] == [x509.OID_SERVER_AUTH]
+
+
+def test_the_root_vouches_for_no_other_name():
+    set_up("--name", "Léa", *QUIET)
+    settings, root = load(), shop_certificates.read_root(load())
+    forged = shop_certificates.sign("bank", root, x509.SubjectAlternativeName([x509.DNSName("bank.example")]))
+    shop_certificates.server_file_of(settings).write_text(forged.certificate_pem + forged.key_pem)
+    with pytest.raises(ssl.SSLCertVerificationError, match="permitted subtree"):
+        shake_hands(settings, "bank.example")
+
+
+def test_the_certificate_is_renewed_in_time_and_survives_a_wrong_clock(monkeypatch):
+    set_up("--name", "Léa", *QUIET)
+    settings, now = load(), clocks.system_time()
+
+    def renews_at(moment):
+        monkeypatch.setattr(clocks, "system_time", lambda: moment)
+        return shop_certificates.renew(settings)
+
+    assert not renews_at(now + timedelta(days=200))
+    assert not renews_at(datetime(1970, 1, 1, tzinfo=UTC))
+    assert renews_at(now + timedelta(days=300))
+    assert renews_at(now)  # the clock was ahead, and is right again
+    shake_hands(settings, "lea.local")
+
+
+def test_no_root_is_made_by_a_clock_that_was_not_set(folder, monkeypatch):
+    monkeypatch.setattr(clocks, "system_time", lambda: datetime(1970, 1, 1, tzinfo=UTC))
+    assert ("clock" in set_up("--name", "Léa", *QUIET).output, read_files(folder)) == (True, {})
+
+
+def test_a_restored_root_signs_the_certificate_from_then_on():
+    set_up("--name", "Léa", *QUIET)
+    with pytest.raises(DeploymentInvalid, match="not limited"):
+        shop_certificates.save_root(load(), root_certificate.create("max.local"))
+    shop_certificates.save_root(load(), root_certificate.create(host_names.to_address("Léa")))
+    assert shop_certificates.renew(load())
+    shake_hands(load(), "lea.local")
+
+
+def test_plain_http_has_only_the_first_page_and_the_root():
+    client = first_page_server.create_app("https://lea.local:5000", "ROOT").test_client()
+    assert ("/shop.crt" in client.get("/").text, client.get("/shop.crt").text) == (True, "ROOT")
+    paths = ("/products", "/counter", "/sign-in", "/readyz", "/root.key", "/static/shop/shop.css")
+    assert {client.get(path).status_code for path in paths} == {404}
+
+
+@pytest.fixture
+def systemd(folder, monkeypatch):
+    """A user's `sudo` and a `systemctl` whose store is ready once it is started. Returns what ran as root."""
+    programs, log, started = folder.parent / "bin", folder.parent / "sudo.log", folder.parent / "started"
+    programs.mkdir()
+    log.touch()
+    (programs / "sudo").write_text(f'#!/bin/sh\nshift; echo "$1 $2" >> {log}; exec "$@"\n')
+    (programs / "systemctl").write_text(
+        f"#!/bin/sh\ncase $1 in restart) touch {started};; is-active) test -e {started};; esac\n"
+    )
+    for program in programs.iterdir():
+        program.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{programs}:{os.environ['PATH']}")
+    monkeypatch.setattr(os, "geteuid", lambda: 1000)
+    monkeypatch.setattr(launcher.jars, "fetch", lambda *_: None)
+    monkeypatch.setattr(launcher.presence, "is_ready", lambda _: started.exists())
+    monkeypatch.setattr(owner_links, "create", lambda settings: f"{settings.store_url}/sign-in#secret")
+    return lambda: log.read_text().splitlines()
+
+
+def test_only_the_unit_needs_sudo_and_a_new_link_needs_none(systemd):
+    done = set_up("--name", "Léa", "--yes")
+    as_root = ["install --mode=644", "systemctl daemon-reload", "systemctl enable", "systemctl restart"]
+    assert (done.exit_code, systemd()) == (0, as_root)
+    assert f'"{units.NO_LINK}=1"' in (units.UNITS / units.NAME).read_text()
+    lines = set_up("--yes").output.splitlines()
+    assert {"http://lea.local:5001/", "https://lea.local:5000/sign-in#secret"} <= set(lines)
+    assert shop_certificates.read_root(load()).fingerprint in "".join(map(str.strip, lines))
+    assert systemd() == as_root
+
+
+def test_the_unit_of_another_shop_stays(folder, systemd):
+    unit = units.describe(folder.parent, folder.parent, 1)
+    (units.UNITS / units.NAME).write_text(unit)
+    with pytest.raises(DeploymentInvalid, match="starts the shop in"):
+        units.install(units.describe(folder, Path(".lab"), 1), folder)
+    assert ((units.UNITS / units.NAME).read_text(), systemd()) == (unit, [])
+
+
+def test_a_terminal_of_24_lines_shows_the_whole_second_code(capsys):
+    set_up("--name", "La Librairie du Vieux Port de Montréal", "--yes", "--no-autostart")
+    qr_codes.show(load(), f"{load().store_url}/sign-in#K7QM-2XPD-9RTA")
+    after_title = capsys.readouterr().err.partition("owner, once.\n")[2].splitlines()
+    assert len(after_title) <= 23, "the prompt takes a line"

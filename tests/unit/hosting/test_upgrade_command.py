@@ -1,0 +1,263 @@
+"""`make upgrade` with real git, make, files and locks. A toy stands in for the store."""
+
+import itertools
+import os
+import shutil
+import subprocess
+import sys
+from contextlib import contextmanager, suppress
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from store_manager import clocks
+from store_manager.cli import main
+from store_manager.hosting.run import data_copies
+from store_manager.hosting.system import version_switch
+from store_manager.hosting.upgrade import self_upgrade
+from store_manager.utils import clock_records
+from tests.support.waiting import eventually
+
+SALES = Path(".lab/store-1/sales")
+MAKEFILE = """\
+.PHONY: install
+install:
+\tmkdir -p .venv/bin store_manager/web/static/vendor
+\tcp version store_manager/web/static/vendor
+\tinstall python .venv/bin
+\techo "$$(cat version) $$PWD" > .venv/bin/store-manager
+"""
+STORE = """\
+import os, signal
+from pathlib import Path
+from store_manager.utils import signals
+from store_manager.hosting.system import version_switch as switches
+with switches.pausing_for_upgrades(), signals.exiting():
+    switches.restart_variables["AGAIN"] = " again"
+    print("serves", Path("version").read_text() + os.environ.get("AGAIN", ""), flush=True)
+    signal.pause()
+"""
+
+
+def git(*arguments):
+    subprocess.run(["git", "-c", "user.name=A", "-c", "user.email=a@b.c", *arguments], check=True, capture_output=True)
+
+
+def publish(version, finds="", status=0, **files):
+    """Commit a version whose check changes the data, as a migration does."""
+    check = f'echo migrated >> "$LAB_HOME/store-1/sales"; printf "{finds}" > "$LAB_HOME/findings"; exit {status}'
+    files = {
+        "Makefile": MAKEFILE,
+        "version": version,
+        "python": f"#!/bin/sh\ntest $4 = check || exit 0\n{check}",
+    } | files
+    for name, text in files.items():
+        Path("../origin", name).write_text(text)
+    git("-C", "../origin", "add", ".")
+    git("-C", "../origin", "commit", "-m", version)
+
+
+@pytest.fixture(autouse=True)
+def shop(tmp_path, monkeypatch):
+    (folder := tmp_path / "chez Léa").mkdir()
+    monkeypatch.chdir(folder)
+    for name in ("LAB_HOME", "CASSANDRA_HOSTS", "MAKEFLAGS"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(self_upgrade, "CHECKOUT", folder)
+    monkeypatch.setattr(self_upgrade, "SPARE_BYTES", 0)
+    monkeypatch.setattr(self_upgrade.readiness, "is_ready", lambda _: False)
+    monkeypatch.setattr(os, "sync", lambda: None)
+    git("init", "../origin")
+    publish("1", finds="OLD finding", **{".gitignore": "vendor"})
+    git("clone", "../origin", ".")
+    subprocess.run(["make", "--silent", "install"], check=True)
+    SALES.parent.mkdir(parents=True)
+    SALES.write_text("sale")
+
+
+def make_upgrade(status=0):
+    if version_switch.UNFINISHED.exists():
+        return subprocess.check_output([sys.executable, "-IS", version_switch.UNFINISHED])
+    result = CliRunner().invoke(main, ["upgrade"], catch_exceptions=False)
+    assert result.exit_code == status, result.output
+    return result.output
+
+
+def read_version():
+    """Return the version, which the code, the packages and the pages' libraries must share."""
+    version = Path("version").read_text()
+    assert Path(".venv/bin/store-manager").read_text() == f"{version} {Path.cwd()}\n"
+    assert Path("store_manager/web/static/vendor/version").read_text() == version
+    return version
+
+
+def read_copies():
+    return [(copy / "store-1/sales").read_text() for copy in Path(".lab").glob("copy-*")]
+
+
+class Killed(BaseException):
+    pass
+
+
+@contextmanager
+def killed_at(step):
+    """From its n-th change on, the upgrade can do nothing, not even clean up. Yields the refused changes."""
+    count, refused = itertools.count(), []
+
+    def guard(function):
+        def guarded(*arguments, **options):
+            if next(count) >= step:
+                refused.append(function)
+                raise Killed
+            return function(*arguments, **options)
+
+        return guarded
+
+    changes = (
+        (subprocess, "call"),
+        (shutil, "copyfile"),
+        (shutil, "rmtree"),
+        (Path, "rename"),
+        (Path, "unlink"),
+        (version_switch, "_run"),
+    )
+    with pytest.MonkeyPatch.context() as patch, suppress(Killed):
+        for owner, name in changes:
+            patch.setattr(owner, name, guard(getattr(owner, name)))
+        yield refused
+
+
+@pytest.mark.parametrize("status", [pytest.param(0, marks=pytest.mark.slow), 1], ids=["passing", "failing"])
+def test_no_sale_is_lost_wherever_an_upgrade_is_killed(status):
+    for step in itertools.count():
+        before, sales = read_version(), SALES.read_text()
+        publish(new := f"2.{step}", status=status)
+        with killed_at(step) as refused:
+            make_upgrade(status)
+        assert SALES.read_text() == sales
+        assert version_switch.UNFINISHED.exists() or read_version() in (before, new)
+        SALES.write_text(sales := f"{sales} and another")
+        make_upgrade(status)
+        assert (read_version(), SALES.read_text()) == (before if status else new, sales)
+        assert len(read_copies()) == (0 if status else 1)
+        if not refused:
+            break
+    assert step > (4 if status else 20)
+
+
+def test_each_upgrade_keeps_only_its_own_copy_also_from_a_detached_head():
+    for version in "23":
+        SALES.write_text(f"sold before {version}")
+        publish(version)
+        make_upgrade()
+        assert (read_version(), read_copies()) == (version, [f"sold before {version}"])
+        git("checkout", "--detach")
+    assert "newest version already" in make_upgrade()
+
+
+@pytest.mark.parametrize(("days", "doubt", "left"), [(29, 0, 1), (31, 0, 0), (31, 31, 1)])
+def test_a_dated_copy_expires_unless_the_clock_is_doubtful(monkeypatch, days, doubt, left):
+    data_copies.make_dated()
+    later = clocks.system_time() + timedelta(days=days)
+    monkeypatch.setattr(clocks, "system_time", lambda: later)
+    monkeypatch.setattr(clock_records, "find_doubt", lambda: timedelta(days=doubt))
+    data_copies.remove_expired()
+    assert len(read_copies()) == left
+
+
+def test_only_new_findings_fail_the_check():
+    publish("2", finds=r"OLD finding\nNEW finding")
+    assert "New findings: 1\n  NEW finding\nThe shop goes back" in make_upgrade(1)
+    assert (read_version(), [path.name for path in Path(".lab").iterdir()]) == ("1", ["store-1"])
+    publish("3", finds="OLD finding")
+    make_upgrade()
+    assert read_version() == "3"
+
+
+def test_a_check_that_hangs_fails(monkeypatch):
+    monkeypatch.setattr(self_upgrade, "CHECK_TIMEOUT_S", 0.01)
+    publish("2", python="#!/bin/sh\ntest $4 = download || exec sleep 600")
+    assert "timed out" in make_upgrade(1)
+    assert read_version() == "1"
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("echo >> python", "changes of its own"),
+        ("echo mine > notes", "changes of its own"),
+        ("git -c user.name=A -c user.email=a@b.c commit -q --allow-empty -m mine", "changes of its own"),
+        ("rm -rf ../origin", "Check the network"),
+        ("rm -rf .git", "new ZIP"),
+        ("rm -rf .git Makefile", "with pip"),
+        ("mv .lab elsewhere", "LAB_HOME"),
+        ("touch version", "could not be installed"),
+    ],
+)
+def test_an_obstacle_is_named_before_the_store_pauses(command, message):
+    publish("2", notes="theirs", Makefile="install:\n\tfalse")
+    subprocess.run(command, shell=True, check=True)
+    told = make_upgrade(1)
+    assert (message in told, "pauses" in told, read_version()) == (True, False, "1"), told
+
+
+def test_a_full_disk_and_a_second_upgrade_are_refused(monkeypatch):
+    publish("2")
+    monkeypatch.setattr(self_upgrade, "SPARE_BYTES", 2**60)
+    assert "MB free" in make_upgrade(1)
+    with version_switch.locking(version_switch.WORK):
+        assert "Another upgrade" in make_upgrade(1)
+
+
+@contextmanager
+def running_store():
+    environment = os.environ | {"PYTHONPATH": str(Path(version_switch.__file__).parents[3])}
+    options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "env": environment}
+    with subprocess.Popen([sys.executable, "-Pc", STORE], **options) as process:
+        try:
+            yield process.stdout
+        finally:
+            process.kill()
+
+
+def test_a_store_waits_during_a_pause_whenever_it_was_started():
+    make_upgrade()
+    with running_store() as earlier:
+        assert next(earlier) == "serves 1\n"
+        assert "set its LAB_HOME" in make_upgrade(1)
+        with version_switch.locking(version_switch.PAUSE), running_store() as later:
+            assert "waits" in next(earlier)
+            assert "waits" in next(later)
+            eventually(lambda: not version_switch.is_store_running())
+            Path("version").write_text("2")
+        assert next(earlier) == "serves 2 again\n"
+
+
+def test_the_next_start_finishes_a_switch_that_lost_its_power(monkeypatch):
+    def lose_power():
+        for name in ("version", ".git/index", ".git/index.lock"):
+            Path(name).write_text("")
+        raise Killed
+
+    Path("../origin/.gitignore").unlink()
+    publish("2")
+    monkeypatch.setattr(version_switch, "_finish", lose_power)
+    with pytest.raises(Killed):
+        make_upgrade()
+    shutil.rmtree("../origin")
+    with running_store() as store:
+        assert next(line for line in store if "serves" in line) == "serves 2\n"
+    assert (read_version(), Path(".gitignore").exists()) == ("2", False)
+
+
+@pytest.mark.parametrize(("ending", "kept"), [("COMMIT:[,0,0][1]", "nb-2-big-Data.db"), ("", "nb-1-big-Data.db")])
+def test_the_checked_copy_has_no_compaction_log_that_names_the_shops_files(ending, kept):
+    (table := Path(".lab/store-1/node1/data/table").resolve()).mkdir(parents=True)
+    log = f"ADD:[{table}/nb-2-big-,0,0][1]\nREMOVE:[{table}/nb-1-big-,5,8][1]\n{ending}"
+    for name in ("nb-1-big-Data.db", "nb-2-big-Data.db", "nb_txn_compaction_1.log"):
+        (table / name).write_text(log)
+    publish("2", finds='$(ls "$LAB_HOME/store-1/node1/data/table")')
+    assert f"New findings: 1\n  {kept}\n" in make_upgrade(1)
+    assert len(list(table.iterdir())) == 3

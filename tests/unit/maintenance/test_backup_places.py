@@ -1,0 +1,119 @@
+"""Which backups are deleted, which one a restore takes, and what the operator is told about keys and storages."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from click.testing import CliRunner
+from hypothesis import given
+from hypothesis import strategies as st
+
+from store_manager.cli import main
+from store_manager.errors import SettingError
+from store_manager.maintenance.backups import encryption, fetching, files, generations, saving, storages
+from store_manager.maintenance.backups.errors import BackupInvalid
+from store_manager.maintenance.backups.generations import Retention
+from store_manager.maintenance.backups.targets import Target
+from store_manager.settings import Settings, load
+
+SECRET, PUBLIC = encryption.create_key()
+NEW_YEAR = datetime(2026, 1, 1, tzinfo=UTC)
+LOGIN = {
+    "backup_s3_endpoint": "http://127.0.0.1:1",
+    "backup_s3_access_key_id": "shop",
+    "backup_s3_secret_access_key": "secret",
+}
+
+
+def named(hours, keyspace="store"):
+    return generations.name_of(keyspace, NEW_YEAR + timedelta(hours=hours))
+
+
+def write(folder, name, began_at="2026-01-01"):
+    target = Target.at(str(folder), Settings(backup_public_keys=(PUBLIC,)))
+    with saving._writing(target, name, files.Manifest("store", began_at)):
+        pass
+    return folder / name
+
+
+def read(address, key=SECRET):
+    with fetching.fetch(str(address), Settings(), lambda: key if isinstance(key, bytes) else key.encode()) as backup:
+        return files.verify(backup).began_at
+
+
+def test_hourly_backups_thin_out_to_the_first_of_each_day():
+    kept = []
+    for name in map(named, range(5 * 24)):
+        expired = Retention(3, thins=True).choose_expired(name, kept)
+        kept = [name, *(one for one in kept if one not in expired)]
+    assert kept == [named(hours) for hours in (119, 118, 117, 96, 72, 48)]
+
+
+def test_a_backup_with_a_wrong_clock_deletes_no_more_than_another():
+    earlier = [named(hours) for hours in (72, 48, 24, 0)]
+    for hours in (96, 90_000, -90_000):
+        assert set(Retention(4, thins=True).choose_expired(named(hours), earlier)) <= {named(0)}
+
+
+@given(st.text(min_size=1).filter(lambda text: text != ".age"))
+def test_a_file_with_any_other_name_is_not_ours(text):
+    names = [named(0) + text, text + named(0), named(0, "store_2"), named(1) + ".age"]
+    assert generations.select(names, "store") == [named(1) + ".age"]
+
+
+def test_a_restore_takes_the_newest_backup_and_never_an_older_one_unasked(tmp_path):
+    with pytest.raises(BackupInvalid, match="has no dated backup"):
+        read(tmp_path)
+    write(tmp_path, named(0), "older")
+    newest = write(tmp_path, named(1) + ".age", "newest")
+    assert read(tmp_path) == "newest"
+    whole = newest.read_bytes()
+    for length in range(1, len(whole), 7):
+        newest.write_bytes(whole[:length])
+        with pytest.raises(BackupInvalid, match=f"{newest.name} is truncated"):
+            read(tmp_path)
+    write(tmp_path, named(0, "other"))
+    with pytest.raises(BackupInvalid, match="several keyspaces"):
+        read(tmp_path)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+def test_a_key_is_read_as_any_editor_saves_it(tmp_path, encoding):
+    text = f"# clé du magasin\r\n{encryption.create_key()[0]}\r\n  {SECRET.lower()} \r\n"
+    assert read(write(tmp_path, "a"), text.encode(encoding))
+
+
+@pytest.mark.parametrize(
+    ("key", "message"),
+    [(encryption.create_key()[0], "for another key"), (SECRET[:-1], "mistyped"), (PUBLIC, "not a secret key")],
+    ids=["another", "cut", "public"],
+)
+def test_a_wrong_key_is_explained(tmp_path, key, message):
+    with pytest.raises(BackupInvalid, match=message):
+        read(write(tmp_path, "a"), key)
+
+
+def test_a_secret_key_in_the_place_of_the_public_one_is_refused_and_not_shown(tmp_path):
+    (tmp_path / ".env").write_text(f"BACKUP_PUBLIC_KEYS={SECRET}")
+    with pytest.raises(SettingError, match="BACKUP_PUBLIC_KEYS") as refused:
+        load(tmp_path)
+    assert SECRET not in refused.value.message
+
+
+@pytest.mark.parametrize("missing", [*LOGIN, "backup_public_keys"])
+def test_a_missing_setting_of_a_storage_is_named(monkeypatch, missing):
+    built = []
+    monkeypatch.setattr(storages, "S3Store", lambda *_, **options: built.append(options))
+    given = {name: value for name, value in {**LOGIN, "backup_public_keys": (PUBLIC,)}.items() if name != missing}
+    with pytest.raises(SettingError, match=missing.upper()):
+        Target.at("s3://backups/shop", Settings(**given))
+    assert bool(built) == (missing not in LOGIN)  # a client without a login would look for one in a cloud
+
+
+def test_a_new_key_is_private_fits_its_public_key_and_replaces_no_other(tmp_path):
+    file = tmp_path / "shop.key"
+    printed = CliRunner().invoke(main, ["backup-key", str(file)]).output
+    content = file.read_bytes()
+    [key] = encryption.parse_secret_keys(content)
+    assert f"BACKUP_PUBLIC_KEYS={key.to_public()}\n" in printed
+    assert (str(key) in printed, file.stat().st_mode & 0o077) == (False, 0)
+    assert (CliRunner().invoke(main, ["backup-key", str(file)]).exit_code, file.read_bytes()) == (1, content)

@@ -1,0 +1,55 @@
+"""Files of customers, as other programs export them."""
+
+import pytest
+
+from store_manager.services.spreadsheets.options import Target
+from tests.support.spreadsheets import read, values_of, wrong_of
+
+ANN = {"name": "Ann Example", "email": "ann@example.com"}
+
+
+@pytest.mark.parametrize(
+    ("header", "cell", "exemption"),
+    [
+        ("Tax Exempt", "yes", "Imported as exempt"),
+        ("Tax Exempt", "TRUE", "Imported as exempt"),
+        ("Tax Exempt", "no", None),
+        ("Taxable", "N", "Imported as exempt"),
+        ("Taxable", "Y", None),
+        ("Tax exemption", "Certificate 12", "Certificate 12"),
+        ("Tax exemption", "No", None),
+    ],
+)
+def test_a_customer_who_was_exempt_stays_exempt(header, cell, exemption):
+    [customer] = values_of(f"First Name,Last Name,Email,{header}¶Ann,Example,ann@example.com,{cell}")
+    assert customer.get("tax_exemption") == exemption
+
+
+def test_an_exemption_that_is_neither_yes_nor_no_is_reported():
+    assert wrong_of("Name,Email,Tax Exempt¶Ann,ann@example.com,maybe") == [("C2", "not_a_flag")]
+
+
+def test_a_clerk_imports_the_customer_and_is_told_of_the_exemption():
+    with read("Name,Email,Tax Exempt¶Ann Example,ann@example.com,yes", Target("CAD")) as sheet:
+        assert [line.values for line in sheet.lines] == [ANN]
+        assert "tax exemption is not imported" in sheet.notes()[0]
+
+
+def test_an_e_mail_address_a_phone_or_a_name_is_enough_for_a_customer():
+    content = (
+        "Customer ID,First Name,Last Name,Email,Default Address Company,Default Address Phone,Phone,Total Spent¶"
+        "'1,,,bo@example.com,,,,0.00¶'2,Cy,Example,,,'+15145550101,,0.00¶'3,,,,,,5145550102,0.00¶"
+        "'4,Di,Example,,,5145550103,5145550104,0.00¶'5,Ed,Example,,,,,0.00"
+    )
+    assert values_of(content) == [
+        {"email": "bo@example.com"},
+        {"name": "Cy Example", "phone": "+15145550101"},
+        {"name": "5145550102", "phone": "5145550102"},
+        {"name": "Di Example", "phone": "5145550104"},
+        {"name": "Ed Example"},
+    ]
+
+
+def test_a_row_with_only_a_name_is_named_because_it_may_be_a_footer():
+    with read("Name,Email¶Ann,ann@example.com¶Printed on Monday,") as sheet:
+        assert sheet.notes() == ["A customer has only a name. Check that the row is no heading or footer. Rows (1): 3"]
