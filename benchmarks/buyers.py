@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from benchmarks.strategies import new_sale
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -39,7 +39,7 @@ from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.stock.group_commit import StockWriters, await_completion
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -26,7 +26,8 @@ from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
 from store_manager.services.stock import group_commit
 from store_manager.services.stock.group_commit import CompletedOperation, StockWriters
-from store_manager.services.stock.rules import Action, Balance, Operation, decide_all
+from store_manager.services.stock.operations import Action, Balance, Operation
+from store_manager.services.stock.rules import decide_all
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

@@ -44,6 +44,12 @@ class SettingError(StoreError):
     code = "SETTING_INVALID"
 
 
+class NodeError(StoreError):
+    """A local Cassandra node can't do what it was asked to do."""
+
+    code = "LAB_ERROR"
+
+
 class AccessKeyNeeded(StoreError):
     """The caller has no key that lets anybody in."""
 

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from store_manager.services.spreadsheets.faults import read_labels
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.columns import SEVERAL
 from store_manager.services.spreadsheets.layout.kinds import DELIVERY
-from store_manager.services.spreadsheets.layout.names import fold_name
 
 if TYPE_CHECKING:
     from collections.abc import Callable

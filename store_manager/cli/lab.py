@@ -11,10 +11,11 @@ import click
 from rich.console import Console
 from rich.table import Column, Table
 
+from store_manager.errors import NodeError
 from store_manager.hosting.lab import network_partitions
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import clusters, run_as_group
-from store_manager.hosting.node.errors import AlreadyRunning, NodeError
+from store_manager.hosting.node.errors import AlreadyRunning
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.utils import signals
 

@@ -5,8 +5,8 @@ import sys
 
 import pytest
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import java, releases
-from store_manager.hosting.node.errors import NodeError
 from tests.support.database import java_options
 from tests.support.database.cassandra_fixtures import lab_cluster
 from tests.support.hosting import cluster_commands

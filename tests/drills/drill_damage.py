@@ -19,8 +19,8 @@ from store_manager.errors import StoreError
 from store_manager.hosting.network import shop_certificates
 from store_manager.hosting.node import lifecycle
 from store_manager.hosting.node.clusters import LocalCluster
-from store_manager.hosting.node.file_checksums import Inventory
 from store_manager.hosting.run import local_nodes
+from store_manager.maintenance.node_files.file_checksums import Inventory
 from store_manager.settings import load
 from tests.support.database import java_options
 from tests.support.hosting import damages, run_shops

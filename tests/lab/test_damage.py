@@ -7,10 +7,11 @@ from random import Random
 
 import pytest
 
-from store_manager.hosting.node import commit_logs, file_checksums, lifecycle, sstables
+from store_manager.hosting.node import lifecycle
 from store_manager.hosting.node.clusters import LocalCluster
-from store_manager.hosting.node.errors import DataDamaged
-from store_manager.hosting.node.file_checksums import Inventory
+from store_manager.maintenance.node_files import commit_logs, file_checksums, sstables
+from store_manager.maintenance.node_files.errors import DataDamaged
+from store_manager.maintenance.node_files.file_checksums import Inventory
 from tests.support.database import java_options
 from tests.support.hosting import damages
 from tests.support.hosting.cluster_commands import ROOT

@@ -19,9 +19,9 @@ from cassandra.cluster import NoHostAvailable
 
 from store_manager.database.connections import open_database
 from store_manager.database.statements import Statement
-from store_manager.errors import DatabaseUnavailable
+from store_manager.errors import DatabaseUnavailable, NodeError
 from store_manager.hosting.lab.clusters import Cluster
-from store_manager.hosting.node.errors import AlreadyRunning, NodeError
+from store_manager.hosting.node.errors import AlreadyRunning
 from tests.support.database.cassandra_fixtures import Place, settings_for
 from tests.support.hosting.nodes import states, talk_to
 from tests.support.waiting import eventually, until

@@ -97,7 +97,7 @@ def test_a_request_reaches_the_database_as_a_prepared_statement(client, session)
 def test_the_import_linter_enforces_controller_service_dao_model():
     contracts = configparser.ConfigParser()
     contracts.read(ROOT / "setup.cfg")
-    wanted = [f"store_manager.{name}" for name in ("controllers", "services", "dao", "models")]
+    wanted = ["controllers", "services", "dao", "models"]
     layers = contracts["importlinter:contract:way-of-a-request"]["layers"].split()
     assert [layer for layer in layers if layer in wanted] == wanted
 

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.controllers.access.keys import LINK, Link, draw_qr, store_url
-from store_manager.controllers.money.money_fields import collection_of
 from store_manager.errors import AccessKeyNotFound, Conflict
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, NestedOrNull, TextField, TimeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
 from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.http.shared_fields import collection_of
 from store_manager.models.access_keys import DEVICE, AccessKey
 from store_manager.models.locations import ALL
 from store_manager.services.access import callers, devices, staff

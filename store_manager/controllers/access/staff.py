@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import collection_of
 from store_manager.errors import Conflict, LastOwner, NameTaken, StaffMemberNotFound, UpgradeUnfinished
 from store_manager.http.access import read_limit, require_grantable, require_revocable
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, nothing, operation, path_id
 from store_manager.http.representations import Input, Representation, fields_on_create, given_field, shown_fields
+from store_manager.http.shared_fields import collection_of
 from store_manager.models import StaffMember
 from store_manager.services.access import callers, pins, staff
 from store_manager.services.requests.paging import Page

@@ -8,7 +8,6 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
-from store_manager.controllers.money.money_fields import PositiveAmountField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.stock.stocks import UNIT_COST, require_cost_allowed
@@ -51,6 +50,7 @@ from store_manager.http.representations import (
     given_field,
     shown_fields,
 )
+from store_manager.http.shared_fields import PositiveAmountField
 from store_manager.models import BatchLine, LedgerMovement, Product, User
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.batches import (

@@ -11,7 +11,6 @@ from flask_restx import Namespace
 
 from store_manager import clocks, money
 from store_manager.controllers.money.gift_cards import PAYOUT
-from store_manager.controllers.money.money_fields import PositiveAmountField, amount, list_of, text
 from store_manager.controllers.money.receipts import (
     COPY_OPTIONS,
     FRENCH_NUMBERS,
@@ -20,7 +19,7 @@ from store_manager.controllers.money.receipts import (
     TEXTS,
     answer_page,
 )
-from store_manager.controllers.orders.order_inputs import read_location
+from store_manager.controllers.money.till_inputs import read_location
 from store_manager.errors import (
     Contended,
     InsufficientBalance,
@@ -44,6 +43,7 @@ from store_manager.http.operations import (
     path_id,
 )
 from store_manager.http.representations import Fields, Input, Query, Representation
+from store_manager.http.shared_fields import PositiveAmountField, amount, list_of, text
 from store_manager.models.gift_cards import MAX_DUE_DAYS, USUAL_DUE_DAYS, CustomerAccount
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import number_of

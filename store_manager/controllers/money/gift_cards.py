@@ -8,9 +8,8 @@ from uuid import UUID, uuid4
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import PositiveAmountField, amount, list_of, text
 from store_manager.controllers.money.receipts import COPY_OPTIONS, PAYOUT_RECEIPT, answer_page
-from store_manager.controllers.orders.order_inputs import read_location
+from store_manager.controllers.money.till_inputs import read_location
 from store_manager.errors import (
     Contended,
     FieldError,
@@ -36,6 +35,7 @@ from store_manager.http.operations import (
     path_id,
 )
 from store_manager.http.representations import Fields, Input, Query, Representation, shown_fields
+from store_manager.http.shared_fields import PositiveAmountField, amount, list_of, text
 from store_manager.models.gift_cards import DEBT_PAYMENT, LIMIT, NEW_CODE, OPENING, VOID, WRITE_OFF, Card, CardOperation
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.order_money import CORRECTION

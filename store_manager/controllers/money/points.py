@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import amount, collection_of, text
 from store_manager.errors import UserNotFound
 from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, StaffField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.representations import Representation
+from store_manager.http.shared_fields import amount, collection_of, text
 from store_manager.models.orders import number_of
 from store_manager.services.access.roles import CLERK
 from store_manager.services.customers import users

@@ -17,8 +17,7 @@ from flask_restx import fields as restx
 from store_manager import money
 from store_manager.controllers.catalogue.barcode_images import draw_bars, encode_128
 from store_manager.controllers.catalogue.product_fields import shown_details
-from store_manager.controllers.money.money_fields import RateField, amount, list_of, text, write_rate
-from store_manager.controllers.orders.order_responses import PROMOTION
+from store_manager.controllers.money.money_fields import PROMOTION
 from store_manager.controllers.shop.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, field_error
 from store_manager.http.contexts import store
@@ -26,6 +25,7 @@ from store_manager.http.fields import FlagField, TextField, TimeField, WholeFiel
 from store_manager.http.html import read_texts
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.representations import Query, Representation, shown_fields
+from store_manager.http.shared_fields import RateField, amount, list_of, text, write_rate
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import OrderRow
 from store_manager.services.access.roles import CLERK

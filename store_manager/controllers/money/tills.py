@@ -8,16 +8,8 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.money.money_fields import (
-    METHOD_TAKINGS,
-    PositiveAmountField,
-    amount,
-    collection_of,
-    list_of,
-    summary_fields,
-    text,
-)
-from store_manager.controllers.orders.order_inputs import require_own_till
+from store_manager.controllers.money.money_fields import METHOD_TAKINGS, summary_fields
+from store_manager.controllers.money.till_inputs import require_own_till
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.shop import TILL_CODE
 from store_manager.errors import (
@@ -30,6 +22,7 @@ from store_manager.http.fields import MoneyField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Query, Representation, shown_fields
+from store_manager.http.shared_fields import PositiveAmountField, amount, collection_of, list_of, text
 from store_manager.models.tills import Posting, Shift
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import shifts

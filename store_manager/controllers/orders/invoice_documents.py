@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from flask import render_template
 
 from store_manager import money
-from store_manager.controllers.money.money_fields import write_rate
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.errors import Conflict
 from store_manager.http.html import read_texts
+from store_manager.http.shared_fields import write_rate
 from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE
 
 if TYPE_CHECKING:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any
 from flask import Response
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import text
 from store_manager.controllers.money.receipts import POLICY, PRINT_OPTIONS
 from store_manager.controllers.orders import invoice_documents
 from store_manager.controllers.orders.order_inputs import BASKET_EXAMPLE, read_basket
@@ -31,6 +30,7 @@ from store_manager.http.fields import FlagField, IdField, TextField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Query, Representation, given_field, shown_fields
+from store_manager.http.shared_fields import text
 from store_manager.models.invoices import EXEMPTION_KINDS, Invoice
 from store_manager.services.access.roles import CLERK
 from store_manager.services.orders import invoices

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from store_manager.controllers.money.till_inputs import read_location, require_own_till
 from store_manager.controllers.orders.order_inputs import (
     BASKET_EXAMPLE,
     PAYOUT,
@@ -13,10 +14,8 @@ from store_manager.controllers.orders.order_inputs import (
     SOLD_ITEM,
     items_field,
     read_basket,
-    read_location,
     read_refund_methods,
     require_own_order,
-    require_own_till,
 )
 from store_manager.controllers.orders.order_responses import ORDER
 from store_manager.controllers.orders.orders import ns

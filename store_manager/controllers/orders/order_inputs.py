@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import DETAILS
+from store_manager.controllers.money.till_inputs import read_location
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, field_error
 from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
@@ -19,7 +20,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
-from store_manager.services.money import methods, shifts
+from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
 from store_manager.services.orders import lifecycle
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
@@ -205,28 +206,10 @@ def may_choose_prices() -> bool:
     return may(CHANGES_PRICES)
 
 
-def read_location(body: dict[str, Any]) -> str | None:
-    """Return the location of a request's till, or else the one that it names, if any. It may be closed.
-
-    Raises `RequestInvalid` if it is unknown, or if the two contradict each other.
-    """
-    named, till = body.get("location"), body.get("till")
-    of_till = shifts.find_location(till) if till else None
-    if of_till and named not in (None, of_till):
-        raise field_error("location", f"must be {of_till}, where the till {till} is")
-    return of_till or (named and locations.resolve(named, allows_closed=True))
-
-
 def require_own_order(order_id: UUID) -> None:
     """Raise `OperationNotAllowed` unless the caller may work at an order's location. Only a limit costs a read."""
     if not locations.is_allowed(ALL):
         locations.require_allowed(lifecycle.get(order_id, serial=True).location)
-
-
-def require_own_till(till: str) -> None:
-    """Raise `OperationNotAllowed` unless the caller may work at a till's location. An unknown till passes."""
-    if not locations.is_allowed(ALL) and (location := shifts.find_location(till)):
-        locations.require_allowed(location)
 
 
 def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.controllers.money.money_fields import PROMOTION
 from store_manager.controllers.orders.order_table import page_of_orders
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.fields import (
@@ -157,15 +158,6 @@ DISCOUNT = Representation(
         "applied": MoneyField(description="What it took off", required=True),
         "reason": TextField(description="Why it was given", required=True, example="Damaged box"),
         "by": StaffField(description="Who gave it; null if unknown"),
-    },
-)
-PROMOTION = Representation(
-    "OrderPromotion",
-    {
-        "promotion_id": IdField(description="The promotion", required=True),
-        "name": TextField(description="Its name at that time", required=True, example="Three teas for two"),
-        "code": TextField(description="Its code", example="SUMMER10", **OPTIONAL),
-        "amount": MoneyField(description="What it took off; 0 for a code that saved nothing", required=True),
     },
 )
 LINE_PRICES = {

@@ -9,6 +9,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.clocks import bounds_of_day
+from store_manager.controllers.money.till_inputs import require_own_till
 from store_manager.controllers.orders.order_inputs import (
     BASKET_EXAMPLE,
     CARD_ERRORS,
@@ -26,7 +27,6 @@ from store_manager.controllers.orders.order_inputs import (
     read_basket,
     read_tender,
     require_own_order,
-    require_own_till,
     require_plain_method,
 )
 from store_manager.controllers.orders.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE

@@ -8,6 +8,7 @@ from flask import request
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
+from store_manager.controllers.money.till_inputs import read_location
 from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.order_responses import OPTIONAL, ORDER
 from store_manager.controllers.shop.location_fields import LocationField
@@ -248,7 +249,7 @@ class Exchanges(StoreResource):
             inputs.read_tenders(body),
             refund_methods=inputs.read_refund_methods(body),
             till=body.get("till"),
-            location=inputs.read_location(body),
+            location=read_location(body),
             key=key,
         )
         return answer(EXCHANGE, done, status=201, location=f"/orders/{done.sale.head.order_id}")

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import collection_of, text
 from store_manager.controllers.money.tills import TILL_PATH, read_till
 from store_manager.errors import (
     PrinterBusy,
@@ -21,6 +20,7 @@ from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField, TimeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, nothing, operation
 from store_manager.http.representations import Input, Query, Representation
+from store_manager.http.shared_fields import collection_of, text
 from store_manager.services.access import callers
 from store_manager.services.access.roles import CLERK
 from store_manager.services.money import shifts

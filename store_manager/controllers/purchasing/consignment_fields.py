@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.controllers.money.money_fields import list_of
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error
 from store_manager.http.fields import CostField, DayField, IdField, TextField, WholeField
 from store_manager.http.operations import Contract
 from store_manager.http.representations import Fields, Input, Representation, shown_fields
+from store_manager.http.shared_fields import list_of
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.consignments import MAX_LINES, STATUSES, ConsignmentRow
 from store_manager.services.access.roles import MANAGER

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 from flask import Response
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import list_of
 from store_manager.controllers.money.receipts import POLICY, PRINT_OPTIONS
 from store_manager.controllers.purchasing import consignment_fields as shared
 from store_manager.controllers.purchasing import printed_orders
@@ -29,6 +28,7 @@ from store_manager.http.fields import SEES_COST, CostField, FlagField, IdField, 
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
 from store_manager.http.pagination import page_of, page_query
 from store_manager.http.representations import Input, Query, shown_fields
+from store_manager.http.shared_fields import list_of
 from store_manager.models.consignments import MAX_LINES, MAX_STEPS, ConsignmentRow
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.purchasing import cost_corrections, purchases

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import amount
 from store_manager.controllers.reports.sales_reports import DAY_SALES, DAYS_QUERY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, CostField, StaffField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
 from store_manager.http.representations import Query, Representation
+from store_manager.http.shared_fields import amount
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.reports import breakdowns
 

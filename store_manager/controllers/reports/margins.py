@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.sales_reports import DAYS_QUERY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
@@ -14,6 +13,7 @@ from store_manager.http.contexts import store
 from store_manager.http.fields import SEES_COST, CostField, DayField, MoneyField, PercentField, TextField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation
+from store_manager.http.shared_fields import amount, list_of, text
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.reports import last_year, margins
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import TAX_SUM, amount, list_of, text, write_rate
+from store_manager.controllers.money.money_fields import TAX_SUM
 from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of, report_of
 from store_manager.errors import ReportNotReady
 from store_manager.http import csv
@@ -14,6 +14,7 @@ from store_manager.http.access import require_operation
 from store_manager.http.fields import SEES_COST, FlagField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
 from store_manager.http.representations import Representation
+from store_manager.http.shared_fields import amount, list_of, text, write_rate
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.reports import period_books
 

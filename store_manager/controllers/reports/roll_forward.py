@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
 from store_manager.controllers.reports.stock_reports import HOW_FAR, ONE_PRODUCT, STOCK
@@ -16,6 +15,7 @@ from store_manager.http.fields import CostField, FlagField, IdField, StaffField,
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
 from store_manager.http.pagination import NEXT, page_query
 from store_manager.http.representations import Fields, Query, Representation
+from store_manager.http.shared_fields import list_of, text
 from store_manager.models.locations import ALL
 from store_manager.models.stocks import StockPlace
 from store_manager.services.access.roles import MANAGER

@@ -10,7 +10,7 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager import clocks
-from store_manager.controllers.money.money_fields import METHOD_TAKINGS, amount, list_of, summary_fields, text
+from store_manager.controllers.money.money_fields import METHOD_TAKINGS, summary_fields
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, ReportNotReady, RequestInvalid
 from store_manager.http.access import require_operation
@@ -28,6 +28,7 @@ from store_manager.http.fields import (
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import limit_field
 from store_manager.http.representations import Query, Representation
+from store_manager.http.shared_fields import amount, list_of, text
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER
 from store_manager.services.reports import accounting, comparisons, sales

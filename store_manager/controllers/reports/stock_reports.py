@@ -10,7 +10,6 @@ from flask import request
 from flask_restx import Namespace
 
 from store_manager import clocks
-from store_manager.controllers.money.money_fields import amount, list_of, text
 from store_manager.controllers.orders.order_responses import OPTIONAL
 from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
 from store_manager.controllers.shop.location_fields import LocationField
@@ -20,6 +19,7 @@ from store_manager.http.fields import CostField, DayField, FlagField, IdField, T
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.pagination import NEXT, PROGRESS, page_of, page_query
 from store_manager.http.representations import Fields, Query, Representation, shown_fields
+from store_manager.http.shared_fields import amount, list_of, text
 from store_manager.models import Product
 from store_manager.models.locations import ALL, MAIN
 from store_manager.services.access.roles import MANAGER

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.money_fields import collection_of, list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.region_fields import TimezoneField
 from store_manager.controllers.shop.shop import TAX_CLASS, TILL_CODE, CodeField
@@ -14,6 +13,7 @@ from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.fields import FlagField, TextField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Representation
+from store_manager.http.shared_fields import collection_of, list_of, text
 from store_manager.models.locations import ALL
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.requests.paging import Page

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.money.money_fields import list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
 from store_manager.http.fields import IdField, MoneyField, PercentField, TimeField, WholeField
@@ -23,6 +22,7 @@ from store_manager.http.operations import (
     path_id,
 )
 from store_manager.http.representations import Fields, Input, Representation
+from store_manager.http.shared_fields import list_of, text
 from store_manager.models.locations import MAX_LOCATIONS
 from store_manager.models.shop import EACH, GROUP, SPEND
 from store_manager.services.access.roles import MANAGER, VIEWER

@@ -9,7 +9,6 @@ from flask import Response
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.money.money_fields import RateField, list_of, text
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.region_fields import CurrencyField, TimezoneField
 from store_manager.errors import Conflict, NotFound, UpgradeUnfinished
@@ -28,6 +27,7 @@ from store_manager.http.fields import (
 )
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, nothing, operation
 from store_manager.http.representations import Fields, Input, Query, Representation, given_field
+from store_manager.http.shared_fields import RateField, list_of, text
 from store_manager.models.locations import ALL
 from store_manager.models.shop import ShopVersion
 from store_manager.money import decimal_places

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.controllers.catalogue.product_fields import shown_details
-from store_manager.controllers.money.money_fields import collection_of, text
 from store_manager.controllers.shop.location_fields import LOCATION, LocationField
 from store_manager.errors import (
     CountBelowReserved,
@@ -41,6 +40,7 @@ from store_manager.http.representations import (
     given_field,
     shown_fields,
 )
+from store_manager.http.shared_fields import collection_of, text
 from store_manager.models import LedgerMovement, Product, Stock
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET

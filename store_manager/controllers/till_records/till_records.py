@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.money.money_fields import list_of, text
-from store_manager.controllers.orders.order_inputs import require_own_till
+from store_manager.controllers.money.till_inputs import require_own_till
 from store_manager.errors import Conflict, UpgradeUnfinished
 from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Fields, Input, Representation, shown_fields
+from store_manager.http.shared_fields import list_of, text
 from store_manager.models.till_records import (
     BOOKED,
     ORDER_CHANGED,

@@ -15,9 +15,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import jars, java, processes
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.nodes import CLASS_ARCHIVE
 
 NETWORK = "127.0.250"

@@ -9,13 +9,14 @@ from contextlib import closing, contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager.errors import NodeError
 from store_manager.hosting.lab import network_partitions
 from store_manager.hosting.lab.fast_start import LabNode
 from store_manager.hosting.lab.statuses import read_statuses
-from store_manager.hosting.node import commit_logs, lifecycle, nodes, processes
+from store_manager.hosting.node import lifecycle, nodes, processes
 from store_manager.hosting.node.clusters import LocalCluster, ignore_progress
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.monitoring import ClusterMonitor
+from store_manager.maintenance.node_files import commit_logs
 from store_manager.utils.token_ring import FIRST_TOKEN, RING_SIZE, halve_widest_range, shares
 
 if TYPE_CHECKING:

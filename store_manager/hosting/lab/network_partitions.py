@@ -16,7 +16,7 @@ import subprocess
 from itertools import product
 from typing import TYPE_CHECKING
 
-from store_manager.hosting.node.errors import NodeError
+from store_manager.errors import NodeError
 from store_manager.hosting.node.nodes import CQL_PORT, STORAGE_PORT
 
 if TYPE_CHECKING:

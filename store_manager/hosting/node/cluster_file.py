@@ -8,8 +8,9 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import releases
-from store_manager.hosting.node.errors import NodeError, translate_file_errors
+from store_manager.hosting.node.errors import translate_file_errors
 from store_manager.utils import durable_files
 
 if TYPE_CHECKING:

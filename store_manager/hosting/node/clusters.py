@@ -13,17 +13,13 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Self, TextIO
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import jars, lifecycle, nodes, processes, releases, resources
 from store_manager.hosting.node import java as runtimes
 from store_manager.hosting.node.cluster_file import ClusterRecord
-from store_manager.hosting.node.errors import (
-    AlreadyRunning,
-    DataDamaged,
-    NodeError,
-    damage_error,
-    translate_file_errors,
-)
-from store_manager.hosting.node.file_checksums import Inventory
+from store_manager.hosting.node.errors import AlreadyRunning, translate_file_errors
+from store_manager.maintenance.node_files.errors import DataDamaged, damage_error
+from store_manager.maintenance.node_files.file_checksums import Inventory
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

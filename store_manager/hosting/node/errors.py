@@ -7,19 +7,13 @@ import os
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
-from store_manager.errors import StoreError
+from store_manager.errors import NodeError
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from pathlib import Path
 
 _DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
-
-
-class NodeError(StoreError):
-    """A node can't do what it was asked to do."""
-
-    code = "LAB_ERROR"
 
 
 class AlreadyRunning(NodeError):
@@ -46,12 +40,6 @@ class PortTaken(NodeError):
     code = "PORT_TAKEN"
 
 
-class DataDamaged(NodeError):
-    """A file of the node is changed or missing, so the node would serve only a part of its data."""
-
-    code = "DATA_DAMAGED"
-
-
 class MachineAlone(NodeError):
     """This machine reaches no other machine of its shop, so it has no quorum."""
 
@@ -66,14 +54,6 @@ class MachineStopped(NodeError):
 
 class StartAgain(NodeError):
     """The node has to start with another address or without its data. That is no fault."""
-
-
-def damage_error(finding: str) -> DataDamaged:
-    """Return the error for a finding such as "FILE is missing", with what to do."""
-    return DataDamaged(
-        f"The data on this disk are damaged: {finding}. Bring the shop back from its backups with "
-        "`store-manager setup --restore PLACE`, which keeps the damaged folder."
-    )
 
 
 @contextmanager

@@ -25,8 +25,9 @@ from jgo.maven import MavenContext, PythonResolver
 from rich.console import Console
 from rich.progress import BarColumn, DownloadColumn, Progress, TextColumn, TimeRemainingColumn
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import releases
-from store_manager.hosting.node.errors import NodeError, translate_file_errors
+from store_manager.hosting.node.errors import translate_file_errors
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

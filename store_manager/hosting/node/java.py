@@ -7,8 +7,8 @@ import re
 import subprocess
 from pathlib import Path
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import processes, releases
-from store_manager.hosting.node.errors import NodeError
 
 SYSTEM_RUNTIMES = ("usr/lib/jvm/*", "Library/Java/JavaVirtualMachines/*/Contents/Home")
 """Where Linux and macOS install Java."""

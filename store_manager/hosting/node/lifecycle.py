@@ -8,8 +8,8 @@ import time
 from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import processes, resources, scheduling, stale_files
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.monitoring import ClusterMonitor
 from store_manager.hosting.node.nodes import BACKGROUND_THREADS
 

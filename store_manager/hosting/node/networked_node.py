@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 
 from cassandra.protocol import ErrorMessage
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import resources
 from store_manager.hosting.node.clusters import LocalCluster
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.monitoring import NodeClient
 from store_manager.hosting.node.nodes import Node
 

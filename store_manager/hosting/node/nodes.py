@@ -11,9 +11,10 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 from xml.sax.saxutils import escape
 
-from store_manager.hosting.node import commit_logs, releases, safe_settings
+from store_manager.errors import NodeError
 from store_manager.hosting.node import java as runtimes
-from store_manager.hosting.node.errors import NodeError
+from store_manager.hosting.node import releases, safe_settings
+from store_manager.maintenance.node_files import commit_logs
 from store_manager.utils.token_ring import FIRST_TOKEN, RING_SIZE
 
 if TYPE_CHECKING:

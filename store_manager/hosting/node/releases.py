@@ -6,7 +6,7 @@ import os
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from store_manager.hosting.node.errors import NodeError
+from store_manager.errors import NodeError
 
 
 @dataclass(frozen=True)

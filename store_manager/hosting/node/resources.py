@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 
 import psutil
 
-from store_manager.hosting.node.errors import DiskFull, NodeError, PortTaken, TooLittleMemory
+from store_manager.errors import NodeError
+from store_manager.hosting.node.errors import DiskFull, PortTaken, TooLittleMemory
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -7,8 +7,9 @@ import time
 from collections import Counter
 from typing import TYPE_CHECKING, Self
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import processes
-from store_manager.hosting.node.errors import DataDamaged, NodeError, damage_error
+from store_manager.maintenance.node_files.errors import DataDamaged, damage_error
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -23,8 +23,9 @@ import click
 from store_manager import clocks
 from store_manager.database import connections
 from store_manager.database.failures import DRIVER_ERRORS
+from store_manager.errors import NodeError
 from store_manager.hosting.high_availability import member_state
-from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, NodeError, translate_file_errors
+from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, translate_file_errors
 from store_manager.hosting.run import local_nodes, timestamp_rewrite
 from store_manager.hosting.system import clock_monitor
 from store_manager.maintenance import clock_reset

@@ -13,13 +13,13 @@ import click
 
 from store_manager.dao import table_copies
 from store_manager.database import connections
-from store_manager.errors import StoreError
+from store_manager.errors import NodeError, StoreError
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.node import cluster_file, jars
 from store_manager.hosting.node.clusters import DEFAULT_HEAP_MB, DEFAULT_NETWORK, LocalCluster
-from store_manager.hosting.node.errors import NodeError, damage_error
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.hosting.node.supervisor import Supervisor
+from store_manager.maintenance.node_files.errors import damage_error
 from store_manager.services.system import alarms
 from store_manager.settings import Settings
 from store_manager.settings.replication import MIN_SAFE_REPLICATION_FACTOR

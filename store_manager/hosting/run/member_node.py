@@ -10,6 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager.errors import NodeError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import (
     discovery,
@@ -25,19 +26,12 @@ from store_manager.hosting.high_availability.cluster_view import advise_replacem
 from store_manager.hosting.high_availability.rosters import FIRST
 from store_manager.hosting.network import mdns
 from store_manager.hosting.node import processes
-from store_manager.hosting.node.errors import (
-    AlreadyRunning,
-    DataDamaged,
-    DiskFull,
-    MachineAlone,
-    MachineStopped,
-    NodeError,
-    StartAgain,
-)
+from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, MachineAlone, MachineStopped, StartAgain
 from store_manager.hosting.node.networked_node import MemberClient, MemberCluster, Place
 from store_manager.hosting.node.supervisor import Supervisor
 from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.hosting.system import version_switch
+from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.services.system import alarms
 from store_manager.settings import SETTINGS, load
 

@@ -13,8 +13,10 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager.hosting.node.errors import AlreadyRunning, DataDamaged, MachineAlone, NodeError, StartAgain
+from store_manager.errors import NodeError
+from store_manager.hosting.node.errors import AlreadyRunning, MachineAlone, StartAgain
 from store_manager.hosting.server import main as server
+from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.schema.errors import TRANSIENT_ERRORS
 from store_manager.services.system import alarms
 from store_manager.utils import signals

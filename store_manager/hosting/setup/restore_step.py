@@ -11,12 +11,13 @@ import click
 
 from store_manager import clocks
 from store_manager.hosting.high_availability import member_alarms, member_state
-from store_manager.hosting.node.errors import DataDamaged, MachineAlone
+from store_manager.hosting.node.errors import MachineAlone
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.setup import backup_step
 from store_manager.hosting.system import backup_identity, env_edits, systemd
 from store_manager.maintenance.backups import fetching, files, restore_dialog, storages
 from store_manager.maintenance.backups.errors import SecretKeyUnusable
+from store_manager.maintenance.node_files.errors import DataDamaged
 from store_manager.services.system import alarms
 
 if TYPE_CHECKING:

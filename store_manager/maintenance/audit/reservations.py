@@ -26,7 +26,7 @@ from store_manager.models.stocks import VOID as VOIDED
 from store_manager.services.access import callers
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import reservations
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

@@ -42,8 +42,8 @@ from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.stock import balances, cost_adjustments, flows
 from store_manager.services.stock.flows import Flow, LateCost
 from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.operations import Action
 from store_manager.services.stock.replay_windows import reaches_its_sales
-from store_manager.services.stock.rules import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -20,7 +20,7 @@ from store_manager.models.stocks import StockPlace
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
 from store_manager.services.orders import crash_recovery, effects, stock_replay
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import backup_chains
-from store_manager.hosting.node.file_checksums import Inventory
 from store_manager.maintenance.backups import chains, disk_marker, encryption, files, generations, storages, tables
 from store_manager.maintenance.backups.errors import BackupDiskMissing, BackupFailed, StorageFailed
 from store_manager.maintenance.backups.full_copy import StoreCopy
 from store_manager.maintenance.backups.incremental_copy import FullBackupNeeded, IncrementCopy
 from store_manager.maintenance.backups.targets import Target
+from store_manager.maintenance.node_files.file_checksums import Inventory
 from store_manager.schema import own_tables
 from store_manager.schema.tables import declared_tables
 from store_manager.services.system import alarms, backup_records, kept_backups, restores

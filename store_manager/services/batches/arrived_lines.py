@@ -26,7 +26,7 @@ from store_manager.services.purchasing import cost_corrections, purchases, settl
 from store_manager.services.stock import balances, cost_adjustments
 from store_manager.services.stock.flows import UNDO_NOTE, undo_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

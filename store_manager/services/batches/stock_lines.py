@@ -33,7 +33,7 @@ from store_manager.services.shop import locations
 from store_manager.services.stock import balances, cost_adjustments, moving_average, undoing
 from store_manager.services.stock.balances import UnitsChange
 from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, Flow, flow_of, undo_id_of
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -21,7 +21,7 @@ from store_manager.services.money import bookings, books, card_bookings, gift_ca
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

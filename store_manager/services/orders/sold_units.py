@@ -20,8 +20,8 @@ from store_manager.models.orders import PENDING, REJECTED, Order
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.stock import balances, reservations
+from store_manager.services.stock.operations import Action, Decision, History, Operation, Refusal, Reservation
 from store_manager.services.stock.reservations import ShortProduct
-from store_manager.services.stock.rules import Action, Decision, History, Operation, Refusal, Reservation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from store_manager.models.stocks import HELD
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.cost_replay import SELLING, version_of
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 
 if TYPE_CHECKING:
     from datetime import datetime

@@ -26,7 +26,7 @@ from store_manager.services.indexes import consignment_listings
 from store_manager.services.stock import consignment_moves
 from store_manager.services.stock.flows import Flow, LateCost, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -46,7 +46,7 @@ from store_manager.services.purchasing import settling
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import key_spent_error
 from store_manager.services.shop import currencies, locations
-from store_manager.services.stock.rules import Balance
+from store_manager.services.stock.operations import Balance
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

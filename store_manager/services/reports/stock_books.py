@@ -26,7 +26,7 @@ from store_manager.services.reports.holdings import Inventory
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.rules import Action
+from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

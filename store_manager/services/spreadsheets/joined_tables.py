@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty
-from store_manager.services.spreadsheets.header_patterns import Headers
 from store_manager.services.spreadsheets.layout.guesses import estimate_code
-from store_manager.services.spreadsheets.purchase_columns import ORDER_NUMBER
+from store_manager.services.spreadsheets.layout.header_patterns import Headers
+from store_manager.services.spreadsheets.layout.purchase_columns import ORDER_NUMBER
 from store_manager.services.spreadsheets.sheets import name_rows
 from store_manager.services.text.normalization import identity_of
 

@@ -20,7 +20,7 @@ from store_manager.services.spreadsheets.formats.cells import is_empty
 from store_manager.services.spreadsheets.formats.encodings import find_encoding
 from store_manager.services.spreadsheets.joined_tables import JoinedTable
 from store_manager.services.spreadsheets.layout import confirmation, kinds
-from store_manager.services.spreadsheets.layout.headers import HeaderRow, Table, find_header
+from store_manager.services.spreadsheets.layout.headers import HeaderRow, find_header
 from store_manager.services.spreadsheets.options import ARRIVED, COMMAND_LIMITS, Hints, Limits, Target
 from store_manager.services.spreadsheets.readers.costs import CostReader, DeliveryReader
 from store_manager.services.spreadsheets.readers.counts import CountReader
@@ -38,6 +38,7 @@ from store_manager.services.spreadsheets.sheets import OPEN, SKIPPED, Sheet, Ski
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
+    from store_manager.services.spreadsheets.formats.tables import Table
     from store_manager.services.spreadsheets.layout.columns import Layout
 
 LAST_ROW = 1_048_576

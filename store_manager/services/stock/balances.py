@@ -55,7 +55,8 @@ from store_manager.services.stock.group_commit import (
     build_change,
     build_head,
 )
-from store_manager.services.stock.rules import Action, Balance, Decision, Finds, Operation, Refusal, decide
+from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal
+from store_manager.services.stock.rules import decide
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

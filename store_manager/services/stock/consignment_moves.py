@@ -19,7 +19,7 @@ from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances, cost_adjustments, undoing
 from store_manager.services.stock.flows import Flow, LateCost, arrival_id_of
-from store_manager.services.stock.rules import Action, Balance, Operation
+from store_manager.services.stock.operations import Action, Balance, Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

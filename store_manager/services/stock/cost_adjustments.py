@@ -30,7 +30,7 @@ from store_manager.services.stock import balances, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
 from store_manager.services.stock.flows import ALREADY_SOLD, LateCost
 from store_manager.services.stock.group_commit import intend_replay
-from store_manager.services.stock.rules import Action, Operation, Undo
+from store_manager.services.stock.operations import Action, Operation, Undo
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 

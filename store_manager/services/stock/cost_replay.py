@@ -19,8 +19,8 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import Flow, LateCost, Parts, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.operations import Action, Balance
 from store_manager.services.stock.reservations import return_id_of
-from store_manager.services.stock.rules import Action, Balance
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence

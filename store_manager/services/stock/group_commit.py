@@ -52,11 +52,11 @@ from store_manager.services.catalogue import low_stock
 from store_manager.services.documents.intents import Intent
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import ABSENT
-from store_manager.services.stock import averages, flows, recounts, rules
+from store_manager.services.stock import averages, flows, recounts, rules, value_rules
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Drains
-from store_manager.services.stock.rules import BY_HAND, Action, Balance, Decision, Operation, Reservation
+from store_manager.services.stock.operations import BY_HAND, Action, Balance, Decision, Operation, Reservation
 from store_manager.services.system import upgrades
 from store_manager.utils import clock_records
 
@@ -311,8 +311,8 @@ def _plan(
     if not is_serial and not all(decision.changes for decision in decisions):
         return None  # no condition would check the decision that writes nothing
     befores = [balance, *(decision.last for decision in decisions)]
-    if any(map(rules.may_need_cost, befores, decisions)):
-        average = averages.find(place, head) if any(map(rules.needs_average, befores, decisions)) else None
+    if any(map(value_rules.may_need_cost, befores, decisions)):
+        average = averages.find(place, head) if any(map(value_rules.needs_average, befores, decisions)) else None
         operations = _with_costs(place, operations, average)
         decisions = rules.decide_all(balance, _without_early_costs(operations), recorded)
     completed, changes, at = [], [], _time_movement(head)

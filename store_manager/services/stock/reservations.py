@@ -22,7 +22,7 @@ from store_manager.models.orders import INTENT_TTL_S, PENDING
 from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import WRITERS, locate, read_back
-from store_manager.services.stock.rules import Action, Finds, Operation, Refusal
+from store_manager.services.stock.operations import Action, Finds, Operation, Refusal
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

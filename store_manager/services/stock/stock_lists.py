@@ -25,7 +25,7 @@ from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.group_commit import build_head
-from store_manager.services.stock.rules import Balance
+from store_manager.services.stock.operations import Balance
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:

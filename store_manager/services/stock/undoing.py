@@ -17,7 +17,7 @@ from store_manager.money import ZERO
 from store_manager.services.stock import balances, cost_adjustments, flows, group_commit, rules
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.rules import Balance, Operation, Undo
+from store_manager.services.stock.operations import Balance, Operation, Undo
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

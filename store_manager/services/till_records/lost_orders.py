@@ -24,7 +24,7 @@ from store_manager.services.money import bookings, gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, cost_adjustments, flows, reservations
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 from store_manager.services.till_records import lost_cards, lost_postings
 
 if TYPE_CHECKING:

@@ -27,7 +27,7 @@ from store_manager.services.orders import (
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
-from store_manager.services.stock import balances, rules
+from store_manager.services.stock import balances, operations
 from tests.support import audits, crashes
 from tests.support.crashes import CrashError, crash_in
 from tests.support.database.keyspaces import own_keyspace, used
@@ -166,7 +166,7 @@ def test_a_sale_puts_back_what_it_took_when_another_till_was_faster(before):
 def test_a_sale_that_is_resumed_after_a_drain_takes_only_what_it_lacks(monkeypatch):
     taken, untaken = new_product(), new_product()
     sale = Sale(taken, untaken).die_in(sold_units, "take")
-    sold_units._run(sale.read(), rules.Action.TAKE, {taken: 2}, None)
+    sold_units._run(sale.read(), operations.Action.TAKE, {taken: 2}, None)
     for product_id in (taken, untaken):
         drain(monkeypatch, product_id)
     assert sale.send().head.status == "FULFILLED"
@@ -261,7 +261,7 @@ def test_the_audit_finds_only_units_that_did_not_go_back_once(monkeypatch):
     rejected = Sale(twice).die_in(order_rows, "complete_sale").recover()
     drain(monkeypatch, twice)
     with monkeypatch.context() as planted:
-        taking = rules.History(99, 99, rules.Reservation(2, "FULFILLED", done_version=3))
+        taking = operations.History(99, 99, operations.Reservation(2, "FULFILLED", done_version=3))
         planted.setattr(sold_units, "_read_on", lambda *_: taking)
         sold_units.put_back(rejected, [twice])
 

@@ -27,7 +27,7 @@ from store_manager.services.orders import placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, group_commit, ledger_archive, reservations, stock_lists
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 from tests.support.shop import shops
 
 if TYPE_CHECKING:

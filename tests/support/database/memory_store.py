@@ -21,7 +21,7 @@ from store_manager.services.orders import lifecycle
 from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import balances, reservations, rules
 from store_manager.services.stock.group_commit import CompletedOperation
-from store_manager.services.stock.rules import Balance, Operation, Reservation
+from store_manager.services.stock.operations import Action, Balance, Operation, Reservation
 from store_manager.utils import parallel
 from tests.support.crashes import CrashError
 
@@ -138,7 +138,7 @@ class MemoryStore:
     def find_last_movement(self, place: Any, operation_id: UUID) -> StockMovement:
         """Answer a handover that arrives after its order was fulfilled. No other one may find its units gone."""
         assert self.reservations[place.product_id][operation_id].state == FULFILLED
-        return StockMovement(reason=rules.Action.FULFIL)
+        return StockMovement(reason=Action.FULFIL)
 
     def find_products(self, product_ids: Iterator[UUID]) -> dict[UUID, Product]:
         prices = {product_id: Decimal(self.dice.randint(0, 3)) for product_id in product_ids}

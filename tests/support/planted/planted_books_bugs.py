@@ -4,7 +4,7 @@ from store_manager.maintenance.audit.findings import Code
 from store_manager.models import order_values
 from store_manager.services.orders import return_costs
 from store_manager.services.reports import write_offs
-from store_manager.services.stock import balances, rules
+from store_manager.services.stock import balances, value_rules
 from store_manager.services.stock.flows import Flow
 
 
@@ -14,7 +14,7 @@ def reverse_the_products_own_cost(planted):
 
 
 def never_reverse_a_write_off(planted):
-    planted.setattr(rules, "_finds_units", lambda _: False)
+    planted.setattr(value_rules, "_finds_units", lambda _: False)
 
 
 def let_goods_leave_unseen(planted):

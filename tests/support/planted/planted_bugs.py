@@ -27,9 +27,9 @@ from store_manager.database.queries import BatchPart, param, params, prepare
 from store_manager.errors import CountBelowReserved
 from store_manager.models.orders import CONFIRMED, PAID, TRANSITIONS, Order
 from store_manager.models.stocks import RELEASED, Stock
-from store_manager.services.stock import balances, reservations, rules
+from store_manager.services.stock import balances, reservations, rules, unit_rules
 from store_manager.services.stock.group_commit import StockWriters
-from store_manager.services.stock.rules import Action, Balance, Decision, Operation, Refusal, Reservation
+from store_manager.services.stock.operations import Action, Balance, Decision, Operation, Refusal, Reservation
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -208,15 +208,15 @@ def drop_the_ids_of_adjustments(planted: pytest.MonkeyPatch) -> None:
 
 
 def release_twice(planted: pytest.MonkeyPatch) -> None:
-    release = rules._release
+    release = unit_rules._release
 
     def release_again(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
         if reservation is None or reservation.state != RELEASED:
             return release(balance, operation, reservation)
         held = reservation.held
-        return rules._accept(balance, operation, reserved_delta=-held, state=RELEASED, reservation=reservation)
+        return unit_rules.accept(balance, operation, reserved_delta=-held, state=RELEASED, reservation=reservation)
 
-    planted.setattr(rules, "_release", release_again)
+    planted.setattr(unit_rules, "_release", release_again)
 
 
 def tell_what_is_available_as_reserved(planted: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ from store_manager.services.batches import stock_lines
 from store_manager.services.documents import protocol
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.purchasing import purchases, transfers
-from store_manager.services.stock import consignment_moves, moving_average, reservations, rules
+from store_manager.services.stock import consignment_moves, moving_average, operations, reservations, rules
 
 CENT = Decimal("0.01")
 
@@ -62,13 +62,13 @@ def round_the_average_down(planted):
 
 
 def store_a_value_without_its_movement(planted):
-    with_value = rules._with_value
+    with_value = rules.with_value
 
     def forget_arrivals(before, decision):
         valued = with_value(before, decision)
-        return replace(valued, value_delta=0 * CENT) if valued.operation.action is rules.Action.RECEIVE else valued
+        return replace(valued, value_delta=0 * CENT) if valued.operation.action is operations.Action.RECEIVE else valued
 
-    planted.setattr(rules, "_with_value", forget_arrivals)
+    planted.setattr(rules, "with_value", forget_arrivals)
 
 
 def import_a_unit_less(planted):

@@ -10,10 +10,10 @@ import pytest
 from click.testing import CliRunner
 
 from store_manager.cli import main, reset
+from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import lifecycle, supervisor
 from store_manager.hosting.node.cluster_file import ClusterRecord
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.run import local_nodes
 from store_manager.settings import Settings
 from tests.support.waiting import until

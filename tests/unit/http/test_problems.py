@@ -45,7 +45,8 @@ def failing(monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
 
 
 def test_every_error_of_the_store_has_a_status_and_a_code_of_its_own() -> None:
-    kinds = [kind for kind in kinds_of(StoreError) if kind.__module__ == errors.__name__ and kind is not SettingError]
+    only_of_commands = (SettingError, errors.NodeError)
+    kinds = [one for one in kinds_of(StoreError) if one.__module__ == errors.__name__ and one not in only_of_commands]
 
     assert {kind.code for kind in kinds} <= set(PROBLEM_TYPES)
     assert len({kind.code for kind in kinds}) == len(kinds)

@@ -21,7 +21,7 @@ from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.stock import averages, backoff, group_commit, ledger_archive
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.group_commit import StockWriters, await_completion
-from store_manager.services.stock.rules import Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 from store_manager.services.system import leases
 from tests.support.waiting import until
 

@@ -13,7 +13,8 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.orders import STATUSES, TRANSITIONS, Order, OrderRow
 from store_manager.models.stocks import FULFILLED, HELD, RELEASED, VOID
 from store_manager.money import line_total
-from store_manager.services.stock.rules import Action, Balance, Operation, Refusal, Reservation, decide, decide_all
+from store_manager.services.stock.operations import Action, Balance, Operation, Refusal, Reservation
+from store_manager.services.stock.rules import decide, decide_all
 
 IDS = [UUID(int=number) for number in range(1, 6)]
 

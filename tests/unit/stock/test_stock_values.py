@@ -9,7 +9,8 @@ import pytest
 from store_manager.models import Product, StockMovement
 from store_manager.services.stock import flows, moving_average
 from store_manager.services.stock.group_commit import build_change
-from store_manager.services.stock.rules import Action, Balance, Finds, Operation, Reservation, decide, decide_all
+from store_manager.services.stock.operations import Action, Balance, Finds, Operation, Reservation
+from store_manager.services.stock.rules import decide, decide_all
 
 
 def product_of(cost=None, currency="USD", price_per=1):

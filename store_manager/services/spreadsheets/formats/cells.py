@@ -10,7 +10,7 @@ from decimal import Decimal
 from store_manager.services.spreadsheets import numbers
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.escapes import unescape
-from store_manager.services.spreadsheets.layout.names import fold_name
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.numbers import Number, UnclearNumber
 
 

@@ -11,25 +11,18 @@ from functools import cached_property
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.services.spreadsheets import balance_columns, purchase_columns
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
 from store_manager.services.spreadsheets.formats.cells import Cell, is_empty
 from store_manager.services.spreadsheets.formats.invoices import Invoice
-from store_manager.services.spreadsheets.layout import guesses, kinds, programs
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
+from store_manager.services.spreadsheets.layout import balance_columns, guesses, kinds, programs, purchase_columns
 from store_manager.services.spreadsheets.layout.fields import FIELDS
 from store_manager.services.spreadsheets.layout.headers import original_headers
-from store_manager.services.spreadsheets.layout.names import (
-    PRICES,
-    fold_name,
-    letter_of,
-    rate_in,
-    read_header,
-    words_of,
-)
+from store_manager.services.spreadsheets.layout.names import PRICES, letter_of, rate_in, read_header, words_of
 from store_manager.services.spreadsheets.layout.own_exports import is_own_export
 from store_manager.services.spreadsheets.layout.questions import Questions, column_question
+from store_manager.services.spreadsheets.layout.sales_columns import recognise as recognise_sales
 from store_manager.services.spreadsheets.options import ARRIVED, COMMAND_LIMITS
-from store_manager.services.spreadsheets.sales.columns import recognise as recognise_sales
 from store_manager.services.text.normalization import identity_of
 
 if TYPE_CHECKING:

@@ -9,9 +9,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import kinds, programs, unread
 from store_manager.services.spreadsheets.layout.columns import Layout, Remembered
-from store_manager.services.spreadsheets.layout.names import fold_name, letter_of, read_header
+from store_manager.services.spreadsheets.layout.names import letter_of, read_header
 from store_manager.services.spreadsheets.layout.own_exports import is_own_export
 
 if TYPE_CHECKING:

@@ -7,7 +7,8 @@ from decimal import Decimal
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import NO, YES, Cell, read_code
-from store_manager.services.spreadsheets.layout.names import PRICES, fold_name
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
+from store_manager.services.spreadsheets.layout.names import PRICES
 
 PARENT_TYPES = frozenset({"variable", "configurable", "grouped", "bundle"})
 UNTRACKED_TYPES = frozenset({"service", "virtual", "downloadable", "booking"})

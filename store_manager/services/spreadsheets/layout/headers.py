@@ -7,13 +7,15 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import LANGUAGES, Fault, sentences
 from store_manager.services.spreadsheets.formats.cells import Cell, is_empty
 from store_manager.services.spreadsheets.formats.csv_tables import SEPARATORS
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
+from store_manager.services.spreadsheets.formats.tables import MAX_HEADER_ROW, Table
 from store_manager.services.spreadsheets.layout.guesses import is_nothing
-from store_manager.services.spreadsheets.layout.names import fold_name, letter_of, read_header
+from store_manager.services.spreadsheets.layout.names import letter_of, read_header
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS
 
 if TYPE_CHECKING:
@@ -21,7 +23,6 @@ if TYPE_CHECKING:
 
     from store_manager.services.spreadsheets.options import Hints
 
-MAX_HEADER_ROW = 50
 SAMPLE_ROWS = 150
 """How many rows are read to find the header, and to guess columns by their values."""
 
@@ -36,17 +37,6 @@ MAX_TITLE_LENGTH = 1000
 
 _NUMBER = re.compile(r"\W*\d[\d.,]*\W*")
 _SUBJECTS = frozenset({"sku", "barcode", "email", "name", "handle", "id", "phone"})
-
-
-class Table(Protocol):
-    """Rows that can be read more than once."""
-
-    @property
-    def name(self) -> str | None:
-        """The name of the sheet; None for CSV."""
-
-    def read_rows(self) -> Iterator[tuple[int, list[Cell]]]:
-        """Yield the rows with their numbers."""
 
 
 @dataclass

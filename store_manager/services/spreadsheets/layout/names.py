@@ -8,6 +8,7 @@ from decimal import Decimal
 from functools import lru_cache
 
 from store_manager.services.spreadsheets.formats.encodings import mend
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.fields import FIELDS
 from store_manager.services.text.normalization import fold
 
@@ -22,7 +23,6 @@ _KNOWN = {
 }
 _LESS_LIKELY = 100
 
-_WORDS = re.compile(r"[^\W_]+")
 _CAMEL_CASE = re.compile(r"(?<=[a-z])(?=[A-Z])")
 _REMARK = re.compile(r"\([^)]*\)|\[[^]]*\]")
 _SUBJECT = re.compile(
@@ -63,12 +63,6 @@ class Header:
     currency: str | None
     is_cents: bool
     may_be_price: bool
-
-
-@lru_cache(maxsize=4096)
-def fold_name(text: str) -> str:
-    """Return the words of a name without accents, capitals and signs."""
-    return " ".join(_WORDS.findall(fold(text)))
 
 
 def words_of(header: str) -> str:

@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
 from store_manager.services.spreadsheets.formats.cells import is_empty
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import guesses, kinds
-from store_manager.services.spreadsheets.layout.names import fold_name, letter_of, read_header, words_of
+from store_manager.services.spreadsheets.layout.names import letter_of, read_header, words_of
 from store_manager.services.text.normalization import identity_of
 
 if TYPE_CHECKING:

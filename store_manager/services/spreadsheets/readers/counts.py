@@ -9,8 +9,8 @@ from store_manager.models.batches import COUNTS
 from store_manager.models.locations import MAIN
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import MAX_WORD
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import NO_STOCK
-from store_manager.services.spreadsheets.layout.names import fold_name
 from store_manager.services.spreadsheets.readers import packs
 from store_manager.services.spreadsheets.readers.lines import GoodsReader
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source

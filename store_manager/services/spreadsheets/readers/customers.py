@@ -10,10 +10,10 @@ from store_manager.money import minor_unit
 from store_manager.services.batches.balance_lines import MAX_OPEN_INVOICES
 from store_manager.services.batches.customer_lines import TERMS
 from store_manager.services.money.opening_balances import MAX_POINTS
-from store_manager.services.spreadsheets import balance_columns
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
-from store_manager.services.spreadsheets.header_patterns import Headers
+from store_manager.services.spreadsheets.layout import balance_columns
 from store_manager.services.spreadsheets.layout.guesses import is_nothing
+from store_manager.services.spreadsheets.layout.header_patterns import Headers
 from store_manager.services.spreadsheets.layout.kinds import CUSTOMERS
 from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.readers.lines import LineReader

@@ -14,14 +14,14 @@ from typing import Any
 from store_manager.models.locations import MAIN, MAX_LOCATIONS
 from store_manager.money import ZERO, round_amount
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.layout.names import fold_name
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
+from store_manager.services.spreadsheets.layout.sales_columns import SQUARE
 from store_manager.services.spreadsheets.readers.lines import GoodsReader
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
+from store_manager.services.spreadsheets.readers.sales.amounts import OrderAmounts, RowAmounts
+from store_manager.services.spreadsheets.readers.sales.statuses import Status, read_status
+from store_manager.services.spreadsheets.readers.sales.times import read_moment
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
-from store_manager.services.spreadsheets.sales.amounts import OrderAmounts, RowAmounts
-from store_manager.services.spreadsheets.sales.columns import SQUARE
-from store_manager.services.spreadsheets.sales.statuses import Status, read_status
-from store_manager.services.spreadsheets.sales.times import read_moment
 from store_manager.services.spreadsheets.sheets import Line, Sheet, Spool, WrongCell
 from store_manager.services.system.upgrades import TO_1_2
 from store_manager.services.text.normalization import identity_of

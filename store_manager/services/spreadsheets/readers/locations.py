@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import estimate_code
-from store_manager.services.spreadsheets.layout.names import fold_name
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS
 from store_manager.services.text.normalization import identity_of_category
 

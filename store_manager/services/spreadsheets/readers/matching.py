@@ -14,8 +14,8 @@ from store_manager.models.products import Product
 from store_manager.models.suppliers import MAX_CODE, SupplierMatch
 from store_manager.services.catalogue import suppliers
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS
-from store_manager.services.spreadsheets.layout.names import fold_name
 from store_manager.services.spreadsheets.layout.questions import assign_columns
 from store_manager.services.spreadsheets.readers import units
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source

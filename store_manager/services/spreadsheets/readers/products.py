@@ -11,8 +11,9 @@ import orjson
 from store_manager.models.locations import MAIN
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import is_empty, read_code
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
-from store_manager.services.spreadsheets.layout.names import fold_name, rate_in
+from store_manager.services.spreadsheets.layout.names import rate_in
 from store_manager.services.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.services.spreadsheets.readers import packs, units
 from store_manager.services.spreadsheets.readers.by_location import ValuesByLocation

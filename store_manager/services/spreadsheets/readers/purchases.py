@@ -10,7 +10,7 @@ from typing import Any
 from store_manager.models.consignments import CLOSED, DRAFT, MAX_LINES, SENT
 from store_manager.models.locations import MAIN
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.purchase_columns import OWN_ORDERS
+from store_manager.services.spreadsheets.layout.purchase_columns import OWN_ORDERS
 from store_manager.services.spreadsheets.readers import packs
 from store_manager.services.spreadsheets.readers.costs import SupplierReader, counted_field
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source

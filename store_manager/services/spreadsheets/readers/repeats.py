@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import Cell, is_empty
-from store_manager.services.spreadsheets.layout.names import fold_name
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.readers.rows import Row, Skip
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
 from store_manager.services.text.normalization import identity_of

@@ -7,9 +7,10 @@ from typing import Any, NamedTuple
 
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.formats.cells import MAX_WORD, Cell, is_empty
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import kinds
 from store_manager.services.spreadsheets.layout.fields import AMOUNT, COUNT, FLAG, TIME, list_fields
-from store_manager.services.spreadsheets.layout.names import fold_name, letter_of
+from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.options import Hints, Target
 from store_manager.services.spreadsheets.readers.values import ValueReader
 from store_manager.services.spreadsheets.sheets import SOURCES, Item, Line, Sheet, WrongCell

@@ -5,8 +5,8 @@ import hashlib
 from store_manager.models.exposure import exposure_of
 from store_manager.models.products import Product
 from store_manager.services.spreadsheets.faults import Fault
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.columns import Layout
-from store_manager.services.spreadsheets.layout.names import fold_name
 from store_manager.services.spreadsheets.readers.rows import Row
 from store_manager.services.text import normalization
 

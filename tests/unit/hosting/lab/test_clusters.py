@@ -14,9 +14,9 @@ import pytest
 from click.testing import CliRunner
 
 from store_manager.cli import main
+from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import clusters, jars, processes
-from store_manager.hosting.node.errors import NodeError
 from tests.support.plugins.skips import needs_loopback_network
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from store_manager.errors import NodeError
 from store_manager.hosting.lab import network_partitions
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.nodes import initial_nodes
 
 if TYPE_CHECKING:

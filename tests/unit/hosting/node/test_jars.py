@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 import pytest
 from rich.console import Console
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import jars, releases
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.jars import Jar
 
 if TYPE_CHECKING:

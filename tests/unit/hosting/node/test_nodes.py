@@ -12,9 +12,9 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import store_manager.hosting.node.nodes
+from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.lab.fast_start import FAST_START_FLAGS, LabNode
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.nodes import CLASS_ARCHIVE, Node, joining_node, replacing_node
 from store_manager.utils.token_ring import RING_SIZE
 

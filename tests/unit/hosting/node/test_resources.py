@@ -7,8 +7,8 @@ import socket
 
 import pytest
 
+from store_manager.errors import NodeError
 from store_manager.hosting.node import resources
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.resources import is_port_taken, require_free_port
 from tests.support.plugins.skips import needs_linux
 

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import java as runtimes
 from store_manager.hosting.node import processes, releases
-from store_manager.hosting.node.errors import NodeError
 from store_manager.hosting.node.java import find_java
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from store_manager.services.spreadsheets.formats.workbooks.guards import check_s
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from store_manager.services.spreadsheets.layout.headers import Table
+    from store_manager.services.spreadsheets.formats.tables import Table
     from store_manager.services.spreadsheets.options import Limits
 
 ZIP, XLS = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"

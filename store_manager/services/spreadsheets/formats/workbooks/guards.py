@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, TypeVar
 
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.layout.headers import MAX_HEADER_ROW
+from store_manager.services.spreadsheets.formats.tables import MAX_HEADER_ROW
 from store_manager.utils import child_processes
 
 if TYPE_CHECKING:

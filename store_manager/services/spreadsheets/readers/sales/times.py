@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo, available_timezones
 
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.layout.names import fold_name
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.formats.cells import Cell

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
-from store_manager.services.spreadsheets.header_patterns import COMPANY, SUPPLIER, Headers
 from store_manager.services.spreadsheets.layout.guesses import are_flags
+from store_manager.services.spreadsheets.layout.header_patterns import COMPANY, SUPPLIER, Headers
 from store_manager.services.spreadsheets.layout.kinds import CUSTOMERS, GIFT_CARDS, PRODUCTS, STOCK
 from store_manager.services.spreadsheets.layout.names import letter_of, words_of
 from store_manager.services.spreadsheets.layout.programs import Program

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.services.spreadsheets.header_patterns import COMPANY, Headers
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import are_amounts
+from store_manager.services.spreadsheets.layout.header_patterns import COMPANY, Headers
 from store_manager.services.spreadsheets.layout.kinds import DELIVERY, PURCHASES, SUPPLIERS
-from store_manager.services.spreadsheets.layout.names import fold_name, read_header
+from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.layout.programs import Program
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.services.spreadsheets.header_patterns import SUPPLIER, Headers, squeeze
+from store_manager.services.spreadsheets.layout.header_patterns import SUPPLIER, Headers, squeeze
 from store_manager.services.spreadsheets.layout.kinds import HISTORY
 from store_manager.services.spreadsheets.layout.programs import Program
 from store_manager.services.spreadsheets.layout.questions import DOCUMENT_KINDS, kind_question

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 
 from store_manager.money import ZERO, minor_unit, round_amount, share
 from store_manager.services.spreadsheets.faults import Fault
-from store_manager.services.spreadsheets.header_patterns import squeeze
+from store_manager.services.spreadsheets.layout import sales_columns
+from store_manager.services.spreadsheets.layout.header_patterns import squeeze
 from store_manager.services.spreadsheets.layout.names import read_header
-from store_manager.services.spreadsheets.sales import columns
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.columns import Layout
@@ -36,8 +36,8 @@ class RowAmounts:
             layout.header.names[layout.fields[field][0]] if field in layout.fields else ""
             for field in ("row_total", "row_discount")
         )
-        self._is_gross = bool(re.fullmatch(columns.GROSS, squeeze(total)))
-        self._is_net = bool(re.fullmatch(columns.NET, squeeze(total))) or (
+        self._is_gross = bool(re.fullmatch(sales_columns.GROSS, squeeze(total)))
+        self._is_net = bool(re.fullmatch(sales_columns.NET, squeeze(total))) or (
             "row_total" in layout.assigned.values() and not self._is_gross
         )
         self._is_percentage = bool(_PERCENTAGE.search(discount))
@@ -47,7 +47,7 @@ class RowAmounts:
         says_tax = read_header(total).includes_tax
         # Loyverse's sales include the taxes that its prices include.
         self._includes_tax = target.prices_include_tax is not None and bool(
-            says_tax or (layout.program.name == columns.LOYVERSE and target.prices_include_tax)
+            says_tax or (layout.program.name == sales_columns.LOYVERSE and target.prices_include_tax)
         )
         self._may_include_tax = says_tax is not False and not self._is_net and bool(target.prices_include_tax)
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.services.spreadsheets.layout.names import fold_name, read_header
+from store_manager.services.spreadsheets.formats.name_folding import fold_name
+from store_manager.services.spreadsheets.layout.names import read_header
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -16,9 +16,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 from zlib import crc32
 
-from store_manager.hosting.node import commit_logs, sstables
-from store_manager.hosting.node.errors import damage_error
-from store_manager.hosting.node.sstables import DATA, INDEX, REBUILT, STATISTICS
+from store_manager.maintenance.node_files import commit_logs, sstables
+from store_manager.maintenance.node_files.errors import damage_error
+from store_manager.maintenance.node_files.sstables import DATA, INDEX, REBUILT, STATISTICS
 from store_manager.utils import durable_files
 
 if TYPE_CHECKING:

@@ -1,0 +1,1 @@
+"""Finds damage in the files of a node, before the node starts, while it runs, and for a backup."""

@@ -1,0 +1,235 @@
+"""The values with which the rules of stock work: an operation, the balance before it, and the decision."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import TYPE_CHECKING
+
+from store_manager.services.stock import recounts
+from store_manager.services.stock.flows import Flow, LateCost, Parts
+from store_manager.services.stock.moving_average import Lot
+
+if TYPE_CHECKING:
+    from datetime import datetime
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock, StockPlace
+
+
+class Action(StrEnum):
+    """What an operation does to a stock; the value is stored as the reason of its movement."""
+
+    RESERVE = "RESERVED"
+    RELEASE = "RELEASED"
+    FULFIL = "FULFILLED"
+    TAKE = "TAKEN"
+    """Reserves and fulfils in one write, which has both movements."""
+    PUT_BACK = "PUT_BACK"
+    """Releases what was taken; its movement is that of a release."""
+    CHANGE = "CHANGED"
+    HAND_OVER = "HANDED_OVER"
+    RETURN = "RETURNED"
+    COUNT = "COUNTED"
+    ADJUST = "ADJUSTED"
+    REVALUE = "REVALUED"
+    SEND = "SENT"
+    RECEIVE = "ARRIVED"
+    ADD_FREIGHT = "FREIGHT"
+    """Adds `value` for `quantity` units that came earlier, as far as that many are still on hand."""
+    CORRECT_COST = "COST"
+    """Does the same, and the value may be negative."""
+    RECOST = "RECOSTED"
+    """Books what a replay has found: its `undo` has the parts and the value."""
+
+
+BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
+"""What a person does to a stock directly, without an order or a consignment."""
+
+
+NO_UNITS = Lot()
+
+
+@dataclass(frozen=True)
+class Undo:
+    """What a replay adds to each flow, and the value that it gives the stock."""
+
+    parts: Parts
+    value_after: Decimal | None
+
+
+class Finds(StrEnum):
+    """Which units an operation books as found, because they were sold although the stock does not show them."""
+
+    SOLD_AHEAD = "SOLD_AHEAD"  # those that the stock lacks; they will be taken off the next delivery
+    COUNTED_OFF = "COUNTED_OFF"  # all its units, because a count after the sale has already taken them off
+
+
+@dataclass(frozen=True)
+class Operation:
+    """One requested change of a product's stock.
+
+    `quantity` is the number of units to move, the new count, or the signed adjustment. For a change or a hand-over, it
+    is how many units stay reserved.
+    """
+
+    action: Action
+    operation_id: UUID
+    quantity: int = 0
+    place: StockPlace | None = None  # may be left out at the main location
+    finds: Finds | None = None  # a reservation that finds units is never short
+    in_one_piece: bool = False  # exactly `quantity` units are reserved and then fulfilled, which saves the writer reads
+
+    # What its movement records.
+    order_id: UUID | None = None
+    consignment_id: UUID | None = None
+    reason: str | None = None
+    note: str | None = None
+    made_by: str | None = None
+    flow: Flow | None = None  # only if the reason does not tell it
+    happened_at: datetime | None = None  # of an offline sale, or a count of an earlier time
+
+    # What keeps it from being done twice, or too late.
+    expected_version: int | None = None  # the stock must have this version
+    order_version: int | None = None  # the version of the order that asks for a change or a hand-over
+    digest: str | None = None  # of a request with an idempotency key
+    history: History | None = None  # stands in for the operation's row after a drain has deleted it
+
+    # What its units are worth.
+    value: Decimal | None = None  # of all units that move, if the caller knows it
+    unit_cost: Decimal | None = None  # of a delivery or a revaluation; needs the `product`
+    average: Lot | None = None  # values units that come into an empty stock, unless the writer finds an average
+    product: Product | None = field(default=None, compare=False, repr=False)  # if the caller has just read it
+
+    # What it takes back.
+    is_undo: bool = False  # of a batch's line or of an arrival
+    undo: Undo | None = None  # holds only for the `expected_version`
+    late_costs: tuple[LateCost, ...] = ()  # what it adds to earlier movements
+    came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
+
+    def __post_init__(self) -> None:
+        """Refuse to reserve less than one unit: it would release units that other orders hold."""
+        if self.action in (Action.RESERVE, Action.TAKE) and self.quantity < 1:
+            raise ValueError(f"a reservation of {self.quantity} units")
+
+    @property
+    def is_remembered(self) -> bool:
+        """Whether a row records the operation, so that it is done only once."""
+        return self.digest is not None or self.action not in BY_HAND
+
+
+@dataclass(frozen=True)
+class Balance:
+    """The units of a stock, and their value if it is known. A stock that was never counted has version 0.
+
+    `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
+    `missing`, `sold_ahead` and what was `found` are those of `Stock`. While servers of 1.1.0 may run, the stock
+    `is_plain`: those would neither update these, nor copy the `flows` and the `correction_value` of a movement.
+    While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that take it back.
+    """
+
+    on_hand: int = 0
+    reserved: int = 0
+    version: int = 0
+    value: Decimal | None = None
+    counted: int = field(default=0, compare=False)
+    drained: int = field(default=0, compare=False)
+    missing: Lot = field(default=NO_UNITS, compare=False)
+    sold_ahead: Lot = field(default=NO_UNITS, compare=False)
+    found: Lot = field(default=NO_UNITS, compare=False)
+    recounted: recounts.Recounts | None = field(default=(), compare=False)
+    is_plain: bool = field(default=False, compare=False)
+
+    @classmethod
+    def of(cls, head: Stock | None, *, is_plain: bool = False) -> Balance:
+        """Return the balance of a stock's first row, which may not exist yet."""
+        if head is None:
+            return cls(is_plain=is_plain)
+        lots = Lot(*head.missing or ()), Lot(*head.sold_ahead or ()), Lot(*head.flows.get(Flow.SURPLUSES, ()))
+        state = head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained
+        return cls(*state, *lots, recounts.from_stored(head.flows), is_plain)
+
+    @property
+    def available(self) -> int:
+        """Units that can still be sold."""
+        return self.on_hand - self.reserved
+
+    @property
+    def is_new(self) -> bool:
+        """Whether units that are found now would be its first ones, and no surplus."""
+        return not (self.on_hand or self.counted or self.recounted)
+
+    def count_written_off(self, came_at: int | None) -> int:
+        """Return how many units of a wrong arrival, at the version `came_at`, a later count may have written off.
+
+        A correction of that arrival finds them again before it takes them out, so that they don't leave twice.
+        """
+        return self.missing.units if came_at is not None and self.counted > came_at else 0
+
+
+@dataclass(frozen=True)
+class Reservation:
+    """The recorded state of an operation, how many units it holds, and which version of its order has set that.
+
+    `value` is that of the units that its last movement took or brought. `done_version` is the version of the stock that
+    a taking made.
+    """
+
+    held: int
+    state: str
+    order_version: int | None = None
+    value: Decimal | None = None
+    done_version: int | None = None
+
+
+@dataclass(frozen=True)
+class History:
+    """What the movements of a stock up to the version `read_until` say of an operation: its `last` state, or nothing.
+
+    It stands for a missing row of the operation as long as the stock is not drained beyond `max_drained`.
+    """
+
+    read_until: int
+    max_drained: int
+    last: Reservation | None = None
+
+
+class Refusal(StrEnum):
+    """Why an operation was refused."""
+
+    SHORT = "SHORT"
+    VOIDED = "VOIDED"
+    NOT_HELD = "NOT_HELD"
+    BELOW_RESERVED = "BELOW_RESERVED"
+    BELOW_ZERO = "BELOW_ZERO"
+    TOO_MUCH = "TOO_MUCH"
+    STALE = "STALE"
+    FORGOTTEN = "FORGOTTEN"
+
+
+@dataclass(frozen=True)
+class Decision:
+    """The result of one operation. Without a `refusal`, the operation is done, now or by an earlier attempt."""
+
+    operation: Operation
+    after: Balance
+    refusal: Refusal | None = None
+    changes: bool = False  # whether it makes a new version of the stock
+    delta: int = 0
+    reserved_delta: int = 0
+    held: int = 0  # for the operation's row
+    state: str | None = None  # for the operation's row; None writes no row
+    value: Decimal | None = None  # of the units that it took or brought, now or earlier
+    value_delta: Decimal | None = None
+    opening_value: Decimal | None = None  # what it has valued the stock's other units at
+    correction_value: Decimal | None = None
+    parts: Parts | None = None  # its flows, if the reason does not tell them
+    reserving: Decision | None = None  # the version before: a taking reserves, or a correction reverses a write-off
+    already_sold: Decision | None = None  # the version after: a delivery loses the units that were sold ahead
+
+    @property
+    def last(self) -> Balance:
+        """The balance after all its versions."""
+        return (self.already_sold or self).after

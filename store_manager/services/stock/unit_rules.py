@@ -1,0 +1,165 @@
+"""What an operation does to the units of a stock, and when it is refused. Pure functions."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
+from store_manager.models.stocks import FULFILLED as TAKEN
+from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
+from store_manager.services.stock.value_rules import with_value
+
+
+def decide_units(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:  # noqa: C901
+    """Return what an operation does to the units. The decision has no value yet."""
+    match operation.action:
+        case Action.RESERVE:
+            decision = _reserve(balance, operation, reservation)
+        case Action.RELEASE:
+            decision = _release(balance, operation, reservation)
+        case Action.FULFIL:
+            decision = _fulfil(balance, operation, reservation)
+        case Action.TAKE:
+            decision = _take(balance, operation, reservation)
+        case Action.PUT_BACK:
+            decision = _put_back(balance, operation, reservation)
+        case Action.CHANGE:
+            decision = _change(balance, operation, reservation)
+        case Action.HAND_OVER:
+            decision = _hand_over(balance, operation, reservation)
+        case Action.RETURN | Action.RECEIVE:  # never refused: the order or the consignment has noted it
+            decision = accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
+        case Action.SEND:
+            units = min(operation.quantity, balance.available)
+            sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
+            decision = accept(balance, sending, delta=-units, state=DONE, held=units)
+        case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST | Action.RECOST:
+            decision = accept(balance, operation, state=DONE if operation.is_remembered else None)
+        case Action.COUNT:
+            decision = _count(balance, operation)
+        case Action.ADJUST:
+            decision = _change_on_hand(balance, operation, operation.quantity, refusal=Refusal.BELOW_ZERO)
+    return decision
+
+
+def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is not None:
+        has_ended = reservation.state in (RELEASED, VOID)
+        return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
+    units = operation.quantity
+    missing = units if operation.finds is Finds.COUNTED_OFF else max(units - balance.available, 0)
+    if missing and operation.finds is None:
+        return Decision(operation, balance, Refusal.SHORT)
+    if missing:
+        operation = replace(operation, reason="FOUND")
+    return accept(balance, operation, delta=missing, reserved_delta=units, state=HELD, held=units)
+
+
+def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is None:
+        return accept(balance, operation, state=VOID)  # a late write of the reservation will find this and fail
+    if reservation.state == HELD:
+        return accept(balance, operation, reserved_delta=-reservation.held, state=RELEASED, reservation=reservation)
+    return Decision(operation, balance, Refusal.NOT_HELD if reservation.state == TAKEN else None)
+
+
+def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    if reservation is None or reservation.state in (RELEASED, VOID):
+        return Decision(operation, balance, Refusal.NOT_HELD)
+    if reservation.state == TAKEN:
+        return Decision(operation, balance)
+    held = reservation.held
+    return accept(balance, operation, delta=-held, reserved_delta=-held, state=TAKEN, reservation=reservation)
+
+
+def _take(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    reserving = _reserve(balance, replace(operation, action=Action.RESERVE), reservation)
+    if not reserving.changes:
+        return reserving
+    taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, HELD))
+    return replace(taking, reserving=with_value(balance, reserving))
+
+
+def _put_back(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Undo a taking. A later count may include its units already, so then nothing goes back: the count stands."""
+    release = replace(operation, action=Action.RELEASE)
+    if reservation is None or reservation.state != TAKEN:
+        return _release(balance, release, reservation)
+    units = 0 if balance.counted > (reservation.done_version or 0) else reservation.held
+    release = replace(release, value=reservation.value)
+    return accept(balance, release, delta=units, state=RELEASED, reservation=reservation)
+
+
+def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Reserve more units or release some, until `quantity` are reserved.
+
+    As in a hand-over, what an earlier version of the order has said comes too late. A reservation that has ended stays
+    so; one that holds nothing has not.
+    """
+    if reservation is not None and reservation.state != HELD:
+        return Decision(operation, balance, Refusal.VOIDED)
+    if reservation is not None and (reservation.order_version or 0) >= (operation.order_version or 0):
+        return Decision(operation, balance)
+    more = operation.quantity - (reservation.held if reservation else 0)
+    if more > balance.available:
+        return Decision(operation, balance, Refusal.SHORT)
+    after = Reservation(operation.quantity, HELD) if reservation else None
+    return accept(balance, operation, reserved_delta=more, state=HELD, held=operation.quantity, reservation=after)
+
+
+def _hand_over(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Take units from the stock on hand until `quantity` stay reserved.
+
+    The reservation remembers the version of its order that has said so. What an earlier one has said comes too late, so
+    a repeated or delayed hand-over changes nothing.
+    """
+    if reservation is None or reservation.state != HELD:
+        return Decision(operation, balance, Refusal.NOT_HELD)
+    delta = operation.quantity - reservation.held
+    if (reservation.order_version or 0) >= (operation.order_version or 0) or delta > 0:
+        return Decision(operation, balance)
+    after = Reservation(operation.quantity, HELD)
+    return accept(balance, operation, delta=delta, reserved_delta=delta, state=HELD, reservation=after)
+
+
+def _count(balance: Balance, operation: Operation) -> Decision:
+    return _change_on_hand(balance, operation, operation.quantity - balance.on_hand, refusal=Refusal.BELOW_RESERVED)
+
+
+def _change_on_hand(balance: Balance, operation: Operation, delta: int, *, refusal: Refusal) -> Decision:
+    """Add units to those on hand, or refuse with `refusal` if fewer would be left than are reserved."""
+    if balance.on_hand + delta < balance.reserved:
+        return Decision(operation, balance, refusal)
+    if balance.on_hand + delta > MAX_QUANTITY:
+        return Decision(operation, balance, Refusal.TOO_MUCH)
+    return accept(balance, operation, delta=delta, state=DONE if operation.is_remembered else None)
+
+
+def accept(
+    balance: Balance,
+    operation: Operation,
+    *,
+    delta: int = 0,
+    reserved_delta: int = 0,
+    state: str | None = None,
+    held: int = 0,
+    reservation: Reservation | None = None,
+) -> Decision:
+    """Return the decision that makes the next version of a stock."""
+    after = replace(
+        balance,
+        on_hand=balance.on_hand + delta,
+        reserved=balance.reserved + reserved_delta,
+        version=balance.version + 1,
+        counted=balance.version + 1 if operation.action is Action.COUNT else balance.counted,
+    )
+    return Decision(
+        operation,
+        after,
+        changes=True,
+        delta=delta,
+        reserved_delta=reserved_delta,
+        held=reservation.held if reservation else held,
+        state=state,
+    )
