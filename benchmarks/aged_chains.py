@@ -93,7 +93,7 @@ def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) ->
     chance = random.Random(day.start.toordinal())  # noqa: S311
     lines = math.ceil(len(product_ids) * LINES_PER_PRODUCT / len(codes))
     opening = (day.start - sales_totals.EPOCH) // periods.QUARTER_HOUR + 36
-    sold: dict[Dimension, dict[str, sales_totals.Tally]] = {one: {code: {} for code in codes} for one in Dimension}
+    sold: dict[Dimension, dict[str, sales_totals.Totals]] = {one: {code: {} for code in codes} for one in Dimension}
     for code in codes:
         numbers = Counter(chance.choices(range(len(product_ids)), k=lines))
         labels = [[f"SKU-{number:06}", f"Product {number:06}"] for number in numbers]
@@ -103,7 +103,7 @@ def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) ->
         _store(day, dimension, by_location)
 
 
-def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> sales_totals.Tally:
+def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> sales_totals.Totals:
     """Return a tally by way of its stored form, which all versions share."""
     counts = list(units.values())
     costs = [[key, str(PRICE * count), str(COST * count)] for key, count in units.items()]
@@ -112,7 +112,7 @@ def _tally(units: dict[Any, int], labels: list[list[str]] | None) -> sales_total
     )
 
 
-def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, sales_totals.Tally]) -> None:
+def _store(day: periods.Period, dimension: Dimension, by_location: dict[str, sales_totals.Totals]) -> None:
     of_version: Any = sums
     if hasattr(of_version, "store"):
         of_version.store(day, dimension, by_location, summed_at=_now())

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 PAUSE_S = 10.0
 
-COMPARED = incremental_copy.FOLLOWED - {"order_intents", "changes", "open_order_listing"}
+COMPARED = incremental_copy.INCREMENTAL - {"order_intents", "changes", "open_order_listing"}
 """In these three, the row of a call that failed may be on one replica only, so any later read may find it."""
 
 

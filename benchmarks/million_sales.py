@@ -38,7 +38,7 @@ from store_manager.hosting.server import memory
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.stock.group_commit import StockWriters, await_completion
+from store_manager.services.stock.group_commit import GroupCommits, await_completion
 from store_manager.services.stock.operations import Action, Operation
 
 if TYPE_CHECKING:
@@ -89,7 +89,7 @@ class Shop:
 
     cluster: Cluster
     database: Database
-    writers: StockWriters
+    writers: GroupCommits
 
     def new_product(self) -> UUID:
         """Create a stock with more units than are ever sold."""
@@ -259,7 +259,7 @@ def main() -> None:
         database.prepare()
         memory.tune_garbage_collector()
         with Progress(console=console) as progress:
-            shop = Shop(cluster, database, StockWriters())
+            shop = Shop(cluster, database, GroupCommits())
             results, findings = run(shop, options.sales, options.buyers, options.samples, progress)
         database.close()
     show(results)

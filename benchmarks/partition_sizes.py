@@ -168,7 +168,7 @@ def write_upkeep() -> None:
     """Write what the background would write later: the ledger, a sum of the journal, and a sum of many products."""
     for entry in listings.walk(listings.PRODUCTS, listings.ALL, limit=SAMPLE).entries:
         if head := stocks.find(stock_id_of(entry.key)):
-            stocks.copy_to_ledger(head, stocks.list_undrained(head, limit=SAMPLE))
+            stocks.copy_to_ledger(head, stocks.list_unarchived(head, limit=SAMPLE))
     _, day, _ = periods.containing(clocks.now())
     figures, last_year = journal_sums.total(day.start, day.end), day.start - timedelta(days=400)
     large = type(figures)({name: amount * Decimal(SALES_A_DAY) for name, amount in figures.items()})

@@ -151,7 +151,7 @@ PEERS = {"floor": make_floor, "tutorial": make_tutorial}
 
 def _load(name: str) -> Flask:
     settings = load()
-    server.follow_parent(settings)
+    server.exit_with_parent(settings)
     return PEERS[name](settings)
 
 

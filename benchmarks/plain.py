@@ -108,7 +108,7 @@ class PlainDatabase:
 def create_app(settings: Settings) -> Flask:
     """Return the store's application on a connection that cqlengine makes."""
     logs.configure("CRITICAL", settings.log_format)
-    server.follow_parent(settings)
+    server.exit_with_parent(settings)
     connection.setup(
         list(settings.cassandra_hosts), settings.cassandra_keyspace, consistency=ConsistencyLevel.LOCAL_QUORUM
     )

@@ -84,13 +84,13 @@ def _write_products(writer: Writer, count: int, at: datetime) -> list[UUID]:
 
 def _sell(day: periods.Period, sellers: list[str], shelves: dict[str, list[UUID]]) -> None:
     """Make a sale at each of the `sellers` that has units left, and store the day's sums."""
-    sold: dict[Dimension, dict[str, sales_totals.Tally]] = {one: {code: {} for code in shelves} for one in Dimension}
+    sold: dict[Dimension, dict[str, sales_totals.Totals]] = {one: {code: {} for code in shelves} for one in Dimension}
     for hour, code in enumerate((one for one in sellers if len(shelves[one]) >= LINES), start=9):
         at = day.start + timedelta(hours=hour)
         basket = Basket([Item(shelves[code].pop(), 1) for _ in range(LINES)], "CAD", location=code)
         with patch.object(clocks, "now", return_value=at):
             order_id = sales.sell(basket, [Tender("CARD")]).head.order_id
-        for dimension, tally in sales_totals.tally_order(lifecycle.get(order_id), at).items():
+        for dimension, tally in sales_totals.total_order(lifecycle.get(order_id), at).items():
             sales_totals.add(sold[dimension][code], tally)
     sales_sums.find(Dimension.TIME, day.start, day.end)  # this keeps the sums of the quarter-hours
     for dimension, by_location in sold.items():  # the background would go through the day for each location

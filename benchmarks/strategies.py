@@ -25,7 +25,7 @@ from store_manager.errors import Contended
 from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
 from store_manager.services.stock import group_commit
-from store_manager.services.stock.group_commit import CompletedOperation, StockWriters
+from store_manager.services.stock.group_commit import CompletedOperation, GroupCommits
 from store_manager.services.stock.operations import Action, Balance, Operation
 from store_manager.services.stock.rules import decide_all
 
@@ -146,7 +146,7 @@ PLENTIFUL_UNITS = 100_000_000
 STRATEGIES: dict[str, Callable[[], Writers]] = {
     "compare-and-retry": CompareAndRetry,
     "lock": LockPerProduct,
-    "combining": StockWriters,
+    "combining": GroupCommits,
 }
 
 

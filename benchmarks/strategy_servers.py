@@ -41,7 +41,7 @@ def load(strategy: str, settings: Settings) -> Flask:
     setattr(composition, "connect", connect_and_count)  # noqa: B010 - mypy knows the real one
     writers = STRATEGIES[strategy]()
     for service in (balances, reservations):
-        setattr(service, "WRITERS", writers)  # noqa: B010
+        setattr(service, "GROUP_COMMITS", writers)  # noqa: B010
     app = _load_store(settings)
     app.add_url_rule(COUNTS_PATH, view_func=counter.reset)
     return app

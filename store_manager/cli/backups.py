@@ -49,9 +49,9 @@ def backup(address: str | None, keep: int | None, every_hours: int | None, *, th
     target = Target.at(address or settings.backup_to, settings, retention, is_folder=not address)
     target = backup_identity.attach(target, settings)
     if new_disk:
-        if not (target.watcher and isinstance(target.place, storages.Folder)):
+        if not (target.watcher and isinstance(target.storage, storages.Folder)):
             raise click.UsageError("--new-disk is only for the folder BACKUP_TO of a shop of `setup`.")
-        disk_marker.accept(target.place, click.echo)
+        disk_marker.accept(target.storage, click.echo)
     if every_hours is None:
         with closing(connections.connect(settings)) as database, showing_rows() as report:
             saved = saving.save(database, target, on_progress=report)

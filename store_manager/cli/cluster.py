@@ -128,7 +128,7 @@ def _record_repair(kinds: Iterable[str], started_at: datetime, nodes: int) -> No
     """Record a repair; it may have taken hours, so try until the database answers."""
     for kind in kinds:
         write = partial(repair_records.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
-        conditional.retry_until_answered(write, (DatabaseUnavailable, OutcomeUnknown))
+        conditional.retry_until_response(write, (DatabaseUnavailable, OutcomeUnknown))
 
 
 @cluster.command()
@@ -244,7 +244,7 @@ def _connected() -> Iterator[tuple[Database, Settings]]:
 
 @contextmanager
 def _managed(
-    database: Database, settings: Settings, *, require_all: bool = True, timeout_s: int = management.ANSWER_TIMEOUT_S
+    database: Database, settings: Settings, *, require_all: bool = True, timeout_s: int = management.RESPONSE_TIMEOUT_S
 ) -> Iterator[Sequence[tuple[NodeStatus, Management]]]:
     """Yield every node of the ring with its management; unless `require_all`, only those that answer.
 

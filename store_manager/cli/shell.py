@@ -16,12 +16,13 @@ import click
 from store_manager import logs
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable, SchemaBehind
-from store_manager.models import MODELS
+from store_manager.models import MODELS, Order
 from store_manager.services.indexes import legacy_search
 from store_manager.settings import load
 
 BANNER = """Connected to the keyspace {keyspace}. The Models are imported, and `MODELS` lists them.
-Try Product.objects.limit(5)[:] or Product.objects.count(). Ctrl-D ends the shell."""
+Try Product.objects.limit(5)[:], or the same with Stock or Order. An Order has one row for each of its lines.
+Ctrl-D ends the shell."""
 
 
 @click.command()
@@ -38,6 +39,7 @@ def shell() -> None:
         with suppress(DatabaseUnavailable, SchemaBehind):  # the shell also serves to look into such a keyspace
             legacy_search.read_state()
         names = {one.__name__: one for one in imported}
+        names["Order"] = Order
         names |= {"__name__": "__main__", "MODELS": MODELS, "settings": settings, "database": database}
         if sys.stdin.isatty():
             _complete_with_tab(names)

@@ -587,13 +587,13 @@ def _read_customers() -> Iterator[list[Value]]:
 
 
 def _by_sku(row: list[Value]) -> str:
-    return normalization.identity_of(str(row[0]))
+    return normalization.normalize_code(str(row[0]))
 
 
 _SOURCES: dict[str, tuple[Callable[[], Iterator[list[Value]]], Callable[[list[Value]], str]]] = {
     "products": (_read_products, _by_sku),
     "stock": (_read_stock, _by_sku),
     "prices": (_read_prices, _by_sku),
-    "customers": (_read_customers, lambda row: normalization.identity_of_email(str(row[1]))),
+    "customers": (_read_customers, lambda row: normalization.normalize_email(str(row[1]))),
 }
 """Where the rows come from, and by what they are sorted."""

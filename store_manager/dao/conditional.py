@@ -5,7 +5,7 @@ every write here is conditioned on a version or an id that never comes back. The
 until the database says whether it was applied, and once the version has moved on, a late copy can't be applied any
 more. For the same reason it may go to a second node before the first one has answered (`Resends`).
 
-`retry_until_answered` is for statements that are idempotent anyway.
+`retry_until_response` is for statements that are idempotent anyway.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def attempts(*, pause: bool = True) -> Iterator[float]:
         longest_s = min(2 * longest_s, MAX_PAUSE_S)
 
 
-def retry_until_answered(send: Callable[[], T], transient: tuple[type[StoreError], ...] = (DatabaseUnavailable,)) -> T:
+def retry_until_response(send: Callable[[], T], transient: tuple[type[StoreError], ...] = (DatabaseUnavailable,)) -> T:
     """Send an idempotent statement until it is answered, for half a minute or until the deadline.
 
     `transient` are the errors after which another attempt may succeed.

@@ -95,7 +95,7 @@ _DAYS = prepare(
 )
 
 
-class Place(NamedTuple):
+class SumKey(NamedTuple):
     """Where a sum is stored: its partition, its dimension, and the bounds of its period (naive UTC)."""
 
     location: str
@@ -109,12 +109,12 @@ class Place(NamedTuple):
 class NewSum(NamedTuple):
     """A sum to store, in parts. Only a quarter-hour of the whole chain has `locations`."""
 
-    place: Place
+    place: SumKey
     parts: Sequence[str]
     locations: set[str] | None = None
 
 
-class NotePlace(NamedTuple):
+class NoteKey(NamedTuple):
     """Where a change of a period is noted: its partition, a dimension and its start (naive UTC)."""
 
     length: str
@@ -123,7 +123,7 @@ class NotePlace(NamedTuple):
     start: datetime
 
 
-def find(places: Sequence[Place], *, with_tally: bool = True) -> dict[Place, LocationSum]:
+def find(places: Sequence[SumKey], *, with_tally: bool = True) -> dict[SumKey, LocationSum]:
     """Return the stored sums at these places, which are in their order and differ only in their periods.
 
     A sum has either its `tally`, from which `read_parts` goes on, or its `locations`.
@@ -161,7 +161,7 @@ def list_periods(location: str, length: str, span: date, dimension: str) -> list
     return [(row.start, row.until) for row in _FIND_HEADS.all(**key, start=_FIRST_TIME, end=_LAST_TIME)]
 
 
-def read_parts(place: Place, row: LocationSum) -> list[str]:
+def read_parts(place: SumKey, row: LocationSum) -> list[str]:
     """Return the parts of a stored sum; none if it is large and another sum has replaced one of them.
 
     Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of a large sum.
@@ -169,7 +169,7 @@ def read_parts(place: Place, row: LocationSum) -> list[str]:
     return _find_large(_large_key(place), row.summed_at) if row.tally == LARGE else [row.tally]
 
 
-def _large_key(place: Place) -> dict[str, Any]:
+def _large_key(place: SumKey) -> dict[str, Any]:
     dimension = f"{place.dimension} at {place.location} until {place.until.isoformat()}"
     return {"length": place.length, "dimension": dimension, "start": place.start}
 
@@ -235,7 +235,7 @@ def keep(sums: Iterable[NewSum], *, summed_at: datetime) -> None:
         run_batch(batch)
 
 
-def note_change(places: Iterable[NotePlace], *, changed_at: datetime) -> None:
+def note_change(places: Iterable[NoteKey], *, changed_at: datetime) -> None:
     """Note that sales of these periods have changed (naive UTC); the latest time stays.
 
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.

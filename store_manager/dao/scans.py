@@ -179,10 +179,10 @@ def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[lis
 
 def _turn_pages(read_first: Callable[[], Rows]) -> Iterator[Rows]:
     """Yield the first page and all that follow; request a page again if it was not answered."""
-    page: Rows | None = conditional.retry_until_answered(read_first)
+    page: Rows | None = conditional.retry_until_response(read_first)
     while page is not None:
         yield page
-        page = conditional.retry_until_answered(page.read_next)
+        page = conditional.retry_until_response(page.read_next)
 
 
 def scan_table(
@@ -301,7 +301,7 @@ def scan_stock(product_id: UUID) -> Iterator[StockPage]:
 
     Consistency: SERIAL. Idempotent. Partition: (product_id), in slices if many operations were deleted from it.
     """
-    head = conditional.retry_until_answered(partial(_HEAD.one, product_id=product_id))
+    head = conditional.retry_until_response(partial(_HEAD.one, product_id=product_id))
     slices = ((head and head.drained) or 0) // MAX_DELETED_PER_SLICE + 1
     for query, bounds, end in _slice_partition(slices):
         pages = _read_pages(query, OPERATIONS_PER_PAGE, level=conditional.SERIAL, product_id=product_id, **bounds)

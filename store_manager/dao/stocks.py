@@ -243,7 +243,7 @@ def list_movements(stock: Stock, *, before: int, limit: int) -> list[StockMoveme
     return found
 
 
-def list_undrained(stock: Stock, *, limit: int) -> list[StockMovement]:
+def list_unarchived(stock: Stock, *, limit: int) -> list[StockMovement]:
     """Return the movements of the `limit` oldest versions in the stock partition, oldest first.
 
     Some may be missing if a replica is behind, or if they were deleted since `stock` was read.

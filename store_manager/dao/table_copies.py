@@ -15,7 +15,7 @@ from cassandra.query import SimpleStatement
 from cassandra.util import Date
 
 from store_manager import clocks
-from store_manager.dao.conditional import retry_until_answered
+from store_manager.dao.conditional import retry_until_response
 from store_manager.dao.scans import limit_page
 from store_manager.database.statements import BatchPart, Statement, run_batch
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -98,7 +98,7 @@ class TableCopier:
                     yield key, self.find(key)
                 else:
                     yield key, [self._copy(row) for row in rows]
-            page = retry_until_answered(page.read_next)
+            page = retry_until_response(page.read_next)
 
     def find(self, key: tuple[Any, ...]) -> list[RowCopy]:
         """Return a partition by one read, so that all rows are of the same version.
@@ -129,7 +129,7 @@ class TableCopier:
         page: Rows | None = _read(Statement(f"{self._scan.cql} {clause}"), values, size)
         while page is not None:
             yield from map(self._copy, page.current_rows)
-            page = retry_until_answered(page.read_next)
+            page = retry_until_response(page.read_next)
 
     def make_insert(self, values: dict[str, Any], written_us: int, ttl_s: int) -> BatchPart:
         """Return the insert of a row, for `write`. The values are in the form of JSON."""
@@ -151,7 +151,7 @@ class TableCopier:
         where = " AND ".join(f"{quoted[name]} = fromJson(%({name})s)" for name in key)
         update = f"UPDATE {self._table.format(keyspace=session.keyspace)} SET {', '.join(added)} WHERE {where}"
         if added:
-            retry_until_answered(partial(session.execute, SimpleStatement(update), key), (DatabaseUnavailable,))
+            retry_until_response(partial(session.execute, SimpleStatement(update), key), (DatabaseUnavailable,))
 
     def _key_of(self, row: dict[str, Any]) -> tuple[Any, ...]:
         return tuple(map(row.get, self._key))
@@ -174,7 +174,7 @@ def _has_user_type(column: columns.Column) -> bool:
 
 def _read(statement: Statement, values: tuple[Any, ...], size: int) -> Rows:
     send = partial(get_session().execute, statement, values, level=ConsistencyLevel.LOCAL_QUORUM, fetch_size=size)
-    page: Rows = retry_until_answered(send)
+    page: Rows = retry_until_response(send)
     return page
 
 
@@ -192,4 +192,4 @@ def write(parts: list[BatchPart]) -> None:
 
     Consistency: the write level. Idempotent. Partitions: those of the rows.
     """
-    retry_until_answered(partial(run_batch, parts), (DatabaseUnavailable, OutcomeUnknown))
+    retry_until_response(partial(run_batch, parts), (DatabaseUnavailable, OutcomeUnknown))

@@ -24,7 +24,7 @@ from cassandra.util import _resolve_contact_points_to_string_map
 
 from store_manager.database import levels, node_settings
 from store_manager.database.failures import DRIVER_ERRORS, causes_of
-from store_manager.database.futures import await_first_answer
+from store_manager.database.futures import await_first_response
 from store_manager.database.health import Availability, Coverage, Health, ask_nodes, read_columns
 from store_manager.database.keyspace_ages import KeyspaceAge, read_keyspace_age
 from store_manager.database.policies import BudgetedSpeculation, IdempotentRetryPolicy, ReplicaPolicy, Suspects
@@ -200,7 +200,7 @@ def open_database(settings: Settings, keyspace: str | None = None) -> Database:
         raw = _start(cluster, datacenters)
     except DRIVER_ERRORS as error:
         raise DatabaseUnavailable(_explain(error, datacenters, settings)) from error
-    raw.add_request_init_listener(partial(await_first_answer, answers=suspects.answers))
+    raw.add_request_init_listener(partial(await_first_response, answers=suspects.answers))
     with suppress(ImportError):  # where no compiler was there to install all of the driver
         from store_manager.database.messages import Messages  # noqa: PLC0415 - it needs the compiled parts
 

@@ -173,15 +173,15 @@ def _list_reasons(error: Exception) -> set[int]:
     return set((error.error_code_map or {}).values()) if isinstance(error, CoordinationFailure) else set()
 
 
-TOO_FEW_ALIVE, TOO_FEW_ANSWERED, NO_ANSWER = "TOO_FEW_ALIVE", "TOO_FEW_ANSWERED", "NO_ANSWER"
+TOO_FEW_ALIVE, TOO_FEW_RESPONDED, NO_RESPONSE = "TOO_FEW_ALIVE", "TOO_FEW_ANSWERED", "NO_ANSWER"
 
 
 @dataclass(frozen=True)
 class Failure:
     """Why a statement failed: how many replicas the level requires, and how many were found.
 
-    `reason` is `TOO_FEW_ALIVE` if the coordinator did not even ask, `TOO_FEW_ANSWERED` if too few answered it in time,
-    and `NO_ANSWER` without an answer of any coordinator, in which case both numbers are None.
+    `reason` is `TOO_FEW_ALIVE` if the coordinator did not even ask, `TOO_FEW_RESPONDED` if too few answered it in time,
+    and `NO_RESPONSE` without an answer of any coordinator, in which case both numbers are None.
     """
 
     reason: str
@@ -194,8 +194,8 @@ def explain(error: Exception) -> Failure:
     if isinstance(error, Unavailable):
         return Failure(TOO_FEW_ALIVE, error.required_replicas, error.alive_replicas)
     if isinstance(error, (Timeout, CoordinationFailure)) and error.required_responses is not None:
-        return Failure(TOO_FEW_ANSWERED, error.required_responses, error.received_responses)
+        return Failure(TOO_FEW_RESPONDED, error.required_responses, error.received_responses)
     if isinstance(error, NoHostAvailable) and isinstance(error.errors, dict):  # retried until no node was left
         failures = [explain(cause) for cause in error.errors.values() if isinstance(cause, Exception)]
-        return next((failure for failure in reversed(failures) if failure.required is not None), Failure(NO_ANSWER))
-    return Failure(NO_ANSWER)
+        return next((failure for failure in reversed(failures) if failure.required is not None), Failure(NO_RESPONSE))
+    return Failure(NO_RESPONSE)

@@ -17,16 +17,16 @@ from cassandra.protocol import ErrorMessage
 from store_manager.database.failures import is_final, may_succeed_elsewhere
 
 if TYPE_CHECKING:
-    from store_manager.database.policies import LastAnswers
+    from store_manager.database.policies import LastResponses
 
 SINGLE_REPLICA_LEVELS = frozenset({ConsistencyLevel.ONE, ConsistencyLevel.LOCAL_ONE, ConsistencyLevel.ANY})
 """The levels at which a node can answer without any other one."""
 
 
-class FirstAnswerFuture(ResponseFuture):
+class FirstResponseFuture(ResponseFuture):
     """Fails only when every node that was asked has failed."""
 
-    answers: LastAnswers
+    answers: LastResponses
 
     def _set_result(self, host: Any, connection: Any, pool: Any, response: Any) -> None:
         # The driver would record this node, and most errors, only after it has acted on them, and some errors never.
@@ -91,10 +91,10 @@ class FirstAnswerFuture(ResponseFuture):
         return True
 
 
-def await_first_answer(future: ResponseFuture, answers: LastAnswers) -> None:
-    """Turn a future of the driver into a `FirstAnswerFuture` before it is sent.
+def await_first_response(future: ResponseFuture, answers: LastResponses) -> None:
+    """Turn a future of the driver into a `FirstResponseFuture` before it is sent.
 
     The driver creates its futures itself, but calls a listener at this moment.
     """
-    future.__class__ = FirstAnswerFuture
+    future.__class__ = FirstResponseFuture
     future.answers = answers

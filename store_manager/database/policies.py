@@ -59,7 +59,7 @@ class IdempotentRetryPolicy(RetryPolicy):
 MAX_EXTRA_NODES = 2
 """How many more nodes may get a statement that the first one does not answer."""
 
-MAX_UNANSWERED_PROBES = 3
+MAX_MISSED_PROBES = 3
 """After this many unanswered probes in a row a node counts as unreachable. A node that is only slow would answer."""
 
 HANGING_AFTER_S = 0.25
@@ -137,7 +137,7 @@ class _Plan(SpeculativeExecutionPlan):
         return self._rest_s > 0
 
 
-class LastAnswers:
+class LastResponses:
     """When each node last answered a statement for which it needed other nodes.
 
     A node that does so is neither down nor cut off, only slow.
@@ -163,7 +163,7 @@ class Suspects:
     """
 
     def __init__(self) -> None:
-        self.answers = LastAnswers()
+        self.answers = LastResponses()
         self._since_s: dict[Any, float] = {}
         self._until_s: dict[Any, float] = {}
         self._probed_since_s: dict[Any, float] = {}
@@ -180,12 +180,12 @@ class Suspects:
             self._until_s[host] = math.inf
             return not is_probed
 
-    def record_unanswered_probe(self, host: Any) -> None:
+    def record_missed_probe(self, host: Any) -> None:
         """Count a probe that this node did not answer."""
         with self._lock:
             self._unanswered[host] += 1
 
-    def record_answered_probe(self, host: Any) -> None:
+    def record_probe_response(self, host: Any) -> None:
         """Suspect this node only for a moment more, because it answered a probe."""
         with self._lock:
             del self._unanswered[host]
@@ -202,7 +202,7 @@ class Suspects:
 
     def is_silent(self, host: Any) -> bool:
         """Return whether this node does not answer probes either."""
-        return bool(self._unanswered) and self._unanswered[host] >= MAX_UNANSWERED_PROBES
+        return bool(self._unanswered) and self._unanswered[host] >= MAX_MISSED_PROBES
 
     def may_hang(self, host: Any) -> bool:
         """Return whether this node is late with the answer to a probe. That is known seconds before `is_silent`."""

@@ -42,12 +42,12 @@ class Prober:
             self._probe_again(host)
         else:
             future.add_callbacks(
-                lambda _: self._suspects.record_answered_probe(host), lambda _: self._probe_again(host)
+                lambda _: self._suspects.record_probe_response(host), lambda _: self._probe_again(host)
             )
 
     def _probe_again(self, host: Any) -> None:
         if host.is_up is False:
             self._suspects.clear(host)  # the driver sends it nothing until it is up again
         else:
-            self._suspects.record_unanswered_probe(host)
+            self._suspects.record_missed_probe(host)
             self._raw.cluster.scheduler.schedule(PAUSE_S, self._probe, host)

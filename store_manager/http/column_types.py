@@ -58,7 +58,7 @@ class BytesField(_ParsedField):
     __schema_format__ = "byte"
     __schema_example__ = "SGVsbG8="
     expects = "bytes in Base64, such as SGVsbG8="
-    answered_as: ClassVar[Convert | None] = lambda value: base64.b64encode(value).decode()
+    to_response: ClassVar[Convert | None] = lambda value: base64.b64encode(value).decode()
 
     def parse(self, text: str) -> bytes:
         """Return the bytes."""
@@ -81,7 +81,7 @@ class LargeWholeField(_ParsedField):
 
     __schema_example__ = "12345678901234567890"
     expects = "a whole number, in quotes if it has more than 18 digits"
-    answered_as = str
+    to_response = str
 
     def convert(self, given: Any) -> Any:
         """Return the number, which may be given as one."""
@@ -102,7 +102,7 @@ class TimeOfDayField(_ParsedField):
 
     __schema_example__ = "09:30:00"
     expects = "a time of day such as 09:30:00"
-    answered_as = _write_time_of_day
+    to_response = _write_time_of_day
 
     def parse(self, text: str) -> Time:
         """Return the time."""
@@ -126,7 +126,7 @@ class DurationField(_ParsedField):
     __schema_format__ = "duration"
     __schema_example__ = "P1DT30S"
     expects = "a duration such as P1Y2M3D or PT1H30M"
-    answered_as = _write_duration
+    to_response = _write_duration
 
     _FORM = r"(-?)P(?=.)(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?=.)(?:#H)?(?:#M)?(?:#(?:\.([0-9]{1,9}))?S)?)?"
 
@@ -188,7 +188,7 @@ class FloatField(DoubleField):
     """A floating-point number of 32 bits."""
 
     __schema_format__ = "float"
-    answered_as = _write_float
+    to_response = _write_float
     largest = 3.4028234663852886e38
 
 

@@ -77,7 +77,7 @@ _LIMITS: dict[str, tuple[Callable[[Any, Any], Any], Callable[[Any], str]]] = {
 class ColumnField(fields.Raw):
     """A field with `limits` as in JSON Schema; `nullable` says that null may be answered, or given."""
 
-    answered_as: ClassVar[Convert | None] = None
+    to_response: ClassVar[Convert | None] = None
     """Turns a value that is not None into what orjson writes; None where orjson writes the value itself."""
 
     __schema_type__ = "string"
@@ -90,7 +90,7 @@ class ColumnField(fields.Raw):
 
     def format(self, value: Any) -> Any:
         """Return the value as the response has it."""
-        convert = type(self).answered_as
+        convert = type(self).to_response
         return value if convert is None else convert(value)
 
     def schema(self) -> dict[str, Any]:
@@ -194,7 +194,7 @@ def _show_staff(name: str) -> str | None:
 class StaffField(TextField):
     """The name of somebody who works in the shop: null for callers whose role may not see people."""
 
-    answered_as = _show_staff
+    to_response = _show_staff
 
     def __init__(self, *, description: str, **options: Any) -> None:
         options = {"required": True, "nullable": True, "example": "Marie", **options}
@@ -235,14 +235,14 @@ class NumberField(ColumnField):
     """A number that is not whole, with three decimal places."""
 
     __schema_type__ = "number"
-    answered_as: ClassVar[Convert | None] = partial(round, ndigits=3)
+    to_response: ClassVar[Convert | None] = partial(round, ndigits=3)
 
 
 class PercentField(ColumnField):
     """A number of per cent, with at most two decimal places."""
 
     __schema_type__ = "number"
-    answered_as: ClassVar[Convert | None] = float
+    to_response: ClassVar[Convert | None] = float
 
     def convert(self, given: Any) -> Decimal:
         """Return the number."""
@@ -283,7 +283,7 @@ class ObjectField(ColumnField):
     """An object whose members depend on the case."""
 
     __schema_type__ = "object"
-    answered_as: ClassVar[Convert | None] = _write_members
+    to_response: ClassVar[Convert | None] = _write_members
 
     def schema(self) -> dict[str, Any]:
         """Return an object with any members; otherwise client generators take it for an empty one."""
@@ -326,7 +326,7 @@ class MoneyField(ColumnField):
 
     __schema_format__ = "decimal"
     __schema_example__ = "29.99"
-    answered_as: ClassVar[Convert | None] = _write_money
+    to_response: ClassVar[Convert | None] = _write_money
 
     _FORM = re.compile(r"-?[0-9]{1,20}(\.[0-9]{1,20})?")
 
@@ -373,7 +373,7 @@ def _show_cost(cost: Decimal) -> str | None:
 class CostField(MoneyField):
     """What the shop pays for something: null for callers whose role may not see costs."""
 
-    answered_as = _show_cost
+    to_response = _show_cost
 
     def __init__(self, *, description: str, **options: Any) -> None:
         super().__init__(description=f"{description}. Shown as null if your role lacks `{SEES_COST}`", **options)
@@ -386,7 +386,7 @@ def _show_unit_cost(cost: Decimal) -> str | None:
 class UnitCostField(CostField):
     """A cost of 0 or more with up to four decimal places. Zeros beyond the currency's places are not answered."""
 
-    answered_as = _show_unit_cost
+    to_response = _show_unit_cost
 
     def __init__(self, *, limits: dict[str, Any] | None = None, **options: Any) -> None:
         super().__init__(limits={"minimum": 0, "maximum": MAX_UNIT_COST, **(limits or {})}, **options)
@@ -408,7 +408,7 @@ class TimeField(ColumnField):
 
     __schema_format__ = "date-time"
     __schema_example__ = "2026-11-22T12:00:00.000Z"
-    answered_as = _write_time
+    to_response = _write_time
 
     _FORM = re.compile(
         r"[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?(Z|[+-][0-9]{2}:[0-9]{2})"
@@ -431,7 +431,7 @@ class DayField(ColumnField):
 
     __schema_format__ = "date"
     __schema_example__ = "2026-11-22"
-    answered_as = str
+    to_response = str
 
     _FORM = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 

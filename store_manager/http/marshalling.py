@@ -72,7 +72,7 @@ def _formatter_of(field: restx.Raw) -> Convert | None:
         return marshaller_of(field.model)
     if not isinstance(field, restx.List):
         is_simple = isinstance(field, ColumnField) and type(field).format is ColumnField.format
-        convert: Convert | None = type(field).answered_as if is_simple else field.format
+        convert: Convert | None = type(field).to_response if is_simple else field.format
         return convert
     if isinstance(field.container, restx.Nested):
         return _compile_list(field.container.model)

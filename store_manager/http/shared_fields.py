@@ -21,7 +21,7 @@ class RateField(ColumnField):
     """A tax rate in percent. It is a string in responses, so that clients compute with the exact value."""
 
     __schema_example__ = "9.975"
-    answered_as = write_rate
+    to_response = write_rate
 
     _FORM = re.compile(r"([0-9]{1,2}(?:[.,][0-9]{1,4})?)\s*%?")
 

@@ -1,4 +1,11 @@
-"""The cqlengine Models: each declares a table, and what the API shows of it."""
+"""The cqlengine Models: each declares a table, and what the API shows of it.
+
+Begin with these three:
+
+- `Product`, in `products.py`, declares the table `products`.
+- `Stock`, in `stocks.py`, declares the table `stocks`.
+- `Order`, in `orders.py`, declares the table `orders`. Its class is named `OrderRow`, because each line is one row.
+"""
 
 from __future__ import annotations
 
@@ -53,6 +60,9 @@ from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
 from store_manager.models.users import User, UserListing, UserListingDirectory
 from store_manager.models.words import Word
+
+Order = OrderRow
+"""The Model of the table `orders`. The services use `orders.Order` instead, which holds all rows of one order."""
 
 MODELS: tuple[type[StoreModel], ...] = (
     Product,
@@ -161,6 +171,7 @@ __all__ = [
     "MailListing",
     "OpenOrderListing",
     "OpenOrderListingDirectory",
+    "Order",
     "OrderIntent",
     "OrderIntentDirectory",
     "OrderListing",

@@ -1,4 +1,8 @@
-"""Orders: one partition for each order, with its lines as rows and everything else in static columns."""
+"""Orders: one partition for each order, with its lines as rows and everything else in static columns.
+
+`OrderRow` is the cqlengine Model of the table `orders`. `store_manager.models` and the shell also call it `Order`.
+In this module, `Order` is a whole order as the services read it: all its rows together.
+"""
 
 from __future__ import annotations
 
@@ -220,7 +224,7 @@ class OrderLine(NamedTuple):
 
 @dataclass(frozen=True)
 class Order:
-    """An order with all its rows, in the order of the lines."""
+    """A whole order: all its rows, in the order of the lines. `OrderRow` is the Model that declares their table."""
 
     lines: tuple[OrderRow, ...]
 

@@ -224,7 +224,7 @@ class MovementColumns(StoreModel):
     late_costs: columns.List[tuple[int, str, int, Decimal]] = hidden(
         FrozenList(columns.Tuple(columns.BigInt(), columns.Text(), columns.BigInt(), columns.Decimal()))
     )
-    """What it adds to earlier movements, as `services.stock.flows.LateCost`. It also follows `value_delta`."""
+    """What it adds to earlier movements, as `services.stock.flows.CostAdjustment`. It also follows `value_delta`."""
     happened_at = hidden(columns.DateTime())
     """When an offline sale or a count took place, if that was before `created_at`. It also follows `value_delta`."""
     batch_id = hidden(columns.UUID())

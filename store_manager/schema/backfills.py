@@ -124,9 +124,9 @@ def execute(
     return database.session.execute(statement, [values[name] for name in names], level=level, fetch_size=fetch_size)
 
 
-def execute_until_answered(database: Database, cql: str, values: Mapping[str, Any], **options: Any) -> Rows:
+def execute_until_response(database: Database, cql: str, values: Mapping[str, Any], **options: Any) -> Rows:
     """Send an idempotent statement until it is answered, for half a minute or until the deadline."""
-    return conditional.retry_until_answered(partial(execute, database, cql, values, **options), TRANSIENT_ERRORS)
+    return conditional.retry_until_response(partial(execute, database, cql, values, **options), TRANSIENT_ERRORS)
 
 
 @dataclass
@@ -209,10 +209,10 @@ class Backfill:
 
     def _read_pages(self, cql: str, values: dict[str, Any] | None = None) -> Iterator[list[Row]]:
         size = scans.limit_page(self.table, PAGE_ROWS)
-        page: Rows | None = execute_until_answered(self._database, cql, values or {}, fetch_size=size)
+        page: Rows | None = execute_until_response(self._database, cql, values or {}, fetch_size=size)
         while page is not None:
             yield page.current_rows
-            page = conditional.retry_until_answered(page.read_next, TRANSIENT_ERRORS)
+            page = conditional.retry_until_response(page.read_next, TRANSIENT_ERRORS)
 
     def _process_row(self, row: Row) -> None:
         """Write what the function returns for a row; if a row has changed meanwhile, ask the function again."""
@@ -247,7 +247,7 @@ class Backfill:
         """
         cql = f"SELECT {self._selected} FROM {self._keyspace}.{self.table} WHERE {_pairs(self._key, ' AND ')}"  # noqa: S608
         key = {name: row[name] for name in self._key}
-        return execute_until_answered(self._database, cql, key, level=conditional.SERIAL).one()
+        return execute_until_response(self._database, cql, key, level=conditional.SERIAL).one()
 
     def _put(self, writes: list[Put]) -> None:
         """Write plain rows in batches, each with the time of its source.
@@ -265,7 +265,7 @@ class Backfill:
             parts.append((Statement(cql), [*values.values(), write.written_at]))
         for start in range(0, len(parts), MAX_BATCH_ROWS):
             send = partial(self._database.session.execute_batch, parts[start : start + MAX_BATCH_ROWS])
-            conditional.retry_until_answered(send, TRANSIENT_ERRORS)
+            conditional.retry_until_response(send, TRANSIENT_ERRORS)
 
     def _create(self, write: Create) -> None:
         """Create a row unless it exists.
@@ -274,7 +274,7 @@ class Backfill:
         """
         markers = ", ".join(f"%({name})s" for name in write.values)
         cql = f"INSERT INTO {self._keyspace}.{write.table} ({', '.join(write.values)}) VALUES ({markers}) IF NOT EXISTS"  # noqa: S608
-        execute_until_answered(self._database, cql, write.values)
+        execute_until_response(self._database, cql, write.values)
 
     def _change(self, write: Change) -> bool:
         """Change a row if it has the version that was read; return whether it had.

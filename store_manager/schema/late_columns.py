@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from store_manager.schema.steps import Step
     from store_manager.schema.tables import Shape
 
-MAX_SAFE_PLACE = 32
+MAX_SAFE_POSITION = 32
 
 _FIXED = "4.1.12, 5.0.9 or later"
 _ADDITION = re.compile(
@@ -38,7 +38,7 @@ _ONE_CELL = re.compile(
 """Every type except the collections and user types that are not frozen."""
 
 
-def find_place(name: str, shape: Shape) -> int:
+def find_position(name: str, shape: Shape) -> int:
     """Return the place of a column that is not in the key, from 1: by name, with collections last.
 
     Static and regular columns count apart.
@@ -81,8 +81,8 @@ def mark(steps: Iterable[Step], tables: Mapping[str, Any], hosts: Collection[Any
             name = added["column"] if f'"{added["column"]}"' in step.cql else added["column"].lower()
             if name not in shape:
                 shape[name] = Column(added["type"], "static" if added["static"] else "plain")
-                place = find_place(name, shape)
-        marked.append(_mark_as_late(step, place, hosts) if place > MAX_SAFE_PLACE else step)
+                place = find_position(name, shape)
+        marked.append(_mark_as_late(step, place, hosts) if place > MAX_SAFE_POSITION else step)
     return marked
 
 

@@ -22,7 +22,7 @@ from store_manager.schema.backfills import Backfill, Change, Create, Put, change
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, shape_of_table
-from store_manager.services.text.normalization import identity_of, identity_of_category, identity_of_email
+from store_manager.services.text.normalization import normalize_category, normalize_code, normalize_email
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
 if TYPE_CHECKING:
@@ -47,6 +47,9 @@ __all__ = [
     "put",
     "put_words",
 ]
+
+# Migrations import these names, and a migration is never edited.
+identity_of, identity_of_category, identity_of_email = normalize_code, normalize_category, normalize_email
 
 _TABLE = r"\{keyspace\}\.(?P<table>[a-z]\w*)"
 _FORMS = {
@@ -89,11 +92,11 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
         if product := products.find(row["product_id"]):
             products.copy_details(product)
 
-    conditional.retry_until_answered(copy, TRANSIENT_ERRORS)
+    conditional.retry_until_response(copy, TRANSIENT_ERRORS)
 
 
 def _rebuild_one(indexed: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:
-    conditional.retry_until_answered(partial(indexed.rebuild, row[indexed.id_column], table), TRANSIENT_ERRORS)
+    conditional.retry_until_response(partial(indexed.rebuild, row[indexed.id_column], table), TRANSIENT_ERRORS)
 
 
 @dataclass
@@ -175,7 +178,7 @@ class Migrating:
     def record_fact(self, name: str, value: str) -> None:
         """Record a fact for the servers to read. A migration that is resumed keeps the first value."""
         if not self.checkpoints.is_done(step := f"fact {name}"):
-            conditional.retry_until_answered(partial(metadata.record, name, value), TRANSIENT_ERRORS)
+            conditional.retry_until_response(partial(metadata.record, name, value), TRANSIENT_ERRORS)
             self.checkpoints.add(step)
 
     def confirm(self, name: str, sentence: str) -> None:
@@ -205,7 +208,7 @@ class Migrating:
 
     def read(self, cql: str, **values: Any) -> list[dict[str, Any]]:
         """Return the rows of a SELECT, with `{keyspace}` and values as `%(name)s`; for a few rows, not for a table."""
-        return conditional.retry_until_answered(
+        return conditional.retry_until_response(
             lambda: list(execute(self.runner.database, cql, values)), TRANSIENT_ERRORS
         )
 

@@ -337,10 +337,10 @@ def _read(database: Database, statement: Query[RowT], **values: Any) -> list[Row
     def read() -> list[RowT]:
         return [statement.make(row) for row in database.session.execute(statement, statement.bind(**values))]
 
-    return conditional.retry_until_answered(read, TRANSIENT_ERRORS)
+    return conditional.retry_until_response(read, TRANSIENT_ERRORS)
 
 
 def _write(database: Database, statement: Query[RowT], row: RowT) -> None:
     """Insert or delete a row; sends it again for half a minute, or until the deadline."""
     write = partial(database.session.execute, statement, statement.bind(row))
-    conditional.retry_until_answered(write, TRANSIENT_ERRORS)
+    conditional.retry_until_response(write, TRANSIENT_ERRORS)

@@ -104,7 +104,7 @@ class ClockRecord:
             self.repairs_due += 1
 
 
-def find_doubt() -> timedelta:
+def find_suspected_error() -> timedelta:
     """Return how far the clock may be ahead, or behind if negative. It is zero without a doubt, and outside `run`."""
     path = os.environ.get(VARIABLE)
     if not path or not (record := ClockRecord.read(Path(path))):
@@ -115,4 +115,4 @@ def find_doubt() -> timedelta:
 
 def find_lead() -> timedelta:
     """Return how far the clock may be ahead. What would do harm by expiring gets this much more time."""
-    return max(find_doubt(), timedelta(0))
+    return max(find_suspected_error(), timedelta(0))

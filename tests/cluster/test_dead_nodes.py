@@ -234,7 +234,7 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
     monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(0))
     for name in ("MIN_MOVEMENTS", "MIN_VERSIONS_BETWEEN", "PAUSE_S"):
         monkeypatch.setattr(ledger_archive, name, 1)
-    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 11)  # the count, five reservations, five releases
+    monkeypatch.setattr(ledger_archive, "ARCHIVE_SIZE", 11)  # the count, five reservations, five releases
     until(lambda: move_by_nothing(sold.product_id) == 11)
 
 

@@ -136,7 +136,7 @@ class Sleeper:
     def give_up(self) -> None:
         with deadline(2), pytest.raises(OutcomeUnknown), outcomes.deciding():
             self.place()
-        until(lambda: self.product_id not in balances.WRITERS._queues)  # nobody in this process tries any more
+        until(lambda: self.product_id not in balances.GROUP_COMMITS._queues)  # nobody in this process tries any more
 
     def is_reserved(self) -> bool:
         return balance(self.product_id) == (5, 1)

@@ -53,7 +53,7 @@ class Shop:
     def name_columns_at_place_32(self):
         """Return names of which each sorts right after the 31st column of `products`."""
         [table] = declared_tables((Product,))
-        [before] = [name for name in table.shape if late_columns.find_place(name, table.shape) == 31]
+        [before] = [name for name in table.shape if late_columns.find_position(name, table.shape) == 31]
         return [f"{before}_{99 - number}" for number in range(MAX_COLUMNS)]
 
     def load(self):

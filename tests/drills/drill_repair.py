@@ -21,7 +21,7 @@ from store_manager import clocks
 from store_manager.dao import repairs as records
 from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.maintenance.cluster import management, replication
-from store_manager.maintenance.cluster.errors import UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.maintenance.cluster.management import Endpoint
 from store_manager.services.system.repair_alarms import FULL, PAXOS, find_overdue
 from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for, store_keyspace
@@ -192,7 +192,7 @@ def test_a_node_that_dies_during_its_upkeep_does_not_hide_why_that_ended(cluster
     def fail_beside_a_dead_node() -> None:
         with management.connect([Endpoint.parse(host) for host in cluster.management_hosts]):
             cluster.kill(LOSER)
-            raise UpkeepFailed("planted")
+            raise MaintenanceFailed("planted")
 
-    with pytest.raises(UpkeepFailed):
+    with pytest.raises(MaintenanceFailed):
         fail_beside_a_dead_node()

@@ -16,7 +16,7 @@ import pytest
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
 from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.group_commit import StockWriters
+from store_manager.services.stock.group_commit import GroupCommits
 from store_manager.utils import parallel
 from tests.support.database.keyspaces import forget_buckets
 
@@ -88,13 +88,13 @@ def running(database: Database, dies_before: int) -> Iterator[Process]:
     with ExitStack() as stack:
         planted = stack.enter_context(pytest.MonkeyPatch.context())
         threads = stack.enter_context(ThreadPoolExecutor(THREADS))
-        writers = StockWriters()
+        writers = GroupCommits()
         stack.enter_context(writers._drains._pool)
         stack.enter_context(writers._pool)
         planted.setattr(database.raw, "execute_async", process.send)
         planted.setattr(parallel, "_pool", lambda *_: threads)
         for module in (reservations, balances):
-            planted.setattr(module, "WRITERS", writers)
+            planted.setattr(module, "GROUP_COMMITS", writers)
         with deadline(PATIENCE_S):
             yield process
     forget_buckets()

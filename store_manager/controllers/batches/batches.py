@@ -110,7 +110,7 @@ def _describe_problem(problem: Problem) -> dict[str, Any]:
 class ProblemField(ObjectField):
     """The problem that the single call would answer."""
 
-    answered_as: ClassVar[Convert | None] = _describe_problem
+    to_response: ClassVar[Convert | None] = _describe_problem
 
 
 class ExpectedField(ObjectField):

@@ -32,7 +32,7 @@ class OptionsField(ObjectField):
         """Return the options without spaces around their names and values."""
         if isinstance(given, dict) and 1 <= len(given) <= MAX_OPTIONS:
             options = {self._TEXT.read(name): self._TEXT.read(value) for name, value in given.items()}
-            if len(set(map(normalization.identity_of, options))) == len(given):
+            if len(set(map(normalization.normalize_code, options))) == len(given):
                 return options
         return super().convert(given)
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
 from store_manager.controllers.mail import bodies
-from store_manager.controllers.money.receipts import answer_page
+from store_manager.controllers.money.receipts import respond_with_page
 from store_manager.controllers.orders import invoice_documents
 from store_manager.controllers.purchasing import printed_orders
 from store_manager.errors import FieldError, RequestInvalid, UserNotFound
@@ -36,7 +36,7 @@ def compose_receipt(
     order = lifecycle.get(order_id)
     receipt = receipts.build(order, entry)
     language = lang or receipt.shop.language
-    page = answer_page(receipt, {"lang": language, "paper": "a4"}).get_data(as_text=True)
+    page = respond_with_page(receipt, {"lang": language, "paper": "a4"}).get_data(as_text=True)
     recipient = _address_customer(order.head.user_id, to)
     return _describe(page, language, receipt.shop.name) | recipient | {"kind": RECEIPT, "document_id": order_id}
 
@@ -94,7 +94,7 @@ def _find_customer(user_id: UUID | None) -> User | None:
 
 
 def _is_same(address: str, other: str | None) -> bool:
-    return other is not None and normalization.identity_of_email(address) == normalization.identity_of_email(other)
+    return other is not None and normalization.normalize_email(address) == normalization.normalize_email(other)
 
 
 def _choose_address(given: str | None, known: str | None, why_needed: str) -> str:

@@ -17,7 +17,7 @@ from store_manager.controllers.money.receipts import (
     POLICY,
     PRINT_OPTIONS,
     TEXTS,
-    answer_page,
+    respond_with_page,
 )
 from store_manager.controllers.money.till_inputs import read_location
 from store_manager.errors import (
@@ -293,7 +293,7 @@ class PaymentReceipt(StoreResource):
     )
     def get(self, user_id: UUID, payment_id: UUID, query: dict[str, Any]) -> Response:
         """Show the receipt of a payment towards a debt as a page to print."""
-        return answer_page(receipts.build_for_account_payment(user_id, payment_id, store().currency), query)
+        return respond_with_page(receipts.build_for_account_payment(user_id, payment_id, store().currency), query)
 
 
 @ns.route("/<user_id>/account/write-offs")

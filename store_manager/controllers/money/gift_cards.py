@@ -8,7 +8,7 @@ from uuid import UUID, uuid4
 
 from flask_restx import Namespace
 
-from store_manager.controllers.money.receipts import COPY_OPTIONS, PAYOUT_RECEIPT, answer_page
+from store_manager.controllers.money.receipts import COPY_OPTIONS, PAYOUT_RECEIPT, respond_with_page
 from store_manager.controllers.money.till_inputs import read_location
 from store_manager.errors import (
     Contended,
@@ -385,4 +385,4 @@ class PrintedPayoutReceipt(StoreResource):
     )
     def get(self, card_id: UUID, payout_id: UUID, query: dict[str, Any]) -> Response:
         """Show the receipt of a payout as a page to print."""
-        return answer_page(receipts.build_for_payout(card_id, payout_id, store().currency), query)
+        return respond_with_page(receipts.build_for_payout(card_id, payout_id, store().currency), query)

@@ -198,10 +198,10 @@ class PrintedReceipt(StoreResource):
         receipt = receipts.build(lifecycle.get(order_id), query["entry"])
         if query["gift"] and receipt.kind != SALE:
             raise field_error("gift", "is only for the receipt of a sale")
-        return answer_page(receipt, query)
+        return respond_with_page(receipt, query)
 
 
-def answer_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
+def respond_with_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     """Return a receipt as a page. `query` has at least the `PRINT_OPTIONS`."""
     language = query["lang"] or receipt.shop.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}

@@ -8,7 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.reports.sales_reports import DAY_SALES, DAYS_QUERY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import (
+    DAY_SALES,
+    DAYS_QUERY,
+    days_of,
+    report_of,
+    respond_with_report,
+)
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, CostField, StaffField, WholeField
@@ -76,7 +82,7 @@ class SalesByHourReport(StoreResource):
         The same hours of several days are added up. `until` makes a past day comparable with today.
         """
         days = days_of(query)
-        return answer_report(SALES_BY_HOUR, days, breakdowns.sum_by_hour(days, store().currency, query["until"]))
+        return respond_with_report(SALES_BY_HOUR, days, breakdowns.sum_by_hour(days, store().currency, query["until"]))
 
 
 @ns.route("/sales-by-clerk")
@@ -101,4 +107,4 @@ class SalesByClerkReport(StoreResource):
         sales name nobody.
         """
         days = days_of(query)
-        return answer_report(SALES_BY_CLERK, days, breakdowns.sum_by_clerk(days, store().currency))
+        return respond_with_report(SALES_BY_CLERK, days, breakdowns.sum_by_clerk(days, store().currency))

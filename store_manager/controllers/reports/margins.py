@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import Namespace
 
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.sales_reports import DAYS_QUERY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, days_of, report_of, respond_with_report
 from store_manager.errors import ReportNotReady
 from store_manager.http.contexts import store
 from store_manager.http.fields import SEES_COST, CostField, DayField, MoneyField, PercentField, TextField
@@ -106,7 +106,7 @@ class MarginReport(StoreResource):
         A return to a supplier counts on the day of the order's latest arrival before it.
         """
         days = days_of(query)
-        return answer_report(MARGINS, days, margins.sum_margins(days, query["by"], store().currency))
+        return respond_with_report(MARGINS, days, margins.sum_margins(days, query["by"], store().currency))
 
 
 @ns.route("/orders/reports/last-year")

@@ -7,7 +7,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from flask_restx import Namespace
 
 from store_manager.controllers.money.money_fields import TAX_SUM
-from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import (
+    DAYS_QUERY,
+    SALES_BY_DAY,
+    days_of,
+    report_of,
+    respond_with_report,
+)
 from store_manager.errors import ReportNotReady
 from store_manager.http import csv
 from store_manager.http.access import require_operation
@@ -130,7 +136,7 @@ class PeriodReport(StoreResource):
         days = days_of(query)
         books = period_books.read(days)
         if not csv.is_wanted():
-            return answer_report(PERIOD, days, books)
+            return respond_with_report(PERIOD, days, books)
         rows = [(section, name, books.amounts[name]) for section, names in _SECTIONS.items() for name in names]
         rows += [("taxes", f"{one.code} {write_rate(one.percent)}%", one.total) for one in books.taxes]
-        return answer_report(_TABLE, days, [_Line(*row) for row in rows])
+        return respond_with_report(_TABLE, days, [_Line(*row) for row in rows])

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.reports.sales_reports import DAYS_QUERY, answer_report, days_of, report_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, days_of, report_of, respond_with_report
 from store_manager.errors import ReportNotReady
 from store_manager.http.fields import IdField, WholeField
 from store_manager.http.operations import READS_REPORT, Answer, Contract, StoreResource, operation
@@ -55,4 +55,4 @@ class PromotionReport(StoreResource):
         A line with two promotions counts for both. A weighed line counts as one unit.
         """
         days = days_of(query)
-        return answer_report(REPORT, days, promotions.sum_promotions(days))
+        return respond_with_report(REPORT, days, promotions.sum_promotions(days))

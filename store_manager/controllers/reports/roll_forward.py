@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, days_of, respond_with_report
 from store_manager.controllers.reports.stock_reports import HOW_FAR, ONE_PRODUCT, STOCK
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error
@@ -182,7 +182,7 @@ class RollForwardReport(StoreResource):
         time runs out, `complete` is false, and `next` leads to the rest.
         """
         days = days_of(query)
-        return answer_report(
+        return respond_with_report(
             ROLL_FORWARD, days, *roll_forward.sum_stocks(days, query["product_id"], **_options_of(query))
         )
 
@@ -205,7 +205,7 @@ class RollForwardStocks(StoreResource):
         """Show the roll-forward of each stock."""
         days, product_id = days_of(query), query["product_id"]
         page = roll_forward.find_stocks(days, product_id, query["figure"], limit=query["limit"], **_options_of(query))
-        return answer_report(STOCKS, days, page.items, page.next)
+        return respond_with_report(STOCKS, days, page.items, page.next)
 
 
 @ns.route("/movements")
@@ -231,4 +231,4 @@ class RollForwardMovements(StoreResource):
             raise field_error("at_location", "must name one location that the report covers")
         place = StockPlace(query["product_id"], location)
         page = roll_forward.find_entries(days, place, query["figure"], limit=query["limit"], **_options_of(query))
-        return answer_report(MOVEMENTS, days, page.items, page.next)
+        return respond_with_report(MOVEMENTS, days, page.items, page.next)

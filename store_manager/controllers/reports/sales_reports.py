@@ -241,7 +241,9 @@ def includes_stock(query: dict[str, Any]) -> bool:
     return bool(query["include"])
 
 
-def answer_report(representation: Representation, days: DayRange, entries: Any, cursor: str | None = None) -> Response:
+def respond_with_report(
+    representation: Representation, days: DayRange, entries: Any, cursor: str | None = None
+) -> Response:
     """Return the response with the entries of a report."""
     return answer(representation, Report(days.start, days.end, store().currency, entries, cursor))
 
@@ -267,7 +269,7 @@ class SalesByDayReport(StoreResource):
         Confirmed, paid and fulfilled orders count. Days without any are left out.
         """
         days = days_of(query)
-        return answer_report(SALES_BY_DAY, days, sales.sum_by_day(days))
+        return respond_with_report(SALES_BY_DAY, days, sales.sum_by_day(days))
 
 
 @ns.route("/locations")
@@ -292,7 +294,7 @@ class LocationsReport(StoreResource):
         limited to locations gets only those.
         """
         days = days_at(ALL, query | {"end": query["end"] or comparisons.find_latest_day(store().timezone)})
-        return answer_report(COMPARISON, days, comparisons.compare(days, store().timezone, store().currency))
+        return respond_with_report(COMPARISON, days, comparisons.compare(days, store().timezone, store().currency))
 
 
 @ns.route("/best-sellers")
@@ -316,7 +318,7 @@ class BestSellersReport(StoreResource):
         Confirmed, paid and fulfilled orders count.
         """
         days = days_of(query)
-        return answer_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
+        return respond_with_report(BEST_SELLERS, days, sales.find_best_sellers(days, limit=query["limit"]))
 
 
 @ns.route("/highest-spenders")
@@ -340,7 +342,7 @@ class HighestSpendersReport(StoreResource):
         Confirmed, paid and fulfilled orders count.
         """
         days = days_of(query)
-        return answer_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
+        return respond_with_report(HIGHEST_SPENDERS, days, sales.find_highest_spenders(days, limit=query["limit"]))
 
 
 @ns.route("/takings")
@@ -365,7 +367,7 @@ class TakingsReport(StoreResource):
         """
         days = days_of({**query, "start": None, "end": query["day"]})
         days = replace(days, start=days.end)
-        return answer_report(TAKINGS, days, accounting.summarise(days).methods)
+        return respond_with_report(TAKINGS, days, accounting.summarise(days).methods)
 
 
 @ns.route("/taxes")
@@ -389,7 +391,7 @@ class TaxReport(StoreResource):
         A sale counts on the day on which it was fully paid, and a refund on its own day.
         """
         days = days_of(query)
-        return answer_report(TAXES, days, accounting.summarise(days))
+        return respond_with_report(TAXES, days, accounting.summarise(days))
 
 
 @ns.route("/journal")
@@ -420,4 +422,4 @@ class JournalReport(StoreResource):
         else:
             page = Page(accounting.journal_per_day(days, late_after), None)
         lines = accounting.add_stock(page.items, days, late_after) if with_stock and not page.next else page.items
-        return answer_report(JOURNAL, days, lines, page.next)
+        return respond_with_report(JOURNAL, days, lines, page.next)

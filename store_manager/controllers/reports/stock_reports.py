@@ -11,7 +11,7 @@ from flask_restx import Namespace
 
 from store_manager import clocks
 from store_manager.controllers.orders.order_responses import OPTIONAL
-from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, answer_report, days_of
+from store_manager.controllers.reports.sales_reports import DAYS_QUERY, SALES_BY_DAY, days_of, respond_with_report
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import ReportNotReady, field_error
 from store_manager.http.contexts import store
@@ -288,7 +288,7 @@ class WriteOffReport(StoreResource):
         """
         days = days_of(query)
         page = write_offs.find_page(_scope_of(query), days, limit=query["limit"], cursor=query["cursor"])
-        return answer_report(WRITE_OFFS, days, page.items, page.next)
+        return respond_with_report(WRITE_OFFS, days, page.items, page.next)
 
 
 @ns.route("/unsold")
@@ -315,4 +315,4 @@ class UnsoldReport(StoreResource):
         recent = days_of(query | {"start": None, "end": None})
         days = replace(recent, start=recent.end - timedelta(days=query["days"]))
         page = unsold.find_page(days, limit=query["limit"], cursor=query["cursor"])
-        return answer_report(UNSOLD, days, page.items, page.next)
+        return respond_with_report(UNSOLD, days, page.items, page.next)

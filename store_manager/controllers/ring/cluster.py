@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.database.failures import NO_ANSWER, TOO_FEW_ALIVE, TOO_FEW_ANSWERED
+from store_manager.database.failures import NO_RESPONSE, TOO_FEW_ALIVE, TOO_FEW_RESPONDED
 from store_manager.errors import ProductNotFound
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
@@ -56,14 +56,14 @@ class TokenField(ColumnField):
     __schema_type__ = "string"
     __schema_format__ = "int64"
     __schema_example__ = "-3074457345618258603"
-    answered_as: ClassVar[Convert | None] = str
+    to_response: ClassVar[Convert | None] = str
 
 
 class ShareField(ColumnField):
     """A share, from 0 to 1."""
 
     __schema_type__ = "number"
-    answered_as: ClassVar[Convert | None] = partial(round, ndigits=6)
+    to_response: ClassVar[Convert | None] = partial(round, ndigits=6)
 
 
 def _address(description: str, **options: Any) -> TextField:
@@ -195,7 +195,7 @@ FAILURE = Representation(
             description="TOO_FEW_ALIVE: the coordinator did not even ask; TOO_FEW_ANSWERED: not all of them responded "
             "in time; NO_ANSWER: no coordinator responded",
             required=True,
-            limits={"enum": [TOO_FEW_ALIVE, TOO_FEW_ANSWERED, NO_ANSWER]},
+            limits={"enum": [TOO_FEW_ALIVE, TOO_FEW_RESPONDED, NO_RESPONSE]},
         ),
         "required": WholeField(
             description="How many replicas had to respond; null if not known", required=True, nullable=True, example=3

@@ -346,7 +346,7 @@ class Adjustments(StoreResource):
         with _product_of_the_path():
             movement = balances.adjust(product_id, body, version, key, location)
         if movement.reason == "RECEIVED":
-            cost_adjustments.follow_already_sold(product_id, location)
+            cost_adjustments.propagate_to_sold_ahead(product_id, location)
         return answer(MOVEMENT, movement, status=201)
 
 

@@ -158,7 +158,7 @@ class LastRestore(StoreResource):
         A till sends the header `Till-Records: true` with each write, and keeps the `till_records` of the response.
         When this time changes, it uploads them.
         """
-        return answer(RESTORE, _Restore(restores.find_time(), bool(clock_records.find_doubt())))
+        return answer(RESTORE, _Restore(restores.find_time(), bool(clock_records.find_suspected_error())))
 
 
 @ns.route("/erasure-checks")

@@ -15,7 +15,7 @@ from store_manager.database.connections import open_database
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.cluster import replication
-from store_manager.maintenance.cluster.errors import UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.schema.agreements import require_agreement
 from store_manager.schema.comparisons import create_keyspace
 from store_manager.schema.errors import NodeAway, SchemaDisagreement
@@ -44,18 +44,20 @@ def set_up(settings: Settings, superuser_password: str, on_wait: Callable[[str],
         try:
             with closing(open_database(replace(superuser, cassandra_password=SUPERUSER))) as database:
                 _create_all(database, settings, superuser_password)
-        except (DatabaseUnavailable, UpkeepFailed, NodeAway, SchemaDisagreement) as error:
+        except (DatabaseUnavailable, MaintenanceFailed, NodeAway, SchemaDisagreement) as error:
             on_wait(error.message)
         except DRIVER_ERRORS as error:
             on_wait(f"A statement failed: {type(error).__name__}")  # its text may quote a password
         time.sleep(RETRY_S)
-    raise UpkeepFailed("The nodes were not ready within an hour: start all three machines, then run this again")
+    raise MaintenanceFailed("The nodes were not ready within an hour: start all three machines, then run this again")
 
 
 def _create_all(database: Database, settings: Settings, superuser_password: str) -> None:
     answering = {node.address for node in database.health().nodes if node.schema_version}
     if missing := sorted(set(settings.cassandra_hosts) - answering):
-        raise UpkeepFailed(f"The first start needs every machine, and there is no response from {', '.join(missing)}")
+        raise MaintenanceFailed(
+            f"The first start needs every machine, and there is no response from {', '.join(missing)}"
+        )
     execute, user, keyspace = database.raw.execute, settings.cassandra_username, settings.cassandra_keyspace
     execute(create_keyspace(settings).cql)
     require_agreement(database)

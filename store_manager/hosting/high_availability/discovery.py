@@ -24,7 +24,7 @@ from store_manager.hosting.network import mdns, shop_certificates
 from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
-    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.high_availability.heartbeat import Heartbeat
     from store_manager.settings import Settings
 
 SERVICE = "_store-machine._tcp.local."
@@ -35,15 +35,15 @@ _TYPE_PTR = 12
 _SIGNATURE = ec.ECDSA(hashes.SHA256())
 
 
-class Beacon(mdns.Responders):
+class Discovery(mdns.Responders):
     """Announces this machine. With a keeper, it also tells that keeper of the other beacons."""
 
     every_s = 1.0
 
-    def __init__(self, settings: Settings, keeper: Keeper | None) -> None:
+    def __init__(self, settings: Settings, heartbeat: Heartbeat | None) -> None:
         super().__init__(settings, "the shop's machines may not find each other")
-        self._keeper, self._asked_s = keeper, -LOOK_EVERY_S
-        self._id = keeper.membership.machine_id if keeper else secrets.token_hex(8)
+        self._heartbeat, self._asked_s = heartbeat, -LOOK_EVERY_S
+        self._id = heartbeat.membership.machine_id if heartbeat else secrets.token_hex(8)
         self._root, self._restored_at = (
             shop_certificates.read_root(settings),
             alarms.read_note(member_state.RESTORED) or "",
@@ -65,9 +65,9 @@ class Beacon(mdns.Responders):
 
     def look_around(self) -> None:
         """Ask for the other beacons when that is due, and pass on what they have answered."""
-        if self._keeper is None:
+        if self._heartbeat is None:
             return
-        pause_s = SEARCH_EVERY_S if self._keeper.misses_machine() else LOOK_EVERY_S
+        pause_s = SEARCH_EVERY_S if self._heartbeat.misses_machine() else LOOK_EVERY_S
         if is_due := time.monotonic() - self._asked_s >= pause_s:
             self._asked_s = time.monotonic()
         for responder in self.responders.values():
@@ -78,11 +78,11 @@ class Beacon(mdns.Responders):
                     with suppress(zeroconf.Error, ValueError, InvalidSignature):
                         service = zeroconf.ServiceInfo(SERVICE, record.alias)
                         service.load_from_cache(responder)
-                        self._pass_on(self._keeper, service)
+                        self._pass_on(self._heartbeat, service)
 
-    def _pass_on(self, keeper: Keeper, service: zeroconf.ServiceInfo) -> None:
+    def _pass_on(self, heartbeat: Heartbeat, service: zeroconf.ServiceInfo) -> None:
         told = service.decoded_properties
-        keeper.add_hint(service.get_name(), str(IPv4Address(told.get("address"))))
+        heartbeat.add_hint(service.get_name(), str(IPv4Address(told.get("address"))))
         if (restored_at := told.get("restored") or "") > self._restored_at:
             proof = base64.b64decode(told.get("proof") or "")
             self._root.key.public_key().verify(proof, _statement_of(restored_at), _SIGNATURE)

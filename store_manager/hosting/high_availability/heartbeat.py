@@ -46,7 +46,7 @@ def _now_s() -> float:
     return read_clocks()[1]  # unlike `time.monotonic`, it goes on while the machine sleeps
 
 
-class Keeper:
+class Heartbeat:
     """Knows this machine's membership and what was last heard. Any thread may ask for its `view`."""
 
     def __init__(self, settings: Settings, membership: Membership, watch: Watch | None) -> None:

@@ -30,11 +30,11 @@ if TYPE_CHECKING:
 MAX_SKEW_S = 2.0
 
 
-class Guest:
+class JoiningMachine:
     """A machine with a valid code. Only `join` changes anything. Each step raises StoreError with the reason."""
 
     def __init__(self, code: join_codes.Code, address: str) -> None:
-        self._code, self._context = code, peer_api.make_guest_context(_greet(code))
+        self._code, self._context = code, peer_api.make_joining_context(_greet(code))
         self._machine_id, name = member_state.introduce()
         self._address = address
         self._request = {"secret": code.secret.hex(), "build": describe_build(), "address": address}
@@ -94,7 +94,7 @@ def _parse_identity(certificate_pem: str, key_pem: str) -> Identity:
 def _greet(code: join_codes.Code) -> str:
     """Return the nodes' authority. The clock is checked here, because with a very wrong one no certificate is valid."""
     sent_at_s, sent_s = clocks.system_time().timestamp(), time.monotonic()
-    greeting = peer_api.call(code.address, peer_api.make_guest_context(None), {"call": "greet"})
+    greeting = peer_api.call(code.address, peer_api.make_joining_context(None), {"call": "greet"})
     if join_codes.fingerprint_of(authority := str(greeting.get("authority"))) != code.fingerprint:
         raise DeploymentInvalid(f"The machine at {code.address} did not make this code. Get a new one from the shop.")
     if not -MAX_SKEW_S <= (skew_s := greeting["time_s"] - sent_at_s) <= MAX_SKEW_S + time.monotonic() - sent_s:

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from store_manager.hosting.high_availability.cluster_view import View
-    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.high_availability.heartbeat import Heartbeat
     from store_manager.hosting.high_availability.peer_api import Message
     from store_manager.hosting.high_availability.rosters import Member
 
@@ -38,11 +38,11 @@ PORTS = (*NODE_PORTS, peer_api.PORT, CQL_PORT)
 ALLOW_PORTS = f"Let the firewalls allow TCP {NODE_PORTS[0]} to {peer_api.PORT} and {CQL_PORT}, and UDP 5353."
 
 
-class Admissions:
+class JoinServer:
     """Answers the calls of the channel. `data` is the folder of this machine's node."""
 
-    def __init__(self, keeper: Keeper, data: Path) -> None:
-        self._keeper, self._data, self._lock = keeper, data, threading.Lock()
+    def __init__(self, heartbeat: Heartbeat, data: Path) -> None:
+        self._heartbeat, self._data, self._lock = heartbeat, data, threading.Lock()
         self._authority = member_state.read_authority()
         self._invitations: dict[bytes, tuple[float, Member | None]] = {}
         """By the digest of its secret: when an invitation ends, and whom the invited machine replaces."""
@@ -51,7 +51,7 @@ class Admissions:
         """Return the response to a request. Raises DeploymentInvalid."""
         match request["call"]:
             case "exchange" if is_member:
-                return asdict(self._keeper.exchange(Status.parse(request["status"])))
+                return asdict(self._heartbeat.exchange(Status.parse(request["status"])))
             case "invite" if is_member:
                 return self._invite(request)
             case "greet":
@@ -66,12 +66,12 @@ class Admissions:
         raise DeploymentInvalid("Only the shop's machines may ask that.")
 
     def _invite(self, request: Message) -> Message:
-        view = self._keeper.view()
+        view = self._heartbeat.view()
         replaced = next((one for one in view.roster.members if one.number == request["replace"]), None)
         if request["replace"] and replaced is None:
             raise DeploymentInvalid(f"The shop has no machine {request['replace']}.")
         if (host := _require_room(view, replaced)) != view.me:
-            return dict(self._keeper.ask(view.statuses[host.number].address, request))
+            return dict(self._heartbeat.ask(view.statuses[host.number].address, request))
         secret = secrets.token_bytes(join_codes.SECRET_BYTES)
         self._invitations[hashlib.sha256(secret).digest()] = time.monotonic() + 60 * VALID_MINUTES, replaced
         return {
@@ -97,7 +97,7 @@ class Admissions:
         return present
 
     def _describe(self, request: Message) -> Message:
-        replaced, settings = self._require_invitation(request, self._keeper.view()), self._keeper.settings
+        replaced, settings = self._require_invitation(request, self._heartbeat.view()), self._heartbeat.settings
         return {
             "size_bytes": sum(map(_size_of, self._data.glob("data/*/*/*.db"))),
             "replaced": replaced and replaced.machine_id,
@@ -106,7 +106,7 @@ class Admissions:
 
     def _check(self, request: Message) -> Message:
         """Try the ports at which the invited machine listens meanwhile, and return those that it has to try."""
-        view, address = self._keeper.view(), str(IPv4Address(request["address"]))
+        view, address = self._heartbeat.view(), str(IPv4Address(request["address"]))
         replaced, endpoints = self._require_invitation(request, view), []
         for port in PORTS:
             if not peer_api.accepts(address, port):
@@ -118,24 +118,24 @@ class Admissions:
         return {"endpoints": endpoints}
 
     def _admit(self, request: Message) -> Message:
-        keeper, view = self._keeper, self._keeper.view()
+        heartbeat, view = self._heartbeat, self._heartbeat.view()
         replaced, address = self._require_invitation(request, view), str(IPv4Address(request["address"]))
         number = replaced.number if replaced else len(view.roster.members) + 1
         step = SURVIVORS if view.roster.is_shared else WAITING
         roster = view.roster.with_new_node(step, number, str(request["machine_id"]), str(request["name"])[:64])
-        root = shop_certificates.read_root(keeper.settings)
+        root = shop_certificates.read_root(heartbeat.settings)
         admission = {
             "roster": asdict(roster),
             "addresses": {one.machine_id: one.address for one in view.statuses.values()},
-            "settings": shared_settings.read(keeper.settings),
+            "settings": shared_settings.read(heartbeat.settings),
             "root": (root.certificate_pem, root.key_pem),
             "authority": (self._authority.certificate_pem, self._authority.key_pem),
             "restored_at": alarms.read_note(member_state.RESTORED),
         }
-        if not keeper.advance(view.roster, roster):
+        if not heartbeat.advance(view.roster, roster):
             raise DeploymentInvalid("The shop's machines have just changed. Try again.")
         del self._invitations[_digest_of(request)]
-        keeper.add_hint(request["machine_id"], address)
+        heartbeat.add_hint(request["machine_id"], address)
         return admission
 
 

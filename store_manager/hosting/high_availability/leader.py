@@ -14,8 +14,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from store_manager.hosting.high_availability import heartbeat, leader_tasks
+from store_manager.hosting.high_availability import leader_tasks
 from store_manager.hosting.high_availability.cluster_view import MAX_SKEW_S
+from store_manager.hosting.high_availability.heartbeat import ALONE_S, SILENCE_S, Heartbeat
 from store_manager.hosting.high_availability.rosters import (
     COUNT,
     FACTOR_2,
@@ -44,7 +45,7 @@ POLL_S = 0.5
 DRAIN_S = 10.0
 """After a change of the factor, the statements that were planned with the former one end within this time."""
 
-FENCE_S = heartbeat.ALONE_S + 10
+FENCE_S = ALONE_S + 10
 """A replaced machine has stopped its node this long after it can last have heard that it is a member."""
 
 LONG_ABSENCE_S = 600.0
@@ -61,34 +62,34 @@ class _Disturbed(Exception):
 class Leader:
     """`lead` does what the present step asks for. It returns at once if there is nothing to do."""
 
-    def __init__(self, keeper: heartbeat.Keeper) -> None:
-        self._keeper, self._roster = keeper, keeper.membership.roster
+    def __init__(self, heartbeat: Heartbeat) -> None:
+        self._heartbeat, self._roster = heartbeat, heartbeat.membership.roster
         self._failures, self._retry_s, self._maintain_s, self._pair_s, self._calm_s = 0, 0.0, 0.0, 0.0, 0.0
         self._maintained: object = None
         self._absent_s: dict[str, float] = {}
 
     def lead(self) -> None:
         """Take the next step. After a fault, it pauses longer each time, because each attempt disturbs the shop."""
-        view = self._keeper.view()
+        view = self._heartbeat.view()
         self._roster, self._calm_s = view.roster, time.monotonic()
         if not view.leads:
             self._absent_s.clear()
-            alarms.end(self._keeper.settings, "COPYING_FAILED")
+            alarms.end(self._heartbeat.settings, "COPYING_FAILED")
             return
         try:
             self._take_step(view)
         except _Disturbed as error:
             if not view.roster.is_shared and view.roster.step != WAITING:
-                self._keeper.go_back()
+                self._heartbeat.go_back()
             if time.monotonic() < self._retry_s:
                 return
             self._retry_s = time.monotonic() + FIRST_PAUSE_S * 2 ** min(self._failures, MAX_DOUBLINGS)
             self._failures += 1
             click.echo(f"The copying between the machines was interrupted, and is tried again: {error}", err=True)
             if self._failures >= MAX_FAILURES:
-                alarms.begin(self._keeper.settings, "COPYING_FAILED", str(error))
+                alarms.begin(self._heartbeat.settings, "COPYING_FAILED", str(error))
         finally:
-            self._keeper.repaired = 0
+            self._heartbeat.repaired = 0
 
     def _take_step(self, view: View) -> None:
         step = view.roster.step
@@ -120,7 +121,7 @@ class Leader:
             self._advance(view.roster.at(JOINING))
 
     def _await_nodes(self, view: View) -> None:
-        self._wait(lambda now: now.is_complete and len(self._keeper.ring) == COUNT - 1, "join")
+        self._wait(lambda now: now.is_complete and len(self._heartbeat.ring) == COUNT - 1, "join")
         self._advance(view.roster.at(FACTOR_2))
 
     def _copy_twice(self, view: View) -> None:
@@ -190,23 +191,23 @@ class Leader:
         return False
 
     def _advance(self, roster: Roster) -> bool:
-        return self._keeper.advance(self._roster, roster)
+        return self._heartbeat.advance(self._roster, roster)
 
     def _succeed(self) -> None:
         self._failures = 0
-        alarms.end(self._keeper.settings, "COPYING_FAILED")
+        alarms.end(self._heartbeat.settings, "COPYING_FAILED")
 
     def _read_ring(self) -> Ring:
-        if (node := self._keeper.node) and (ring := node.read_ring(self._keeper.settings.cassandra_keyspace)):
+        if (node := self._heartbeat.node) and (ring := node.read_ring(self._heartbeat.settings.cassandra_keyspace)):
             return ring
         raise _Disturbed("This machine's node does not answer.")
 
     def _replicate(self, factor: int) -> None:
-        if (node := self._keeper.node) and self._keeper.view().own.factor != factor:
+        if (node := self._heartbeat.node) and self._heartbeat.view().own.factor != factor:
             if self._read_ring().factor == factor:
                 return
             with closing(node.copy()) as own:  # a change takes long, and must not delay the keeper's questions
-                keyspace = self._keeper.settings.cassandra_keyspace
+                keyspace = self._heartbeat.settings.cassandra_keyspace
                 refusal = own.change_schema(write_replication(keyspace, {DATA_CENTER: factor}))
             if self._read_ring().factor != factor:
                 raise _Disturbed(f"This machine's node did not take replication factor {factor}. {refusal}".strip())
@@ -228,14 +229,14 @@ class Leader:
 
     def _require_calm(self) -> View:
         """Return the view, unless the step has to be given up. At factor 3, a repair fails by itself without a node."""
-        view, step = self._keeper.view(), self._roster.step
-        if self._keeper.stopping.is_set() or view.roster != self._roster:
+        view, step = self._heartbeat.view(), self._roster.step
+        if self._heartbeat.stopping.is_set() or view.roster != self._roster:
             raise _Disturbed("The shop's machines have changed.")
         needed = view.roster.members if step in (JOINING, FACTOR_2) else (view.me,)
         missing = [one for one in needed if not (view.has_node(one) or (step == JOINING and view.is_joining(one)))]
         if not missing:
             self._calm_s = time.monotonic()
-        elif not view.own.can_sell or time.monotonic() - self._calm_s > heartbeat.SILENCE_S:  # else it may only be slow
+        elif not view.own.can_sell or time.monotonic() - self._calm_s > SILENCE_S:  # else it may only be slow
             raise _Disturbed(f"The node of {missing[0]} does not answer.")
         return view
 
@@ -256,7 +257,7 @@ class Leader:
                 if isinstance(message := reader.recv(), str):
                     failure = message
                 else:
-                    self._keeper.repaired = message
+                    self._heartbeat.repaired = message
             return not is_alive
 
         try:

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 def run(task: Callable[..., None], settings: Settings, leader: Connection, *arguments: Any) -> None:
     """Run a task. The leader gets its progress as numbers, and the reason of a failure as a text."""
     os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
-    server.follow_parent(settings)
+    server.exit_with_parent(settings)
     logs.configure("CRITICAL", settings.log_format)
     try:
         task(saving.with_long_timeouts(settings), leader.send, *arguments)

@@ -21,7 +21,7 @@ from store_manager.services.system.machine_states import Machine, Machines
 
 if TYPE_CHECKING:
     from store_manager.hosting.high_availability.cluster_view import View
-    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.high_availability.heartbeat import Heartbeat
     from store_manager.hosting.high_availability.rosters import Member
 
 ALARMS = ("MACHINE_DOWN", "MACHINES_DIFFER", "COPYING_FAILED")
@@ -39,14 +39,14 @@ PERCENTS = {JOINING: (0, 10), FACTOR_2: (10, 55), SURVIVORS: (0, 35), STREAMING:
 class Reporter:
     """Each machine shows the alarms of all. Only one raises an alarm about the others, so the owner gets one mail."""
 
-    def __init__(self, keeper: Keeper) -> None:
-        self._keeper, self._said = keeper, ""
+    def __init__(self, heartbeat: Heartbeat) -> None:
+        self._heartbeat, self._said = heartbeat, ""
         self._since_s: dict[str, float] = {}
         self._published: Machines | None = None
 
     def report(self) -> None:
         """Bring the alarms and the file up to date, and log what has changed."""
-        view = self._keeper.view()
+        view = self._heartbeat.view()
         self._raise_alarms(view)
         if (state := self._summarize(view)) != self._published:
             machine_states.save(state)
@@ -79,12 +79,12 @@ class Reporter:
 
     def _set(self, code: str, detail: str) -> None:
         if detail:
-            alarms.begin(self._keeper.settings, code, detail)
+            alarms.begin(self._heartbeat.settings, code, detail)
         else:
-            alarms.end(self._keeper.settings, code)
+            alarms.end(self._heartbeat.settings, code)
 
     def _summarize(self, view: View) -> Machines:
-        addresses = self._keeper.membership.addresses | {view.me.machine_id: view.own.address}
+        addresses = self._heartbeat.membership.addresses | {view.me.machine_id: view.own.address}
         members = [
             Machine(one.number, one.name, addresses.get(one.machine_id, ""), view.works(one))
             for one in view.roster.members

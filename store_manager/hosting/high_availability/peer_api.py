@@ -47,7 +47,7 @@ def make_context(protocol: ssl._SSLMethod = ssl.PROTOCOL_TLS_CLIENT) -> ssl.SSLC
     return context
 
 
-def make_guest_context(authority_pem: str | None) -> ssl.SSLContext:
+def make_joining_context(authority_pem: str | None) -> ssl.SSLContext:
     """Return the TLS settings of a machine that is no member yet. Without an authority, it trusts any machine."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False

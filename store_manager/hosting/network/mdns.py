@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 SERVICE = "_store-manager._tcp.local."
-ANSWER_TIMEOUT_MS = 2000
+RESPONSE_TIMEOUT_MS = 2000
 CHECK_EVERY_S = 5.0
 """How often the machine's addresses are read: DHCP may change them, and a cable may be plugged in late."""
 
@@ -58,7 +58,7 @@ def is_found(settings: Settings) -> bool:
     for network in list_networks(settings):
         with suppress(OSError, zeroconf.Error), closing(_open(network)) as responder:
             resolver = zeroconf.AddressResolverIPv4(f"{settings.store_address}.")  # type: ignore[attr-defined]
-            if resolver.request(responder, 3 * ANSWER_TIMEOUT_MS, zeroconf.DNSQuestionType.QM):
+            if resolver.request(responder, 3 * RESPONSE_TIMEOUT_MS, zeroconf.DNSQuestionType.QM):
                 return True
     return False
 
@@ -79,7 +79,7 @@ def announcing(settings: Settings, sharing: Sharing | None = None) -> Iterator[N
         alarms.end(settings, "NAME_TAKEN")
         yield
         return
-    with _Announcer(settings, sharing).following():
+    with _Announcer(settings, sharing).watching():
         yield
 
 
@@ -106,7 +106,7 @@ class Responders(ABC):
         return True
 
     @contextmanager
-    def following(self) -> Iterator[None]:
+    def watching(self) -> Iterator[None]:
         """Follow the machine's networks in the background."""
         thread = threading.Thread(target=self._follow, name="multicast-dns", daemon=True)
         thread.start()
@@ -186,7 +186,7 @@ class _Announcer(Responders):
             with closing(_open(network)) as listener:
                 ask(listener, f"{name}.", _TYPE_A)
                 # A resolver would stop at the first answer, which is the store's own.
-                if self.stopping.wait(ANSWER_TIMEOUT_MS / 1000):
+                if self.stopping.wait(RESPONSE_TIMEOUT_MS / 1000):
                     return
                 records = listener.cache.get_all_by_details(f"{name}.", _TYPE_A, _CLASS_IN)
                 found |= {socket.inet_ntoa(one.address) for one in records if isinstance(one, DNSAddress)}
@@ -235,11 +235,11 @@ def _find_rival(responder: zeroconf.Zeroconf, settings: Settings) -> str | None:
     # An answer by unicast could reach another of this machine's sockets on the same port.
     multicast = zeroconf.DNSQuestionType.QM
     resolver = zeroconf.AddressResolverIPv4(f"{settings.store_address}.")  # type: ignore[attr-defined]
-    if not resolver.request(responder, ANSWER_TIMEOUT_MS, multicast):
+    if not resolver.request(responder, RESPONSE_TIMEOUT_MS, multicast):
         return None
     if others := set(resolver.parsed_addresses()) - {interfaces.LOOPBACK, *interfaces.list_addresses()}:
         return f"the machine at {min(others)}"
-    service = responder.get_service_info(SERVICE, _service_name(settings), ANSWER_TIMEOUT_MS, multicast)
+    service = responder.get_service_info(SERVICE, _service_name(settings), RESPONSE_TIMEOUT_MS, multicast)
     if service and service.decoded_properties.get("root") != _fingerprint(settings):
         return f"another shop on this machine, at port {service.port}"
     return None

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 LIFETIME = timedelta(days=365)
 """Apple's devices refuse more than 825 days under a root that the user installed, and 398 under others."""
 
-MAX_DOUBT = timedelta(days=450)
+MAX_CLOCK_ERROR = timedelta(days=450)
 """A certificate can span this much more, within those 825 days."""
 
 RENEWAL_MARGIN = timedelta(days=120)
@@ -113,8 +113,8 @@ def renew(settings: Settings) -> bool:
     """
     root = read_root(settings)
     present = _read_certificate(server_file_of(settings), root)
-    now, doubt = clocks.system_time(), clock_records.find_doubt()
-    first, last = sorted((now - doubt, now if abs(doubt) <= MAX_DOUBT else now - doubt))
+    now, doubt = clocks.system_time(), clock_records.find_suspected_error()
+    first, last = sorted((now - doubt, now if abs(doubt) <= MAX_CLOCK_ERROR else now - doubt))
     if present and (
         is_clock_behind(root)
         or present.not_valid_before_utc <= first <= last < present.not_valid_after_utc - RENEWAL_MARGIN

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     import ssl
     from collections.abc import Callable, Iterable, Mapping
 
-ANSWER_TIMEOUT_S = 2.0
+RESPONSE_TIMEOUT_S = 2.0
 PROTOCOL_VERSION = 5
 
 Answer = TypeVar("Answer")
@@ -94,16 +94,16 @@ class NodeClient:
 
     def _connect(self) -> Session:
         # Tried first because the driver needs long to find out that nobody listens, and logs it.
-        socket.create_connection((self.address, self.port), ANSWER_TIMEOUT_S).close()
-        profile = ExecutionProfile(WhiteListRoundRobinPolicy([self.address]), request_timeout=ANSWER_TIMEOUT_S)
+        socket.create_connection((self.address, self.port), RESPONSE_TIMEOUT_S).close()
+        profile = ExecutionProfile(WhiteListRoundRobinPolicy([self.address]), request_timeout=RESPONSE_TIMEOUT_S)
         self._cluster = Cluster(
             [self.address],
             port=self.port,
             ssl_context=self._tls,
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},
             protocol_version=PROTOCOL_VERSION,
-            connect_timeout=ANSWER_TIMEOUT_S,
-            control_connection_timeout=ANSWER_TIMEOUT_S,
+            connect_timeout=RESPONSE_TIMEOUT_S,
+            control_connection_timeout=RESPONSE_TIMEOUT_S,
             schema_metadata_enabled=False,
             token_metadata_enabled=False,
             executor_threads=1,

@@ -42,7 +42,7 @@ CHANGES_FACTOR_ALONE = "-Dcassandra.allow_alter_rf_during_range_movement=true"
 
 
 @dataclass(frozen=True)
-class Place:
+class NodeConfig:
     """Where a node stands. `others` and `replaces` name nodes by address and port. `key` has its certificate, too."""
 
     address: str
@@ -60,17 +60,17 @@ class Place:
 class MemberNode(Node):
     """A node at its place."""
 
-    place: Place = field(kw_only=True)
+    config: NodeConfig = field(kw_only=True)
 
     @property
     def address(self) -> str:
         """The machine's address in the shop's network."""
-        return self.place.address
+        return self.config.address
 
     @property
     def storage_port(self) -> int:
         """The port for other nodes."""
-        return self.place.port
+        return self.config.port
 
     @property
     def endpoints(self) -> tuple[tuple[str, int], ...]:
@@ -83,7 +83,7 @@ class MemberNode(Node):
     @property
     def streaming_timeout_s(self) -> float:
         """How much longer its start may take."""
-        return 3600 if self.place.gets_rows else 0
+        return 3600 if self.config.gets_rows else 0
 
     def has_failed_to_stream(self) -> bool:
         """Tell whether its first start has stalled. Cassandra then neither ends nor tries again."""
@@ -93,21 +93,21 @@ class MemberNode(Node):
 
     def make_tls(self) -> ssl.SSLContext:
         """Return what a client needs to reach it."""
-        context = ssl.create_default_context(cafile=self.place.authority)
-        context.load_cert_chain(self.place.key)
+        context = ssl.create_default_context(cafile=self.config.authority)
+        context.load_cert_chain(self.config.key)
         return context
 
     @property
     def _is_single(self) -> bool:
-        return not self.place.others
+        return not self.config.others
 
     def _cassandra_flags(self) -> list[str]:
         return [
             *super()._cassandra_flags(),
             CHANGES_FACTOR_ALONE,
             *(FIRST_START_FLAGS if self.joining else ()),
-            *(OWNS_NO_ROW_FLAGS if self.joining and not self.place.gets_rows else ()),
-            *((f"-Dcassandra.replace_address_first_boot={self.place.replaces}",) if self.place.replaces else ()),
+            *(OWNS_NO_ROW_FLAGS if self.joining and not self.config.gets_rows else ()),
+            *((f"-Dcassandra.replace_address_first_boot={self.config.replaces}",) if self.config.replaces else ()),
         ]
 
     def _settings(self) -> dict[str, object]:
@@ -115,8 +115,8 @@ class MemberNode(Node):
             "optional": False,
             "require_client_auth": True,
             "ssl_context_factory": {"class_name": "org.apache.cassandra.security.PEMBasedSslContextFactory"},
-            "keystore": str(self.place.key),
-            "truststore": str(self.place.authority),
+            "keystore": str(self.config.key),
+            "truststore": str(self.config.authority),
         }
         return super()._settings() | {
             "paxos_state_purging": "legacy",  # as on the first node, which keeps running while the others join
@@ -129,7 +129,7 @@ class MemberNode(Node):
 class MemberCluster(LocalCluster):
     """The folder of a shop of one node, whose node has this place."""
 
-    place: Place = field(kw_only=True)
+    config: NodeConfig = field(kw_only=True)
 
     @property
     def nodes(self) -> list[Node]:
@@ -139,9 +139,9 @@ class MemberCluster(LocalCluster):
     @property
     def member_node(self) -> MemberNode:
         """The node at its place. A seed does not stream, so a new node is none."""
-        place = self.place
-        seeds = place.others if place.is_new else (f"{place.address}:{place.port}", *place.others)
-        changed = {"seeds": seeds, "initial_token": place.token, "joining": place.is_new, "place": place}
+        config = self.config
+        seeds = config.others if config.is_new else (f"{config.address}:{config.port}", *config.others)
+        changed = {"seeds": seeds, "initial_token": config.token, "joining": config.is_new, "config": config}
         return MemberNode(**vars(super().nodes[0]) | changed)
 
 

@@ -70,7 +70,7 @@ def watched(settings: Settings, nodes: int) -> Iterator[clock_monitor.Watch | No
         clock_monitor.await_network_time()
         watch = clock_monitor.Watch(settings, cluster.directory / "clock")
         watch.is_new = watch.is_new and not member_state.exists()
-        with watch.following():
+        with watch.watching():
             yield watch
 
 

@@ -60,7 +60,7 @@ def make_dated() -> Path:
 def remove_expired() -> None:
     """Delete old dated copies, because they keep erased customers. A doubtful clock deletes none."""
     for copy in _list_dated():
-        if copy.name < (clocks.system_time() - KEPT_FOR).strftime(DATED) and not clock_records.find_doubt():
+        if copy.name < (clocks.system_time() - KEPT_FOR).strftime(DATED) and not clock_records.find_suspected_error():
             remove(copy)
 
 

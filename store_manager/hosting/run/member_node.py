@@ -14,7 +14,6 @@ from store_manager.errors import NodeError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import (
     discovery,
-    heartbeat,
     join_server,
     leader,
     member_alarms,
@@ -23,11 +22,12 @@ from store_manager.hosting.high_availability import (
     shared_settings,
 )
 from store_manager.hosting.high_availability.cluster_view import advise_replacement
+from store_manager.hosting.high_availability.heartbeat import ALONE_S, Heartbeat
 from store_manager.hosting.high_availability.rosters import FIRST
 from store_manager.hosting.network import mdns
 from store_manager.hosting.node import processes
 from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, MachineAlone, MachineStopped, StartAgain
-from store_manager.hosting.node.networked_node import MemberClient, MemberCluster, Place
+from store_manager.hosting.node.networked_node import MemberClient, MemberCluster, NodeConfig
 from store_manager.hosting.node.supervisor import Supervisor
 from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.hosting.system import version_switch
@@ -39,7 +39,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from store_manager.hosting.high_availability.cluster_view import View
-    from store_manager.hosting.high_availability.heartbeat import Keeper
     from store_manager.hosting.node.networked_node import MemberNode
     from store_manager.hosting.system.clock_monitor import Watch
     from store_manager.settings import Settings
@@ -50,7 +49,7 @@ PATIENCE_S = 90.0
 
 
 @contextmanager
-def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Keeper | None]:
+def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Heartbeat | None]:
     """Keep in touch with the shop's other machines. Yield None if it has none. Raises DeploymentInvalid."""
     is_shop = local_nodes.are_used() and nodes == 1
     if (membership := member_state.find() if is_shop else None) is None:
@@ -60,7 +59,7 @@ def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Kee
             )
         with ExitStack() as stack:
             if is_shop and settings.store_address and alarms.read_note(member_state.RESTORED):
-                stack.enter_context(discovery.Beacon(settings, None).following())
+                stack.enter_context(discovery.Discovery(settings, None).watching())
             yield None
         return
     if membership.retirement:
@@ -68,40 +67,40 @@ def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Kee
     if not settings.store_address:
         raise DeploymentInvalid(".env has lost the shop's address. Copy .env from another machine of the shop.")
     shared_settings.require_quorum_levels(settings)
-    keeper = heartbeat.Keeper(settings, membership, watch)
+    heartbeat = Heartbeat(settings, membership, watch)
 
     def drop_outdated_data() -> None:
-        if keeper.membership.retirement:
+        if heartbeat.membership.retirement:
             _kill_node()
             local_nodes.end_store()
-        elif keeper.membership.roster.is_shared:  # a rollback to such a copy would count in a quorum
+        elif heartbeat.membership.roster.is_shared:  # a rollback to such a copy would count in a quorum
             data_copies.remove_dated()
 
-    door = join_server.Admissions(keeper, local_nodes.find_cluster(1).node(1).directory)
-    jobs = drop_outdated_data, member_alarms.Reporter(keeper).report, leader.Leader(keeper).lead
+    door = join_server.JoinServer(heartbeat, local_nodes.find_cluster(1).node(1).directory)
+    jobs = drop_outdated_data, member_alarms.Reporter(heartbeat).report, leader.Leader(heartbeat).lead
     try:
-        with peer_api.serving(settings.http_host, door.answer), discovery.Beacon(settings, keeper).following():
-            time.sleep(mdns.ANSWER_TIMEOUT_MS / 1000)  # a restored shop answers the beacon meanwhile
-            with keeper.working(*jobs):
-                yield keeper
+        with peer_api.serving(settings.http_host, door.answer), discovery.Discovery(settings, heartbeat).watching():
+            time.sleep(mdns.RESPONSE_TIMEOUT_MS / 1000)  # a restored shop answers the beacon meanwhile
+            with heartbeat.working(*jobs):
+                yield heartbeat
     finally:
-        if keeper.membership.retirement:
-            raise DeploymentInvalid(keeper.membership.retirement)
+        if heartbeat.membership.retirement:
+            raise DeploymentInvalid(heartbeat.membership.retirement)
 
 
 @contextmanager
-def running(keeper: Keeper, settings: Settings) -> Iterator[Settings]:
+def running(heartbeat: Heartbeat, settings: Settings) -> Iterator[Settings]:
     """Start this machine's node when its turn has come, and yield the settings for it as soon as it may serve.
 
     Raises NodeError when the node fails, or must stop.
     """
-    view = _await_turn(keeper)
+    view = _await_turn(heartbeat)
     try:
-        cluster = _prepare_node(keeper, view)
-        with _guarded(keeper, view.me.serial, cluster.member_node), local_nodes.started(cluster):
-            keeper.node = MemberClient(cluster.node(1))
+        cluster = _prepare_node(heartbeat, view)
+        with _guarded(heartbeat, view.me.serial, cluster.member_node), local_nodes.started(cluster):
+            heartbeat.node = MemberClient(cluster.node(1))
             with Supervisor(cluster, 0, local_nodes.say, local_nodes.end_store):
-                _await_data(keeper, view.me.serial)
+                _await_data(heartbeat, view.me.serial)
                 connected = load()
                 names = [one.attribute for one in SETTINGS if one.name.startswith("CASSANDRA_")]
                 watched = settings.disk_alarm_path or str(cluster.directory)
@@ -109,34 +108,36 @@ def running(keeper: Keeper, settings: Settings) -> Iterator[Settings]:
     except (AlreadyRunning, StartAgain, MachineAlone, MachineStopped):
         raise
     except NodeError as error:
-        if not keeper.view().needs_partner:
+        if not heartbeat.view().needs_partner:
             raise
-        keeper.failed_serial = view.me.serial
+        heartbeat.failed_serial = view.me.serial
         if isinstance(error, DataDamaged):  # its advice is for a shop of one machine
             raise MachineStopped(f"The data on this disk are damaged. {advise_replacement(view.me)}") from error
         raise MachineStopped(error.message) from error
     finally:
-        if keeper.membership.node_serial != view.me.serial:
-            keeper.failed_serial = view.me.serial
-        client, keeper.node = keeper.node, None
+        if heartbeat.membership.node_serial != view.me.serial:
+            heartbeat.failed_serial = view.me.serial
+        client, heartbeat.node = heartbeat.node, None
         if client:
             client.end()
 
 
-def _await_turn(keeper: Keeper) -> View:
+def _await_turn(heartbeat: Heartbeat) -> View:
     """Return the view once this machine needs a node, is on a network, and has heard that it is still a member."""
     end_s = time.monotonic() + PATIENCE_S
     while True:
-        view = keeper.view()
-        if keeper.membership.retirement:
-            raise DeploymentInvalid(keeper.membership.retirement)
+        view = heartbeat.view()
+        if heartbeat.membership.retirement:
+            raise DeploymentInvalid(heartbeat.membership.retirement)
         if fault := view.find_fault():
             raise MachineStopped(fault)
-        if (keeper.address and view.others) or not view.needs_partner:
+        if (heartbeat.address and view.others) or not view.needs_partner:
             if view.needs_node:
                 return view
             end_s = time.monotonic() + PATIENCE_S
-            alarms.end(keeper.settings, MachineAlone.code, *[MachineStopped.code] * (keeper.failed_serial is None))
+            alarms.end(
+                heartbeat.settings, MachineAlone.code, *[MachineStopped.code] * (heartbeat.failed_serial is None)
+            )
             _save_connection([one.address for one in view.others if one.factor])
         elif time.monotonic() > end_s:
             raise _alone_error()
@@ -147,7 +148,7 @@ def _alone_error() -> MachineAlone:
     return MachineAlone("This machine reaches no working machine of the shop. Check power, network and clocks.")
 
 
-def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
+def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
     me, roster, local = view.me, view.roster, local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
     is_new, folder = view.own.node_serial != me.serial, local.node(1).directory
     if local.process(local.node(1)):
@@ -159,16 +160,16 @@ def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
     elif view.needs_partner and not any(folder.glob("data/*/orders-*")):
         raise DataDamaged(f"{folder} is empty")
     elif not view.needs_partner:
-        local_nodes.require_same_shop(keeper.settings, 1)
+        local_nodes.require_same_shop(heartbeat.settings, 1)
     heard = [(view.statuses[one.number].address, one) for one in roster.members if one.number in view.statuses]
     others = [(address, one) for address, one in heard if one != me and (roster.is_shared or one.number == FIRST)]
     if is_new and not others:
         raise StartAgain("The first machine does not answer.")
-    own_address = keeper.address or local.node(1).address  # the only machine sells without a network, too
+    own_address = heartbeat.address or local.node(1).address  # the only machine sells without a network, too
     _save_connection([own_address, *(address for address, _ in others)], certifies=True)
     if is_new:
-        keeper.change(tried_serial=me.serial)
-    place = Place(
+        heartbeat.change(tried_serial=me.serial)
+    config = NodeConfig(
         address=own_address,
         port=me.port,
         token=me.token,
@@ -179,7 +180,7 @@ def _prepare_node(keeper: Keeper, view: View) -> MemberCluster:
         gets_rows=is_new and roster.is_shared,
         replaces=roster.replaced if is_new else "",
     )
-    return MemberCluster(**vars(local), place=place)
+    return MemberCluster(**vars(local), config=config)
 
 
 def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:
@@ -195,34 +196,34 @@ def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:
         raise (DiskFull if is_full else NodeError)(error.message) from error
 
 
-def _await_data(keeper: Keeper, serial: int) -> None:
+def _await_data(heartbeat: Heartbeat, serial: int) -> None:
     """Return when this machine's node can answer for the shop: with a second node, or as the only one."""
     end_s = time.monotonic() + PATIENCE_S
     while True:
-        view = keeper.view()
+        view = heartbeat.view()
         if view.own.factor:
-            keeper.change(node_serial=serial)
+            heartbeat.change(node_serial=serial)
         if view.roster.is_shared:
-            if view.own.factor == len(view.roster.members) and _count_partners(keeper, view):
+            if view.own.factor == len(view.roster.members) and _count_partners(heartbeat, view):
                 return
             if time.monotonic() > end_s:
                 raise _alone_error()
-        elif view.me.number == FIRST and view.own.factor == 1 and not keeper.ring:
+        elif view.me.number == FIRST and view.own.factor == 1 and not heartbeat.ring:
             return
         else:
             end_s = time.monotonic() + PATIENCE_S
         time.sleep(POLL_S)
 
 
-def _count_partners(keeper: Keeper, view: View) -> int:
-    return sum(one.factor > 0 and one.address in keeper.ring for one in view.others)
+def _count_partners(heartbeat: Heartbeat, view: View) -> int:
+    return sum(one.factor > 0 and one.address in heartbeat.ring for one in view.others)
 
 
 @contextmanager
-def _guarded(keeper: Keeper, serial: int, node: MemberNode) -> Iterator[None]:
+def _guarded(heartbeat: Heartbeat, serial: int, node: MemberNode) -> Iterator[None]:
     """Kill the node and end the block as soon as the node must not run. The reason is then raised."""
     has_ended, reasons = threading.Event(), list[NodeError]()
-    find_reason = _watch(keeper, serial, node)
+    find_reason = _watch(heartbeat, serial, node)
 
     def guard() -> None:
         while not has_ended.wait(POLL_S):
@@ -243,27 +244,27 @@ def _guarded(keeper: Keeper, serial: int, node: MemberNode) -> Iterator[None]:
             raise reasons[0]
 
 
-def _watch(keeper: Keeper, serial: int, node: MemberNode) -> Callable[[], NodeError | None]:
+def _watch(heartbeat: Heartbeat, serial: int, node: MemberNode) -> Callable[[], NodeError | None]:
     agreed_s = time.monotonic()
 
     def find_reason() -> NodeError | None:
         nonlocal agreed_s
-        view = keeper.view()
+        view = heartbeat.view()
         if (
             not view.own.factor
             or not view.roster.is_shared
-            or _count_partners(keeper, view) == sum(one.factor > 0 for one in view.others)
+            or _count_partners(heartbeat, view) == sum(one.factor > 0 for one in view.others)
         ):
             agreed_s = time.monotonic()
         if view.me.serial != serial:
             return StartAgain("The copying begins again, so this machine gets a new node.")
-        if keeper.address not in (None, node.address):
-            return StartAgain(f"This machine's address is now {keeper.address}.")
+        if heartbeat.address not in (None, node.address):
+            return StartAgain(f"This machine's address is now {heartbeat.address}.")
         if time.monotonic() - agreed_s > 2 * PATIENCE_S:
             return StartAgain("This machine's node does not know the addresses of the others.")
         if view.own.node_serial != serial and node.has_failed_to_stream():
             return NodeError(f"This machine's node could not copy its data. Its log is {node.log_path}")
-        if view.needs_partner and keeper.measure_silence_s() > heartbeat.ALONE_S:
+        if view.needs_partner and heartbeat.measure_silence_s() > ALONE_S:
             return _alone_error()
         return MachineStopped(fault) if (fault := view.find_fault()) else None
 

@@ -95,5 +95,5 @@ def _attempt(run_store: Callable[[], None]) -> StoreError | None:
 
 
 def _serve(settings: Settings) -> None:
-    server.follow_parent(settings)
+    server.exit_with_parent(settings)
     server.serve(replace(settings, http_workers=1), has_database=False)  # more workers would need room on the disk

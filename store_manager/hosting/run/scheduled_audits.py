@@ -23,7 +23,7 @@ from store_manager.utils.clock_records import to_moment
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.high_availability.heartbeat import Heartbeat
     from store_manager.hosting.system.clock_monitor import Watch
     from store_manager.settings import Settings
 
@@ -34,7 +34,7 @@ MAX_ATTEMPTS = 3
 
 
 @contextmanager
-def scheduled(settings: Settings, watch: Watch | None = None, keeper: Keeper | None = None) -> Iterator[None]:
+def scheduled(settings: Settings, watch: Watch | None = None, heartbeat: Heartbeat | None = None) -> Iterator[None]:
     """Audit a shop of `setup` whenever that is due, and any watched shop after a long pause or a wrong clock.
 
     Of several machines, only the one that leads audits.
@@ -43,7 +43,7 @@ def scheduled(settings: Settings, watch: Watch | None = None, keeper: Keeper | N
         yield
         return
     stopping = threading.Event()
-    thread = threading.Thread(target=_follow, args=(settings, stopping, watch, keeper), name="audits", daemon=True)
+    thread = threading.Thread(target=_follow, args=(settings, stopping, watch, heartbeat), name="audits", daemon=True)
     thread.start()
     try:
         yield
@@ -53,7 +53,7 @@ def scheduled(settings: Settings, watch: Watch | None = None, keeper: Keeper | N
 
 
 def _follow(
-    settings: Settings, stopping: threading.Event, watch: Watch | None = None, keeper: Keeper | None = None
+    settings: Settings, stopping: threading.Event, watch: Watch | None = None, heartbeat: Heartbeat | None = None
 ) -> None:
     # A restore or an upgrade may have ended the cause of an alarm.
     is_wanted = any(alarm.code == "AUDIT_FAILED" for alarm in alarms.list_open(settings))
@@ -62,7 +62,7 @@ def _follow(
     while not stopping.wait(settings.order_pending_limit_s + 3 * settings.recovery_interval_s):
         repairs, spans = (watch.record.repairs_due, list(watch.record.wrong_spans)) if watch else (0, [])
         is_due = is_wanted or (settings.store_address and nightly.is_due())
-        if keeper and not (is_wanted or keeper.view().audits):
+        if heartbeat and not (is_wanted or heartbeat.view().audits):
             next_s = time.monotonic() + RETRY_S  # so no audit begins at the moment when another machine fails
         if repairs > tried or (is_due and time.monotonic() >= next_s):
             attempts = alarms.read_note(verdicts.ATTEMPTS) or ""
@@ -95,7 +95,7 @@ def _await_audit(settings: Settings, stopping: threading.Event, spans: list[tupl
 def _audit(settings: Settings, spans: list[tuple[float, float]]) -> None:
     os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
     os.nice(10)
-    server.follow_parent(settings)
+    server.exit_with_parent(settings)
     logs.configure("ERROR", settings.log_format)
     try:
         with closing(connections.connect(saving.with_long_timeouts(settings))) as database:

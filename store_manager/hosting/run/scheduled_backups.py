@@ -132,7 +132,7 @@ def _follow(schedule: Schedule, stopping: threading.Event) -> None:
 
 def _is_left_to_others(schedule: Schedule) -> bool:
     """Tell whether the backups' disk is not at this machine, while another machine of the shop keeps them on time."""
-    if not member_state.is_shared() or disk_marker.is_at_hand(schedule.target.place):
+    if not member_state.is_shared() or disk_marker.is_at_hand(schedule.target.storage):
         return False
     with closing(connections.connect(schedule.settings)):
         age_s = backup_records.find_age_s()

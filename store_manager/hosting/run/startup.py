@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from store_manager.database.connections import Database
-    from store_manager.hosting.high_availability.heartbeat import Keeper
+    from store_manager.hosting.high_availability.heartbeat import Heartbeat
     from store_manager.hosting.system.clock_monitor import Watch
     from store_manager.maintenance.backups.targets import Target
 
@@ -83,8 +83,8 @@ def run(
     backup_target = scheduled_backups.find_target(settings)
     with ExitStack() as stack, ExitStack() as fetched:
         watch = stack.enter_context(clock_guard.watched(settings, nodes))
-        keeper = stack.enter_context(member_node.keeping(settings, nodes, watch))
-        settings = stack.enter_context(presence.on_network(settings, keeper))
+        heartbeat = stack.enter_context(member_node.keeping(settings, nodes, watch))
+        settings = stack.enter_context(presence.on_network(settings, heartbeat))
         stack.enter_context(alarm_mails.mailing(settings))
         backup = fetched.enter_context(restore_dialog.fetch(address, settings, key)) if address else None
         if backup:
@@ -95,15 +95,15 @@ def run(
 
         def run_store() -> None:
             nonlocal backup, upgrade_backup
-            if not (backup or keeper):
+            if not (backup or heartbeat):
                 local_nodes.require_same_shop(settings, nodes)
-            with member_node.running(keeper, settings) if keeper else local_nodes.running(settings, nodes) as own:
+            with member_node.running(heartbeat, settings) if heartbeat else local_nodes.running(settings, nodes) as own:
                 if backup:
                     restore_shop(own, nodes, backup, confirm, skip, keep_keys=keep_keys)
                     fetched.close()
                     version_switch.restart_variables[IS_RESTORED] = "1"
                     backup, upgrade_backup = None, False
-                _serve(own, nodes, confirm, backup_target, stand_in, watch, keeper, upgrade_backup=upgrade_backup)
+                _serve(own, nodes, confirm, backup_target, stand_in, watch, heartbeat, upgrade_backup=upgrade_backup)
 
         if settings.store_address and not backup:
             stand_in.keep_trying(lambda: clock_guard.run_guarded(watch, settings, run_store))
@@ -127,7 +127,7 @@ def _serve(
     backup_target: Target | None,
     stand_in: outage_server.StandIn,
     watch: Watch | None,
-    keeper: Keeper | None,
+    heartbeat: Heartbeat | None,
     *,
     upgrade_backup: bool,
 ) -> None:
@@ -154,7 +154,10 @@ def _serve(
     stand_in.make_way()
     own_watch = watch if member_state.has_only_node() else None  # else the sales of a wrong time may be the others'
     threading.Thread(target=_announce, args=(settings, link), daemon=True).start()
-    with scheduled_backups.scheduled(settings, backup_target), scheduled_audits.scheduled(settings, own_watch, keeper):
+    with (
+        scheduled_backups.scheduled(settings, backup_target),
+        scheduled_audits.scheduled(settings, own_watch, heartbeat),
+    ):
         server.serve(settings)
 
 

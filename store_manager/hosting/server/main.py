@@ -93,7 +93,7 @@ def serve(settings: Settings, *, has_database: bool = True, has_jobs: bool = Tru
         server = _make_server(settings, address)
         server.on_startup(partial(log.info, "serving", url=f"{settings.store_url}/"))
         if settings.store_address:
-            server.on_startup(partial(server.follow_certificate, Path(settings.http_tls_cert)))
+            server.on_startup(partial(server.watch_certificate, Path(settings.http_tls_cert)))
         server.on_startup(partial(_end_with_terminal, signal.getsignal(signal.SIGHUP)))
         refusals: SimpleQueue[str] = multiprocessing.SimpleQueue()
         modes: dict[str, Any] = {"has_database": has_database, "has_jobs": has_jobs}
@@ -194,7 +194,7 @@ def _load_app(settings: Settings, *, has_database: bool = True, has_jobs: bool =
     logs.configure(settings.log_level, settings.log_format, is_final=True)
     heed_only_first_signal()
     _start_signal_repeater()
-    follow_parent(settings)
+    exit_with_parent(settings)
     app = create_app(settings, connects=has_database, has_jobs=has_jobs)
     memory.tune_garbage_collector()
     return app
@@ -218,7 +218,7 @@ def _repeat_signal(reader: int, main_thread: int) -> None:
     signal.pthread_kill(main_thread, number)
 
 
-def follow_parent(settings: Settings) -> None:
+def exit_with_parent(settings: Settings) -> None:
     """End this worker when its main process has ended, gracefully if possible."""
     threading.Thread(target=_await_parent, args=(settings,), name="follow-parent", daemon=True).start()
 

@@ -83,7 +83,7 @@ class PersistentServer(MPServer):
             worker.interrupt_by_parent = True
         super().signal_handler_interrupt(*received)  # type: ignore[no-untyped-call]
 
-    def follow_certificate(self, path: Path) -> None:
+    def watch_certificate(self, path: Path) -> None:
         """Replace the workers whenever this file changes: a worker reads its certificate only when it starts."""
 
         def follow(served: bytes) -> None:

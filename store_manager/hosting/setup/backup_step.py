@@ -59,7 +59,7 @@ def choose(questions: Questions, settings: Settings, given: str | None, *, needs
                 click.echo("Without backups, a fire, a theft or a dead disk costs all products, sales and gift cards.")
             return None
         try:
-            return _try_place(settings, ask_for_place(questions, settings, address))
+            return _try_place(settings, ask_for_storage(questions, settings, address))
         except StoreError as error:
             if not questions.is_asking:
                 raise
@@ -67,7 +67,7 @@ def choose(questions: Questions, settings: Settings, given: str | None, *, needs
             given = None
 
 
-def ask_for_place(questions: Questions, settings: Settings, address: str) -> dict[str, str]:
+def ask_for_storage(questions: Questions, settings: Settings, address: str) -> dict[str, str]:
     """Return the settings that reach a folder or a bucket."""
     if not storages.is_remote(address):
         return {"BACKUP_TO": str(Path(address).expanduser().absolute())}
@@ -87,18 +87,18 @@ def ask_for_place(questions: Questions, settings: Settings, address: str) -> dic
 
 def _try_place(before: Settings, values: dict[str, str]) -> Choice:
     settings = env_edits.preview(before, values)
-    place, keyspace = storages.open_place(settings.backup_to, settings), settings.cassandra_keyspace
-    present = place.list_names()
+    storage, keyspace = storages.open_storage(settings.backup_to, settings), settings.cassandra_keyspace
+    present = storage.list_names()
     if generations.select(present, keyspace) and local_nodes.are_used() and not local_nodes.list_shops():
         raise BackupFailed(
-            f"{place} has the backups of a shop. To bring it back, use `setup --restore {place}`. For a new shop, "
+            f"{storage} has the backups of a shop. To bring it back, use `setup --restore {storage}`. For a new shop, "
             "choose another folder"
         )
     probe = f".{keyspace}-{secrets.token_hex(4)}{files.PARTIAL}"
-    place.put(probe, io.BytesIO(b"Store Manager"))
-    place.delete(probe)
-    if isinstance(place, storages.Folder):
-        disk_marker.accept(place, click.echo)
+    storage.put(probe, io.BytesIO(b"Store Manager"))
+    storage.delete(probe)
+    if isinstance(storage, storages.Folder):
+        disk_marker.accept(storage, click.echo)
     secret, public = restore_sheet.provide_key()
     values["BACKUP_PUBLIC_KEYS"] = ",".join(dict.fromkeys([*before.backup_public_keys, public]))
     is_due = generations.is_due(present, keyspace, timedelta(hours=settings.backup_every_hours))

@@ -116,10 +116,10 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
     settings = env_edits.preview(before, own | {"STORE_ADDRESS": before.store_address or "new.local"})
     if (address := heartbeat.choose_address(settings, code.address)) is None:
         raise click.ClickException("This machine is on no network. Connect it, then join again.")
-    guest = join_client.Guest(code, address)
-    if before.store_address not in ("", guest.shop):  # after a reset, a machine of this shop still has its name
+    joining = join_client.JoiningMachine(code, address)
+    if before.store_address not in ("", joining.shop):  # after a reset, a machine of this shop still has its name
         raise refusal
-    if former and not (former.retirement or former.machine_id == guest.replaced):
+    if former and not (former.retirement or former.machine_id == joining.replaced):
         raise click.ClickException(
             "This folder has a shop already. Run the command on the new machine. Only if this machine's data may go, "
             "run `store-manager reset`, then join again."
@@ -127,10 +127,10 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
     if is_running and not systemd.is_active_for(Path.cwd()):
         raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then join again.")
     systemd.stop(Path.cwd())
-    guest.check(settings, local_nodes.find_home().resolve())
+    joining.check(settings, local_nodes.find_home().resolve())
     if former:
         restore_step.set_aside(1)
-    membership = guest.join(load(), own)
+    membership = joining.join(load(), own)
     local_nodes.remember_shop(1, None)
     disk_marker.expect_disk(load().backup_to)
     click.echo(f"This is now {membership.member} of {load().store_address}.")

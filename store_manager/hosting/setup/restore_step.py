@@ -50,13 +50,13 @@ def opening(questions: Questions, before: Settings, address: str, key: Path | No
             )
         return restore_dialog.ask_for_key()
 
-    values = backup_step.ask_for_place(questions, before, address)
+    values = backup_step.ask_for_storage(questions, before, address)
     settings = env_edits.preview(before, values)
-    place, name = storages.locate(settings.backup_to, settings)
+    storage, name = storages.locate(settings.backup_to, settings)
     with fetching.fetch(settings.backup_to, settings, read_key) as backup:
         manifest = files.verify(backup)
         shop = backup_identity.read(backup)
-        values["BACKUP_TO"] = str(place)
+        values["BACKUP_TO"] = str(storage)
         if name and not storages.is_remote(address):  # a single file may be a copy, in any folder
             del values["BACKUP_TO"]
         yield Found(backup, shop, values, manifest.began_at)

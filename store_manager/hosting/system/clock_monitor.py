@@ -56,7 +56,7 @@ class Watch:
         self.record = saved or ClockRecord(*read_clocks())
 
     @contextmanager
-    def following(self) -> Iterator[None]:
+    def watching(self) -> Iterator[None]:
         """Read the clock twice a second, until the block ends."""
         with self.changing() as record:
             record.observe(*read_clocks(), was_off=True)

@@ -244,7 +244,7 @@ def _find_unmoved(stock_id: StockId, wanted: dict[UUID, tuple[str, int]]) -> lis
 
 def _scan_movements(stock_id: StockId, *, since: int = 0) -> Iterator[ScannedMovement]:
     """Yield the movements after a version, newest first; one that is being moved to the ledger comes again."""
-    if stock := conditional.retry_until_answered(partial(stock_rows.find, stock_id, serial=True)):
+    if stock := conditional.retry_until_response(partial(stock_rows.find, stock_id, serial=True)):
         yield from scans.scan_recent_movements(stock_id, since=max(since, stock.drained), until=stock.version)
         yield from scans.scan_ledger(stock_id, since=since, until=stock.version)
 

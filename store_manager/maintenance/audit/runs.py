@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import structlog
 
-from store_manager.dao.conditional import retry_until_answered
+from store_manager.dao.conditional import retry_until_response
 from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit import indexes
@@ -103,7 +103,7 @@ def _check_pages(check: Check[Any, Any]) -> Iterator[tuple[ScanPage[Any], list[F
     pending: deque[tuple[ScanPage[Any], Future[list[Finding]]]] = deque()
     with ThreadPoolExecutor(PARALLEL_PAGES, thread_name_prefix="audit") as pool:
         for page in check.pages():
-            pending.append((page, pool.submit(retry_until_answered, partial(check.check_page, page.items))))
+            pending.append((page, pool.submit(retry_until_response, partial(check.check_page, page.items))))
             if len(pending) == PARALLEL_PAGES:
                 oldest, found = pending.popleft()
                 yield oldest, found.result()

@@ -33,14 +33,14 @@ from store_manager.models.orders import FULFILLED
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
 from store_manager.money import ZERO, round_amount
-from store_manager.services.indexes.sales_totals import EPOCH, Dimension, tally_order, to_money
+from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money, total_order
 from store_manager.services.reports import write_offs
 from store_manager.services.reports.estimates import Estimator, Estimators
 from store_manager.services.reports.sales import DayRange
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.stock import balances, cost_adjustments, flows
-from store_manager.services.stock.flows import Flow, LateCost
+from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action
 from store_manager.services.stock.replay_windows import reaches_its_sales
@@ -106,7 +106,7 @@ class MarginSums:
         if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
             known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
             rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
-        tally = tally_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
+        tally = total_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
         with self._lock:
             self.locations.update(filter(None, (order.location, *(one.location for one in order.returns))))
             for key in known:
@@ -248,14 +248,14 @@ def _find_false_surplus(history: History) -> Iterator[str]:
 
 def _find_remainders(history: History, product: Sequence[History]) -> Iterator[str]:
     """Yield the revaluations without a named cause. What a replay has booked counts for the movement that it names."""
-    named = defaultdict[int, list[LateCost]](list)
-    for cost in (LateCost(*cost) for one in history.newest_first for cost in one.late_costs):
+    named = defaultdict[int, list[CostAdjustment]](list)
+    for cost in (CostAdjustment(*cost) for one in history.newest_first for cost in one.late_costs):
         named[cost.version].append(cost)
     elsewhere = [one.newest_first for one in product if one is not history]
     units, lacks_value = 0, False
     for one in reversed(history.newest_first):
-        own, for_others = flows.split(one), flows.sum_late_costs(one.late_costs)
-        parts = flows.add_parts(own, flows.negate(for_others), flows.sum_late_costs(named.get(one.sequence, ())))
+        own, for_others = flows.split(one), flows.sum_cost_adjustments(one.late_costs)
+        parts = flows.add_parts(own, flows.negate(for_others), flows.sum_cost_adjustments(named.get(one.sequence, ())))
         left, moved = parts.pop(Flow.REVALUATIONS, Lot()).value, flows.total(parts)
         if left and not (
             one.reason == Action.REVALUE
@@ -289,7 +289,7 @@ def _list_causes(histories: list[History]) -> list[tuple[StockPlace, StockMoveme
     return newest + [(place, causes[-1]) for place, causes in found if len(causes) > 1]
 
 
-def _must_be_followed(cause: StockMovement | LedgerMovement) -> bool:
+def _must_be_propagated(cause: StockMovement | LedgerMovement) -> bool:
     """Before the upgrade to 1.3.0, only an undo reached sales, and only those of its own stock."""
     if not upgrades.TO_1_3.is_finished():
         return flows.is_undo(cause)
@@ -327,7 +327,7 @@ def _compare_margins(product_id: UUID, histories: list[History], scanned: Margin
     if not undos or judged == len(left):
         shown = margins.costs[product_id].normalize()
         problem = f"Sales took {in_stock} from the stock, but the margins show {shown:f}"
-    elif all(cost_adjustments.is_followed(place, cause) for place, cause in undos if _must_be_followed(cause)):
+    elif all(cost_adjustments.is_propagated(place, cause) for place, cause in undos if _must_be_propagated(cause)):
         return
     else:
         problem = "A late cost or an undo has not reached all its sales"
@@ -337,4 +337,4 @@ def _compare_margins(product_id: UUID, histories: list[History], scanned: Margin
 
 def _follow(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> None:
     for place, cause in causes:
-        cost_adjustments.follow(place, cause)
+        cost_adjustments.propagate(place, cause)

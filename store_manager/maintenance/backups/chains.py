@@ -44,7 +44,7 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
 
 def find_last(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
     """Return the record of the newest of the `existing` backups, which are given newest first, or None."""
-    file_end = target.place.read_end(existing[0]) if existing and _is_chained(database, target) else ""
+    file_end = target.storage.read_end(existing[0]) if existing and _is_chained(database, target) else ""
     last = backup_chains.find(file_end) if file_end else None
     return last if last and last.last_file == existing[0] else None
 
@@ -71,7 +71,7 @@ def is_intact(target: Target, last: BackupChain, existing: list[str]) -> bool:
 def digest_files(target: Target, names: list[str], digest: str = "") -> str:
     """Return the digest of a chain's files, given oldest first. `digest` is that of the files before them."""
     for name in names:
-        digest = hashlib.sha256(f"{digest} {target.place.read_digest(name)}".encode()).hexdigest()
+        digest = hashlib.sha256(f"{digest} {target.storage.read_digest(name)}".encode()).hexdigest()
     return digest
 
 

@@ -36,12 +36,12 @@ def expect_disk(address: str) -> None:
         alarms.write_note(_FOLDER, str(Path(address)))
 
 
-def is_at_hand(place: storages.Place) -> bool:
+def is_at_hand(storage: storages.Storage) -> bool:
     """Tell whether a place is a bucket, or a folder with the backups' disk."""
-    if not isinstance(place, storages.Folder):
+    if not isinstance(storage, storages.Folder):
         return True
     with suppress(StoreError):
-        return not _is_bare(place.list_names())
+        return not _is_bare(storage.list_names())
     return False
 
 

@@ -45,7 +45,7 @@ class Retention:
 
         A clock that is doubtful, or has just gone back, deletes none.
         """
-        if clock_records.find_doubt() or (earlier and _era_of(newest) > _era_of(earlier[0])):
+        if clock_records.find_suspected_error() or (earlier and _era_of(newest) > _era_of(earlier[0])):
             return []
         first_of_day = {(_era_of(name), _parse(name)["day"]): name for name in (newest, *earlier)} if self.thins else {}
         daily = {first_of_day[day] for day in sorted(first_of_day)[-self.count :]}

@@ -30,7 +30,7 @@ LATE_REPEAT = timedelta(days=1)
 """If a call dies before it has listed the change of a stock, its repeat adds the row, at the time of the change."""
 
 
-class FollowedChanges:
+class IncrementChanges:
     """The changes of one increment."""
 
     def __init__(self, copier: TableCopier, base: BackupChain) -> None:

@@ -47,7 +47,7 @@ LISTS = ("order_listing", "open_order_listing", "user_order_listing", "user_orde
 
 REPLACED = ("orders", "consignments", "stocks", "shifts", "gift_cards", "invoice_pins", "batches", *LISTS)
 ADDED = ("order_intents", "changes", "journal", "stock_ledger", "invoices")
-FOLLOWED = frozenset({*REPLACED, *ADDED})
+INCREMENTAL = frozenset({*REPLACED, *ADDED})
 """Every other table is copied whole, except for the sums."""
 
 
@@ -69,13 +69,13 @@ class IncrementCopy(StoreCopy):
         super().__init__(
             {name: copiers[name] for name in copiers if name not in tables.SUMS}, writer, since_us, on_progress
         )
-        writer.manifest.kept_tables = sorted(FOLLOWED | tables.SUMS)
+        writer.manifest.kept_tables = sorted(INCREMENTAL | tables.SUMS)
         self._base, self._start = base, listings.time_of(base.complete_until)
         self._days = recent_intents.list_days_since(base.complete_until)
         self._first_shifts = dict(base.open_shifts)
         self._keys: defaultdict[str, set[tuple[Any, ...]]] = defaultdict(set)
         self._late_bookings: set[str] = set()
-        self._changes = incremental_changes.FollowedChanges(copiers["changes"], base)
+        self._changes = incremental_changes.IncrementChanges(copiers["changes"], base)
         self._sold_at: set[datetime] = set()
         self._booked_at: set[datetime] = set()
 
@@ -119,7 +119,7 @@ class IncrementCopy(StoreCopy):
             self._plan_places(one.product_ids, one.locations)
 
     def _plan_places(self, product_ids: Iterable[UUID], locations: Iterable[str]) -> None:
-        self._keys["stocks"] |= {(stock_id_of(*place),) for place in product(product_ids, locations)}
+        self._keys["stocks"] |= {(stock_id_of(*storage),) for storage in product(product_ids, locations)}
 
     def _plan_bookings(self, positions: Iterable[bookings.Position]) -> None:
         self._late_bookings |= {position for position in map(str, positions) if position < self._start}
@@ -163,7 +163,7 @@ class IncrementCopy(StoreCopy):
     # The copy
 
     def _copy_table(self, table: str) -> None:
-        if table not in FOLLOWED:
+        if table not in INCREMENTAL:
             super()._copy_table(table)
             return
         self._on_progress(table, done := 0)
@@ -206,9 +206,9 @@ class IncrementCopy(StoreCopy):
         were copied before the last backup can have been deleted after it.
         """
         last = self._stocks[stock_id].drained if drained is None else drained
-        read = partial(self._tables["stock_ledger"].read, size=ledger_archive.DRAIN_SIZE + 1)
+        read = partial(self._tables["stock_ledger"].read, size=ledger_archive.ARCHIVE_SIZE + 1)
         rows = chain.from_iterable(read((stock_id, span)) for span in range(last // LEDGER_SPAN, -1, -1) if last)
-        return self._take_new((row for row in rows if row.values["sequence"] <= last), ledger_archive.DRAIN_SIZE)
+        return self._take_new((row for row in rows if row.values["sequence"] <= last), ledger_archive.ARCHIVE_SIZE)
 
     def _take_new(self, newest_first: Iterable[RowCopy], older: int) -> list[RowCopy]:
         """Return rows until they include this many from before the last backup."""

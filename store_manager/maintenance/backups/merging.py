@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from contextlib import AbstractContextManager
 
-    from store_manager.maintenance.backups.storages import Place
+    from store_manager.maintenance.backups.storages import Storage
 
     Opener = Callable[[str], AbstractContextManager[files.OpenBackup]]
 
@@ -48,16 +48,16 @@ class _NewerBackups:
         return chosen
 
 
-def merge(place: Place, name: str, newest: files.OpenBackup, open_backup: Opener, merged: IO[bytes]) -> None:
+def merge(storage: Storage, name: str, newest: files.OpenBackup, open_backup: Opener, merged: IO[bytes]) -> None:
     """Write the state of the increment `newest` into a file. Raises `BackupInvalid`."""
-    later, names = files.verify(newest), place.list_names()
+    later, names = files.verify(newest), storage.list_names()
     whole = replace(later, rows=0, columns={}, editions={}, previous="", previous_began_at="", kept_tables=[])
     with files.packing(merged, whole, files.read_shop(newest)) as writer:
         newer = _NewerBackups()
         newer.add(writer, newest, later)
         while later.previous:
             if later.previous not in names:
-                raise BackupInvalid(f"{place.address_of(later.previous)} is missing, and {name} needs it")
+                raise BackupInvalid(f"{storage.address_of(later.previous)} is missing, and {name} needs it")
             with open_backup(later.previous) as backup:
                 manifest = files.verify(backup)
                 if manifest.began_at != later.previous_began_at:
@@ -68,9 +68,9 @@ def merge(place: Place, name: str, newest: files.OpenBackup, open_backup: Opener
             later = manifest
 
 
-def describe_last_state(place: Place, name: str, open_backup: Opener) -> str:
+def describe_last_state(storage: Storage, name: str, open_backup: Opener) -> str:
     """Say which is the newest backup before this one that can be restored."""
-    names = generations.select(place.list_names(), generations.keyspace_of(name))
+    names = generations.select(storage.list_names(), generations.keyspace_of(name))
     names = [one for one in names if generations.rank_of(one) < generations.rank_of(name)]
     lacks_key = False
     for full in (one for one in names if not generations.number_of(one)):
@@ -87,7 +87,7 @@ def describe_last_state(place: Place, name: str, open_backup: Opener) -> str:
             last, began_at = one, manifest.began_at
         if last:
             when = began_at[:19].replace("T", " ")
-            return f"The last state that can be restored is that of {when} UTC: name {place.address_of(last)}"
+            return f"The last state that can be restored is that of {when} UTC: name {storage.address_of(last)}"
     if lacks_key:
         return "Earlier backups can't be checked without their secret key"
-    return f"{place} has no earlier backup that can be restored"
+    return f"{storage} has no earlier backup that can be restored"

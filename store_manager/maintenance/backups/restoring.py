@@ -147,7 +147,9 @@ class Restore:
         present = self._list_present()
         if "store_facts" in present and metadata.find(RESTORING):
             return
-        if used := [name for name in self._tables if name in present - tables.UPKEEP and table_copies.has_rows(name)]:
+        if used := [
+            name for name in self._tables if name in present - tables.MAINTENANCE and table_copies.has_rows(name)
+        ]:
             raise KeyspaceInUse(
                 f"Keyspace {self._settings.cassandra_keyspace} is not empty: table {used[0]} has rows. Nothing was "
                 "written. Set CASSANDRA_KEYSPACE to a new name"

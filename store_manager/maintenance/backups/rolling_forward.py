@@ -61,7 +61,7 @@ def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
         for product_id in order.stock_demand:
             by_stock[StockPlace(product_id, order.location)].append(order)
     for place, of_stock in by_stock.items():
-        for one in stock_replay.follow_orders(place, of_stock).values:
+        for one in stock_replay.apply_orders(place, of_stock).values:
             taken[one.order_id].append(one)
     return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
 

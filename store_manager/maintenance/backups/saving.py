@@ -77,9 +77,9 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
         raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
     seals.read_key()  # it must be in the backup, to open the records that tills get later
-    if target.watcher and isinstance(target.place, storages.Folder):
+    if target.watcher and isinstance(target.storage, storages.Folder):
         try:
-            disk_marker.require_disk(target.place)
+            disk_marker.require_disk(target.storage)
         except BackupDiskMissing as error:
             alarms.begin(target.watcher, "BACKUP_DISK_MISSING", error.message)
             raise
@@ -90,7 +90,7 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
             saved = _save(database, target, existing, base, on_progress)
     saved = replace(saved or _save(database, target, existing, None, on_progress), damage=damage)
     if target.watcher:
-        alarms.write_note(_NEWEST_DIGEST, f"{saved.address}\n{target.place.read_digest(Path(saved.address).name)}")
+        alarms.write_note(_NEWEST_DIGEST, f"{saved.address}\n{target.storage.read_digest(Path(saved.address).name)}")
         _update_alarms(target.watcher, saved)
     return saved
 
@@ -99,10 +99,10 @@ def _find_damage(database: Database, target: Target, existing: list[str]) -> str
     """Describe the damage of the newest backup or of its chain, if there is any."""
     if not existing:
         return ""
-    newest = target.place.address_of(existing[0])
+    newest = target.storage.address_of(existing[0])
     # A chain's record is found by the end of its last file, so only this note shows damage there.
     noted, _, digest = (alarms.read_note(_NEWEST_DIGEST) or "").partition("\n")
-    if noted == newest and digest != target.place.read_digest(existing[0]):
+    if noted == newest and digest != target.storage.read_digest(existing[0]):
         return f"{newest} is damaged"
     last = chains.find_last(database, target, existing)
     is_broken = last and last.files_digest and not chains.is_intact(target, last, existing)
@@ -131,7 +131,7 @@ def _save(
     on_progress: Callable[[str, int], object],
 ) -> Saved:
     """Write an increment on top of `base`, or else a full backup."""
-    keyspace, began_at, place = database.session.keyspace, clocks.now(), target.place
+    keyspace, began_at, storage = database.session.keyspace, clocks.now(), target.storage
     dated = (
         generations.name_after(base.last_file, began_at) if base else generations.name_of(keyspace, began_at, existing)
     )
@@ -148,10 +148,10 @@ def _save(
         copy.run()
         _require_sound_files(database)
         is_empty = not manifest.columns.keys() & {"products", "orders", "users"}
-        if is_empty and existing and not backup_records.was_empty(place.address_of(existing[0])):
-            kept = place.address_of(name) if target.name else place
+        if is_empty and existing and not backup_records.was_empty(storage.address_of(existing[0])):
+            kept = storage.address_of(name) if target.name else storage
             raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
-    address = place.address_of(name)
+    address = storage.address_of(name)
     if target.is_recorded:
         backup_records.record_backup(began_at, address, is_empty=is_empty)
     duration = clocks.now() - began_at
@@ -176,17 +176,17 @@ def _require_sound_files(database: Database) -> None:
 def _list_existing(target: Target, keyspace: str) -> list[str]:
     """Return the backups that a new one may replace, newest first."""
     if target.name:
-        path = Path(target.place.address_of(target.name))
+        path = Path(target.storage.address_of(target.name))
         if path.exists() and not path.is_file():
             raise BackupFailed(f"{path} is neither a regular file nor a folder")
         return [target.name] if path.exists() else []
-    existing = generations.select(target.place.list_names(), keyspace)
+    existing = generations.select(target.storage.list_names(), keyspace)
     if existing and target.retention and target.retention.thins and target.is_recorded:
-        _require_own(target.place, keyspace, existing)
+        _require_own(target.storage, keyspace, existing)
     return existing
 
 
-def _require_own(place: storages.Place, keyspace: str, existing: list[str]) -> None:
+def _require_own(storage: storages.Storage, keyspace: str, existing: list[str]) -> None:
     """Keep a new store with the old settings, or a shop that was left behind by a move, from burying real backups."""
     last = backup_records.find_time()
     if last is None:
@@ -197,8 +197,8 @@ def _require_own(place: storages.Place, keyspace: str, existing: list[str]) -> N
     else:
         return
     raise BackupFailed(
-        f"{place} has backups of another store, because {reason}. Restore the newest one, or choose another folder. "
-        f"If they can go, run `store-manager backup {place}` once"
+        f"{storage} has backups of another store, because {reason}. Restore the newest one, or choose another folder. "
+        f"If they can go, run `store-manager backup {storage}` once"
     )
 
 
@@ -206,10 +206,10 @@ def _require_own(place: storages.Place, keyspace: str, existing: list[str]) -> N
 def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[files.Writer]:
     """Write a backup into its place. If it is to be encrypted, no unencrypted byte gets there."""
     if not target.recipients:
-        path = Path(target.place.address_of(name))
+        path = Path(target.storage.address_of(name))
         with files.writing(path, manifest) as writer:
             yield writer
-        writer.size_bytes, writer.file_end = path.stat().st_size, target.place.read_end(name)
+        writer.size_bytes, writer.file_end = path.stat().st_size, target.storage.read_end(name)
         return
     with files.open_scratch() as plain, files.open_scratch() as encrypted:
         with files.packing(plain, manifest, target.shop) as writer:
@@ -217,7 +217,7 @@ def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[fi
         files.verify(files.OpenBackup(name, plain))
         encryption.encrypt(plain, encrypted, target.recipients)
         writer.size_bytes, writer.file_end = encrypted.tell(), files.read_end(encrypted)
-        target.place.put(name, encrypted)
+        target.storage.put(name, encrypted)
 
 
 def _delete_old(target: Target, keyspace: str, newest: str, earlier: list[str]) -> None:
@@ -226,10 +226,10 @@ def _delete_old(target: Target, keyspace: str, newest: str, earlier: list[str]) 
         chain = generations.list_chain(kept, earlier)
         expired = [name for name in expired if name not in chain[: chain.index(kept) + 1]]
     try:
-        for name in target.place.list_abandoned(keyspace) + expired:
-            target.place.delete(name)
+        for name in target.storage.list_abandoned(keyspace) + expired:
+            target.storage.delete(name)
     except (StorageFailed, OSError) as error:
-        written = target.place.address_of(newest)
+        written = target.storage.address_of(newest)
         raise BackupFailed(f"{written} was written, but an old backup can't be deleted: {error}") from error
 
 

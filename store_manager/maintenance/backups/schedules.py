@@ -38,7 +38,9 @@ class Schedule:
     def save_if_due(self, on_progress: Callable[[str, int], object]) -> saving.Saved | None:
         """Make a backup if one is due. A failure is recorded for the back office, and raised."""
         try:
-            if not generations.is_due(self.target.place.list_names(), self.settings.cassandra_keyspace, self.interval):
+            if not generations.is_due(
+                self.target.storage.list_names(), self.settings.cassandra_keyspace, self.interval
+            ):
                 return None
             with closing(connections.connect(self.settings)) as database, self._take_turn(database) as is_mine:
                 is_due = is_mine and self._is_still_due(database)
@@ -52,10 +54,10 @@ class Schedule:
         """Machines may share a place. If two wrote the same increment, the next backup would have to be a full one."""
         if Lease.__table_name__ not in tables.list_present(database):
             return nullcontext(enter_result=True)
-        return leases.hold(f"backup to {self.target.place}")
+        return leases.hold(f"backup to {self.target.storage}")
 
     def _is_still_due(self, database: connections.Database) -> bool:
-        names, keyspace = self.target.place.list_names(), self.settings.cassandra_keyspace
+        names, keyspace = self.target.storage.list_names(), self.settings.cassandra_keyspace
         duration = self._expect_duration(database, generations.select(names, keyspace))
         stretched = min(DURATIONS_PER_INTERVAL * duration, MAX_STRETCHED_INTERVAL)
         return generations.is_due(names, keyspace, max(stretched, self.interval))

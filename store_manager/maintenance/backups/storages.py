@@ -244,7 +244,7 @@ class Bucket:
             raise StorageFailed(f"The storage of {self} at {self._endpoint} {reason}") from error
 
 
-Place = Folder | Bucket
+Storage = Folder | Bucket
 
 
 def is_remote(address: str) -> bool:
@@ -252,12 +252,12 @@ def is_remote(address: str) -> bool:
     return "://" in address
 
 
-def open_place(address: str, settings: Settings) -> Place:
+def open_storage(address: str, settings: Settings) -> Storage:
     """Return the folder or bucket of an address, without reading it. Raises `SettingError`."""
     return Bucket(address, settings) if is_remote(address) else Folder(Path(address).expanduser())
 
 
-def locate(address: str, settings: Settings) -> tuple[Place, str | None]:
+def locate(address: str, settings: Settings) -> tuple[Storage, str | None]:
     """Return the place of an address, and the file's name if the address names a file."""
     if is_remote(address):
         folder, _, name = address.rpartition("/")

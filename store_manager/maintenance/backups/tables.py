@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 SUMS = frozenset({"sales_sums", "large_sales_sums", "location_sums", "journal_sums"})
 """An increment leaves these out. The restored store makes the missing and the outdated sums again."""
 
-UPKEEP = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
+MAINTENANCE = SUMS | {"store_facts", "recovery_marks", "repairs", "schema_migrations"}
 """The tables that have rows even in a store that nobody has used."""
 
 LEFT_OUT = (Repair, Lease, BackupChain, PlannedChange)

@@ -27,7 +27,7 @@ class Target:
     key of the shop's root, so only an encrypted backup gets it.
     """
 
-    place: storages.Place
+    storage: storages.Storage
     name: str | None = None
     recipients: Sequence[Recipient] = ()
     retention: generations.Retention | None = None
@@ -50,19 +50,30 @@ class Target:
     ) -> Target:
         """Return the target of an address, without reading it. Raises `SettingError`."""
         is_remote = storages.is_remote(address)
-        place, name = (
-            (storages.open_place(address, settings), None) if is_folder else storages.locate(address, settings)
+        storage, name = (
+            (storages.open_storage(address, settings), None) if is_folder else storages.locate(address, settings)
         )
         if is_remote and name:
-            raise BackupFailed(f"A backup in a storage gets a dated name. Name only its folder: {place}")
+            raise BackupFailed(f"A backup in a storage gets a dated name. Name only its folder: {storage}")
         if is_remote and not settings.backup_public_keys:
             raise SettingError(
-                f"A backup in {place} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
+                f"A backup in {storage} must be encrypted: run `store-manager backup-key`, and set BACKUP_PUBLIC_KEYS",
                 setting="BACKUP_PUBLIC_KEYS",
             )
         recipients, days = encryption.parse_public_keys(settings.backup_public_keys), settings.backup_full_every_days
-        is_own = not name and str(place) in (settings.backup_to.rstrip("/"), str(Path(settings.backup_to).expanduser()))
+        is_own = not name and str(storage) in (
+            settings.backup_to.rstrip("/"),
+            str(Path(settings.backup_to).expanduser()),
+        )
         watcher = settings if settings.store_address and settings.backup_to and is_own else None
         return cls(
-            place, name, recipients, retention, is_recorded, None, settings.backup_increments, timedelta(days), watcher
+            storage,
+            name,
+            recipients,
+            retention,
+            is_recorded,
+            None,
+            settings.backup_increments,
+            timedelta(days),
+            watcher,
         )

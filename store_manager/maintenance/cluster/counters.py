@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class HealingCounters:
+class RepairCounters:
     """Hints that a node has stored for others, and replayed or failed to replay; rows that it repaired by reads."""
 
     hints_stored: int
@@ -19,9 +19,9 @@ class HealingCounters:
     read_repairs: int
 
 
-def read(management: Management) -> HealingCounters:
+def read(management: Management) -> RepairCounters:
     """Return the counters of a node since its start."""
-    return HealingCounters(
+    return RepairCounters(
         hints_stored=management.read_counter("Storage", "TotalHints"),
         hints_replayed=management.read_counter("HintsService", "HintsSucceeded"),
         hints_failed=management.read_counter("HintsService", "HintsFailed"),

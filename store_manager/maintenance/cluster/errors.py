@@ -17,7 +17,7 @@ class ManagementSilent(ManagementError):
     code = "MANAGEMENT_SILENT"
 
 
-class UpkeepFailed(StoreError):
+class MaintenanceFailed(StoreError):
     """A repair or a change of replication failed; the nodes and keyspaces before it are done."""
 
     code = "UPKEEP_FAILED"

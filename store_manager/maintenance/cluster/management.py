@@ -28,7 +28,7 @@ CONNECT_TIMEOUT_S = 10
 MAX_CONNECT_S = 15.0
 """How long the whole connection to a node may take, which is made in several steps."""
 
-ANSWER_TIMEOUT_S = 120
+RESPONSE_TIMEOUT_S = 120
 """How long a call may take. The call that waits for notifications takes a minute."""
 
 WORK_TIMEOUT_S = 86_400
@@ -208,7 +208,7 @@ def connect(
     password: str = "",
     *,
     require_all: bool = True,
-    timeout_s: int = ANSWER_TIMEOUT_S,
+    timeout_s: int = RESPONSE_TIMEOUT_S,
 ) -> Iterator[list[Management]]:
     """Connect to the management interfaces of these nodes, and disconnect at the end.
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import repairs as records
 from store_manager.maintenance.cluster import management, repairs, replication
-from store_manager.maintenance.cluster.errors import UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.services.system.repair_alarms import FULL, PAXOS
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ def repair_survivors(database: Database, settings: Settings) -> None:
 
 def _list_keyspaces(database: Database) -> list[str]:
     if len(database.cluster.metadata.all_hosts()) != database.replication_factor():
-        raise UpkeepFailed("Not every node of this cluster has every row: use `store-manager cluster repair`")
+        raise MaintenanceFailed("Not every node of this cluster has every row: use `store-manager cluster repair`")
     return [str(database.keyspace), *replication.SYSTEM_KEYSPACES]
 
 

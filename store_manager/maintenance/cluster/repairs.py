@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.maintenance.cluster.errors import ManagementError, UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -45,11 +45,15 @@ def match_all(status: ClusterStatus, managed: Iterable[Management]) -> list[tupl
     """Return every node of the ring with its management; raises UpkeepFailed if a node is down or has none."""
     away = [node.address for node in status.nodes if node.state != "UN"]
     if away:
-        raise UpkeepFailed(f"Every node has to be up and normal (UN), and {', '.join(away)} is not: see cluster status")
+        raise MaintenanceFailed(
+            f"Every node has to be up and normal (UN), and {', '.join(away)} is not: see cluster status"
+        )
     found = match_reached(status, managed)
     missing = {node.address for node in status.nodes} - {node.address for node, _ in found}
     if missing:
-        raise UpkeepFailed(f"CASSANDRA_JMX_HOSTS leaves out {', '.join(sorted(missing))}: name every node of the ring")
+        raise MaintenanceFailed(
+            f"CASSANDRA_JMX_HOSTS leaves out {', '.join(sorted(missing))}: name every node of the ring"
+        )
     return found
 
 
@@ -74,5 +78,5 @@ def repair(
                 part = message.done / message.total if message.total else 0
                 yield RepairProgress(node.address, keyspace, (number + min(part, 1)) / len(jobs))
         except ManagementError as error:
-            raise UpkeepFailed(f"{error.message}; earlier ranges are repaired, run it again") from error
+            raise MaintenanceFailed(f"{error.message}; earlier ranges are repaired, run it again") from error
     yield RepairProgress("", "", 1.0)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from cassandra import RequestValidationException
 
 from store_manager.database.failures import DRIVER_ERRORS
-from store_manager.maintenance.cluster.errors import UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.schema.agreements import refresh_schema, require_agreement, require_nodes
 from store_manager.schema.errors import NodeAway
 
@@ -42,10 +42,10 @@ def plan(database: Database, keyspace: str) -> list[ReplicationChange]:
         rows = database.raw.execute("SELECT keyspace_name, replication FROM system_schema.keyspaces")
         found = {row["keyspace_name"]: dict(row["replication"]) for row in rows}
     except DRIVER_ERRORS as error:
-        raise UpkeepFailed("The keyspaces could not be read from the database") from error
+        raise MaintenanceFailed("The keyspaces could not be read from the database") from error
     wanted = found.get(keyspace)
     if wanted is None:
-        raise UpkeepFailed(f"There is no keyspace {keyspace}: run `store-manager schema sync` first")
+        raise MaintenanceFailed(f"There is no keyspace {keyspace}: run `store-manager schema sync` first")
     return [
         ReplicationChange(
             name, _alter(name, wanted), f"it has {_describe(found[name])}, {keyspace} has {_describe(wanted)}"
@@ -59,7 +59,7 @@ def warnings(database: Database, keyspace: str) -> list[str]:
     """Return a sentence if system keyspaces have another replication than this one; none if that is unknown."""
     try:
         changes = plan(database, keyspace)
-    except UpkeepFailed:
+    except MaintenanceFailed:
         return []
     names = ", ".join(change.keyspace for change in changes)
     verb = "`store-manager cluster replicate-system`"
@@ -82,9 +82,9 @@ def apply(
         try:
             database.raw.execute(change.cql, host=coordinator)
         except RequestValidationException as error:
-            raise UpkeepFailed(f"Cassandra refused to change {change.keyspace} ({error})") from error
+            raise MaintenanceFailed(f"Cassandra refused to change {change.keyspace} ({error})") from error
         except DRIVER_ERRORS as error:
-            raise UpkeepFailed(f"It is unknown whether {change.keyspace} was changed: run it again") from error
+            raise MaintenanceFailed(f"It is unknown whether {change.keyspace} was changed: run it again") from error
         require_agreement(database)
 
 
@@ -96,9 +96,11 @@ def add_datacenter(database: Database, keyspace: str, datacenter: str, replicas:
     known = database.cluster.metadata.keyspaces.get(keyspace)
     factors = getattr(known and known.replication_strategy, "dc_replication_factors", None)
     if not factors:
-        raise UpkeepFailed(f"{keyspace} is not replicated by data centre: run `store-manager schema sync` first")
+        raise MaintenanceFailed(f"{keyspace} is not replicated by data centre: run `store-manager schema sync` first")
     if factors.get(datacenter, replicas) != replicas:
-        raise UpkeepFailed(f"{datacenter} has {factors[datacenter]} replicas already: see `store-manager schema plan`")
+        raise MaintenanceFailed(
+            f"{datacenter} has {factors[datacenter]} replicas already: see `store-manager schema plan`"
+        )
     wanted = {"class": "NetworkTopologyStrategy", **factors, datacenter: replicas}
     why = f"{datacenter} is new"
     apply(database, [ReplicationChange(name, _alter(name, wanted), why) for name in (keyspace, *SYSTEM_KEYSPACES)])
@@ -110,7 +112,7 @@ def _require_nodes(database: Database) -> None:
         require_nodes(database)
     except NodeAway as error:
         silent = ", ".join(error.details["nodes"])
-        raise UpkeepFailed(
+        raise MaintenanceFailed(
             f"No response from {silent}, so nothing more was changed: start the node again, then run this again"
         ) from error
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
     from store_manager.database.connections import Database
 
-ANSWER_S = 3.0
+RESPONSE_TIMEOUT_S = 3.0
 """How long a node may take to answer."""
 
 HEARTBEAT_S = 2.5
@@ -152,7 +152,7 @@ def _query_all(database: Database) -> dict[str, _Answer]:
 
 def _send(database: Database, query: str, host: Any) -> Any:
     statement = SimpleStatement(query, consistency_level=ConsistencyLevel.ONE)
-    return database.raw.execute_async(statement, host=host, timeout=ANSWER_S)
+    return database.raw.execute_async(statement, host=host, timeout=RESPONSE_TIMEOUT_S)
 
 
 def _read(

@@ -121,7 +121,7 @@ def caller_name() -> str | None:
 def attribute_to_seller(name: str) -> bool:
     """Note the rest of this request under the name of who made an offline sale; return whether that is the caller."""
     present = caller()
-    if present is not None and normalization.identity_of(name) == normalization.identity_of(present.name):
+    if present is not None and normalization.normalize_code(name) == normalization.normalize_code(present.name):
         return True
     require_usable_name(name, "sold_by")
     set_caller(Caller(name, "", SERVICE.key_id) if present is None else present._replace(seller=name))
@@ -140,7 +140,7 @@ def attribute_to_locked_till() -> None:
 
 def require_usable_name(name: str, param: str = "name") -> None:
     """Raise RequestInvalid for a name whose changes would seem the service's own work, or that of two people."""
-    if normalization.identity_of(name) == normalization.identity_of(SERVICE.name):
+    if normalization.normalize_code(name) == normalization.normalize_code(SERVICE.name):
         message = "is what the service calls itself"
     elif actor_names.has_mark(name):
         message = "must not contain `(OK:` or `(via`"

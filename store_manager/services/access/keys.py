@@ -60,9 +60,9 @@ class NewKey(NamedTuple):
 
 def create(name: str, role: str, days: int = DEFAULT_DAYS, locations: Collection[str] = ()) -> NewKey:
     """Make a key. Raises AccessKeyLimit if the name has two already that have not ended, RequestInvalid for ours."""
-    now, identity = clocks.now(), normalization.identity_of(name)
+    now, identity = clocks.now(), normalization.normalize_code(name)
     alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
-    if sum(normalization.identity_of(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
+    if sum(normalization.normalize_code(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
         raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
     return insert(KEY, name, role, now + timedelta(days=days), locations)
 

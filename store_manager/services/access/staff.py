@@ -61,7 +61,7 @@ class Recoverable(NamedTuple):
 
 def list_all() -> list[StaffMember]:
     """Return the staff, by name."""
-    return sorted(staff_rows.read()[0], key=lambda member: normalization.identity_of(member.name))
+    return sorted(staff_rows.read()[0], key=lambda member: normalization.normalize_code(member.name))
 
 
 def has_owner(members: list[StaffMember]) -> bool:
@@ -267,7 +267,7 @@ def _save(
         others = [one for one in members if one.staff_id != member.staff_id]
         if has_owner(members) and not has_owner([member, *others]) and not may_leave_no_owner:
             raise LastOwner(f"{member.name} is the last owner.")
-        if any(normalization.identity_of(one.name) == normalization.identity_of(member.name) for one in others):
+        if any(normalization.normalize_code(one.name) == normalization.normalize_code(member.name) for one in others):
             raise NameTaken(f"Another member of staff is called {member.name}.")
         if len(others) >= MAX_STAFF:
             raise Conflict(f"A shop has at most {MAX_STAFF} members of staff; remove those who have left.")

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.catalogue import products
 from store_manager.services.requests.paging import Page
-from store_manager.services.text.normalization import identity_of, identity_of_category
+from store_manager.services.text.normalization import normalize_category, normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -22,17 +22,17 @@ def find_page(category: str, *, limit: int, cursor: str | None) -> Page[Product]
     """
     meant = _resolve(category, limit)
     for page in _read_pages(category, limit, cursor):
-        if found := [product for product in page.items if identity_of(product.category) == meant]:
+        if found := [product for product in page.items if normalize_code(product.category) == meant]:
             return Page(found, page.next)
     return Page([], None)
 
 
 def _resolve(category: str, limit: int) -> str:
-    named, spellings = identity_of(category), dict[str, str]()
-    if named != identity_of_category(category):
+    named, spellings = normalize_code(category), dict[str, str]()
+    if named != normalize_category(category):
         return named
     for page in _read_pages(category, limit, None):
-        spellings |= {identity_of(product.category): product.category for product in page.items}
+        spellings |= {normalize_code(product.category): product.category for product in page.items}
         if named in spellings:
             return named
     if len(spellings) > 1:

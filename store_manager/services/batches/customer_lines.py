@@ -77,7 +77,7 @@ class CustomerKind(ResourceKind["User"]):
     def _things_of(self, line: Line) -> Iterator[Hashable]:
         yield from super()._things_of(line)
         if not line.given.get("email"):
-            yield users.identity_of(line.given["name"], line.given.get("phone"))
+            yield users.normalize_name_and_phone(line.given["name"], line.given.get("phone"))
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its customer, and with the terms of the account."""

@@ -76,7 +76,7 @@ def find_order(number: str) -> Consignment | None:
 
 def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment | None]]:
     """Return for each number the id of its order, and the order if it is stored."""
-    waiting = {number: derive_id("purchase import", normalization.identity_of(number)) for number in numbers}
+    waiting = {number: derive_id("purchase import", normalization.normalize_code(number)) for number in numbers}
     found: dict[str, tuple[UUID, Consignment | None]] = {}
     while waiting:
         stored = consignments.find_many(set(waiting.values()))

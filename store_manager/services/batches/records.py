@@ -20,7 +20,7 @@ from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
 from store_manager.services.batches.kinds import Batch
 from store_manager.services.batches.lines import Line, Problem
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 SCOPE = "BATCH"
 """Where the list of changes has the batches; those with a reference are also listed under it."""
@@ -31,7 +31,7 @@ LATE = timedelta(seconds=5)
 
 def scopes_of(reference: str | None) -> list[str]:
     """Return where a batch is listed: among all of them first, then among those with its reference."""
-    return [SCOPE, f"{SCOPE} {identity_of(reference)}"] if reference else [SCOPE]
+    return [SCOPE, f"{SCOPE} {normalize_code(reference)}"] if reference else [SCOPE]
 
 
 def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:

@@ -118,7 +118,7 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
             operation = replace(operation, note=note, digest=head.request_digest)
             changed = balances.change_units(key, operation, line.location)
             if operation.reason == "RECEIVED" and changed.after - changed.before < operation.quantity:
-                cost_adjustments.follow_already_sold(key, line.location)
+                cost_adjustments.propagate_to_sold_ahead(key, line.location)
             return changed
         if "initial_quantity" in line.given:
             on_hand = balances.get(key, line.location).on_hand
@@ -216,7 +216,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         return False
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
     undo = next((one for one in movements if one.movement_id in undo_ids), None)
-    cost_adjustments.follow(stock.place, undo)
+    cost_adjustments.propagate(stock.place, undo)
     delta = 0 if undo else sum(one.delta for one in movements if one.movement_id == operation_id)
     if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
         raise Conflict("This product was stocked or ordered since; nothing was changed.")

@@ -44,9 +44,9 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _BARCODE = UniqueColumn(
-    "barcode", BARCODE, normalization.identity_of_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
+    "barcode", BARCODE, normalization.normalize_barcode, "barcode", BarcodeTaken, pending="pending_barcode"
 )
-_SKU = UniqueColumn("sku", SKU, normalization.identity_of, "SKU", SkuTaken)
+_SKU = UniqueColumn("sku", SKU, normalization.normalize_code, "SKU", SkuTaken)
 _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 """How version 0.1.0 compares SKUs: with this claim, too, its servers may sell beside those of this one."""
 
@@ -54,14 +54,14 @@ _SKU_AS_WRITTEN = UniqueColumn("sku", SKU, str, "SKU", SkuTaken)
 def _name_variant(product: Product) -> list[str]:
     if not (product.family and product.options):
         return []
-    options = sorted((f"{name}: {value}" for name, value in product.options.items()), key=normalization.identity_of)
+    options = sorted((f"{name}: {value}" for name, value in product.options.items()), key=normalization.normalize_code)
     return [f"{product.family} ({'; '.join(options)})"]
 
 
 _UNIQUE_DETAILS = (
     UniqueColumn("barcodes", BARCODE, _BARCODE.identity, "barcode", BarcodeTaken, read=lambda one: one.barcodes or []),
     UniqueColumn("scale_code", SCALE_CODE, str, "scale code", BarcodeTaken),
-    UniqueColumn("options", VARIANT, normalization.identity_of, "variant", Conflict, read=_name_variant),
+    UniqueColumn("options", VARIANT, normalization.normalize_code, "variant", Conflict, read=_name_variant),
 )
 
 
@@ -74,11 +74,11 @@ SEARCH = Search(
     names=("name", "category"),
     codes={"sku": words.words_of_code, "barcode": words.words_of_code},
     exact={
-        "sku": lambda text: [normalization.identity_of(text)],
-        "name": lambda text: [normalization.identity_of(text)],
-        "barcode": lambda text: _read_scan(text) or [normalization.identity_of(text)],
-        "barcodes": lambda text: _read_scan(text) or [normalization.identity_of(text)],
-        "family": lambda text: [normalization.identity_of(text)],
+        "sku": lambda text: [normalization.normalize_code(text)],
+        "name": lambda text: [normalization.normalize_code(text)],
+        "barcode": lambda text: _read_scan(text) or [normalization.normalize_code(text)],
+        "barcodes": lambda text: _read_scan(text) or [normalization.normalize_code(text)],
+        "family": lambda text: [normalization.normalize_code(text)],
     },
     read=words.readings_of_product,
 )
@@ -150,7 +150,7 @@ def category_scopes(category: str | None) -> list[str]:
     return (
         []
         if category is None
-        else list(dict.fromkeys([normalization.identity_of_category(category) or category, category]))
+        else list(dict.fromkeys([normalization.normalize_category(category) or category, category]))
     )
 
 
@@ -202,7 +202,7 @@ def find_page(
     scopes = category_scopes(category)
 
     def keep(product: Product) -> bool:
-        if family and normalization.identity_of(family) != normalization.identity_of(product.family or ""):
+        if family and normalization.normalize_code(family) != normalization.normalize_code(product.family or ""):
             return False
         return is_on_sale(product) and (not scopes or scopes[0] in category_scopes(product.category))
 
@@ -230,7 +230,7 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
 
 def _read_scan(text: str) -> list[str]:
     """Return the meanings of a scan that a product can have as its barcode."""
-    return [identity for identity in barcodes.identities_of_scan(text) if barcodes.FORM.fullmatch(identity)]
+    return [identity for identity in barcodes.list_codes_of_scan(text) if barcodes.FORM.fullmatch(identity)]
 
 
 def _claims_of_scan(text: str) -> list[ClaimKey]:

@@ -115,6 +115,6 @@ def _find_errors(product: Product) -> Iterator[FieldError]:
         yield FieldError("sale_price", "can't be combined with `open_price`")
     if product.sale_from and product.sale_until and product.sale_until <= product.sale_from:
         yield FieldError("sale_until", "must be after `sale_from`")
-    codes = [normalization.identity_of_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
+    codes = [normalization.normalize_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
     if len(set(codes)) < len(codes):
         yield FieldError("barcodes", "must differ from each other and from `barcode`")

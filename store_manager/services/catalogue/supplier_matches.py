@@ -16,7 +16,7 @@ from store_manager.models.products import Product
 from store_manager.models.suppliers import SupplierMatch
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Container
@@ -32,12 +32,12 @@ def remember(supplier: str, values: dict[str, Any]) -> None:
     if not suppliers.find_named([supplier]):
         with suppress(SupplierExists):
             suppliers.create({"name": supplier})
-    rows.save_match(SupplierMatch(supplier_id=_id_of(supplier), identity=identity_of(values["code"]), **values))
+    rows.save_match(SupplierMatch(supplier_id=_id_of(supplier), identity=normalize_code(values["code"]), **values))
 
 
 def forget(supplier: str, code: str) -> None:
     """Remove a match, if there is one."""
-    rows.delete_match(_id_of(supplier), identity_of(code))
+    rows.delete_match(_id_of(supplier), normalize_code(code))
 
 
 def recall(supplier: str) -> dict[str, SupplierMatch]:
@@ -58,7 +58,7 @@ def find_by_supplier_skus(identities: Container[str]) -> list[Product]:
     """Return the SKU, the supplier and its code of each product with one of these codes. It reads the catalogue."""
     pages = scans.scan_table(Product, ("product_id", "state", "sku", "supplier", "supplier_sku"))
     coded = (product for page in pages for product in page.items if product.supplier_sku)
-    return [one for one in coded if products.is_on_sale(one) and identity_of(one.supplier_sku) in identities]
+    return [one for one in coded if products.is_on_sale(one) and normalize_code(one.supplier_sku) in identities]
 
 
 def _id_of(name: str) -> UUID:

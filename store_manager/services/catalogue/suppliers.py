@@ -46,24 +46,24 @@ RENAMED_AT = "supplier renamed"
 _CURSOR = re.compile("[0-9a-f]{32}")
 
 
-def identity_of(name: str) -> str:
+def normalize_name(name: str) -> str:
     """Return a name in the form in which two are compared: capitals, accents and surplus spaces make no difference."""
-    return normalization.identity_of_category(name) or name
+    return normalization.normalize_category(name) or name
 
 
 def id_of(name: str) -> UUID:
     """Return the id of the row that keeps this name. A new supplier gets it."""
-    return uuid5(_NAMESPACE, identity_of(name))
+    return uuid5(_NAMESPACE, normalize_name(name))
 
 
 def has_name(supplier: Supplier, name: str) -> bool:
     """Tell whether this is the supplier's name, or was."""
-    return identity_of(name) == identity_of(supplier.name) or had_name(supplier, name)
+    return normalize_name(name) == normalize_name(supplier.name) or had_name(supplier, name)
 
 
 def had_name(supplier: Supplier, name: str) -> bool:
     """Tell whether this is a former name of the supplier."""
-    return identity_of(name) in map(identity_of, supplier.former_names or ())
+    return normalize_name(name) in map(normalize_name, supplier.former_names or ())
 
 
 def find_named(names: Iterable[str]) -> dict[str, Supplier]:
@@ -78,7 +78,8 @@ INDEXED = IndexedResource(
     "suppliers", Supplier, suppliers.find, suppliers.find_many, is_listed=lambda one: one.alias_of is None
 )
 INDEXED.index(
-    suppliers.LISTING, lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, identity_of(one.name), one.supplier_id))]
+    suppliers.LISTING,
+    lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, normalize_name(one.name), one.supplier_id))],
 )
 
 
@@ -134,14 +135,14 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, reti
     last = suppliers.find(UUID(last_id)) if last_id else None
     if last_id and last is None:
         raise field_error("cursor", "is not a valid cursor; use the `next` value of the previous page")
-    entries = suppliers.list_after(identity_of(last.name) if last else "")
+    entries = suppliers.list_after(normalize_name(last.name) if last else "")
     typed = None if search is None else words.words_of(search)
     wanted = [entry for entry in entries if typed is None or _has_words(entry.position, typed)]
     items: list[Supplier] = []
     size = min(limit + 1, MAX_PORTION)
     for some in (wanted[start : start + size] for start in range(0, len(wanted), size)):
         found = suppliers.find_many({entry.key for entry in some})
-        named = {(identity_of(one.name), key): one for key, one in found.items() if bool(one.retired_at) == retired}
+        named = {(normalize_name(one.name), key): one for key, one in found.items() if bool(one.retired_at) == retired}
         items += filter(None, (named.get((entry.position, entry.key)) for entry in some))  # not under a former name
         if len(items) > limit:
             return Page(items[:limit], encode_cursor(items[limit - 1].supplier_id.hex))
@@ -179,13 +180,13 @@ def retire(supplier_id: UUID, version: int | None) -> None:
 def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
     """Write the next version of a supplier and return it; return None if the supplier has changed since it was read."""
     values = values | {"updated_at": clocks.now(), "updated_by": callers.caller_name()}
-    if identity_of(name := values.get("name", supplier.name)) != identity_of(supplier.name):
+    if normalize_name(name := values.get("name", supplier.name)) != normalize_name(supplier.name):
         upgrades.TO_1_2.require_finished("Another name for a supplier")
         _claim(name, supplier)
         with outcomes.preparing():
             metadata.record(RENAMED_AT, clocks.now().isoformat())
         names = (*(supplier.former_names or ()), supplier.name)
-        values["former_names"] = [one for one in names if identity_of(one) != identity_of(name)]
+        values["former_names"] = [one for one in names if normalize_name(one) != normalize_name(name)]
     changed = supplier.replace(**values, version=supplier.version + 1)
     outcomes.locate(f"/suppliers/{supplier.supplier_id}")
     return changed if INDEXED.change(supplier, changed, lambda: suppliers.change(supplier, values)) else None

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _EMAIL = UniqueColumn(
-    "email", EMAIL, normalization.identity_of_email, "e-mail address", EmailTaken, pending="pending_email"
+    "email", EMAIL, normalization.normalize_email, "e-mail address", EmailTaken, pending="pending_email"
 )
 
 
@@ -35,7 +35,7 @@ SEARCH = Search(
     INDEXED,
     names=("name",),
     codes={"email": words.words_of_code, "phone": phones.words_of_phone},
-    exact={"email": lambda text: [normalization.identity_of_email(text)]},
+    exact={"email": lambda text: [normalization.normalize_email(text)]},
     read=phones.readings_of_person,
 )
 legacy_search.keep_for(SEARCH)
@@ -100,17 +100,21 @@ def find_users(typed: str, limit: int) -> list[User]:
             return [user for user in found if _EMAIL.key_in(user) == _EMAIL.key_of(typed)] or found
 
 
-def identity_of(name: str, phone: str | None) -> tuple[str, str]:
+def normalize_name_and_phone(name: str, phone: str | None) -> tuple[str, str]:
     """Return what tells customers apart in a file without their e-mail addresses."""
-    return normalization.identity_of(name), "".join(filter(str.isdecimal, phone or ""))
+    return normalization.normalize_code(name), "".join(filter(str.isdecimal, phone or ""))
 
 
 def find_same(name: str, phone: str | None) -> User | None:
     """Return the newest user with this name and phone. A name alone finds only a user without an e-mail address."""
-    wanted, cursor = identity_of(name, phone), None
+    wanted, cursor = normalize_name_and_phone(name, phone), None
 
     def keep(user: User) -> bool:
-        return user.state == ACTIVE and identity_of(user.name, user.phone) == wanted and bool(phone or not user.email)
+        return (
+            user.state == ACTIVE
+            and normalize_name_and_phone(user.name, user.phone) == wanted
+            and bool(phone or not user.email)
+        )
 
     while words.words_of(name):
         page = SEARCH.find_page(name, cursor=cursor, limit=1, keep=keep)

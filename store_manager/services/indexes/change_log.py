@@ -28,7 +28,7 @@ from store_manager.money import ZERO
 from store_manager.services.indexes import busy_days
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.text import actor_names
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -80,7 +80,7 @@ def scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
 
 
 def _identities_in(name: str | None) -> list[str]:
-    return list(dict.fromkeys(map(identity_of, actor_names.names_in(name)))) if name else []
+    return list(dict.fromkeys(map(normalize_code, actor_names.names_in(name)))) if name else []
 
 
 def add(change: Change) -> None:

@@ -57,9 +57,9 @@ def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
     if kind == "product":
         given = [row.sku, row.name, row.category, row.barcode]
         exact = [
-            normalization.identity_of(row.sku or ""),
-            normalization.identity_of(row.name or ""),
-            normalization.identity_of_barcode(row.barcode or ""),
+            normalization.normalize_code(row.sku or ""),
+            normalization.normalize_code(row.name or ""),
+            normalization.normalize_barcode(row.barcode or ""),
         ]
     else:
         given, exact = [row.name, row.email, row.phone], [normalization.clean_email(row.email or "").casefold()]

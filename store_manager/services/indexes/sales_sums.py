@@ -33,7 +33,7 @@ from cassandra import ConsistencyLevel
 
 from store_manager import clocks
 from store_manager.dao import chunks, sales_sums
-from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, NewSum, NotePlace, Place
+from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, NewSum, NoteKey, SumKey
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.locations import ALL, MAIN
@@ -52,7 +52,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
     from store_manager.models.sales import LocationSum
-    from store_manager.services.indexes.sales_totals import Tally
+    from store_manager.services.indexes.sales_totals import Totals
 
 CLOSED_AFTER = timedelta(minutes=1)
 """Nearly every order is placed within this time; one that takes longer costs a statement more."""
@@ -79,16 +79,16 @@ def note_change(placed_at: datetime) -> None:
     now = clocks.now()
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
-        places = [NotePlace(one.length, one.span, by, one.start) for one in containing for by in Dimension]
+        places = [NoteKey(one.length, one.span, by, one.start) for one in containing for by in Dimension]
         sales_sums.note_change(places, changed_at=now + MAX_CLOCK_SKEW)
 
 
-def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Tally:
+def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Totals:
     """Return what one location or the whole chain sold. Takes what `Reading` and its `find` take."""
     return Reading(start, end).find(Subject(location, dimension), timezone)
 
 
-def store(period: Period, dimension: Dimension, sold: dict[str, Tally], *, summed_at: datetime) -> None:
+def store(period: Period, dimension: Dimension, sold: dict[str, Totals], *, summed_at: datetime) -> None:
     """Store what each location sold in a period, and their total."""
     sales_sums.keep(_list_rows(period, dimension, _with_total(sold)), summed_at=summed_at)
 
@@ -99,10 +99,10 @@ class Subject(NamedTuple):
     location: str
     dimension: Dimension
 
-    def place_of(self, period: Period) -> Place:
+    def place_of(self, period: Period) -> SumKey:
         """Return where the sum of a period is stored."""
         span = period.span.replace(month=1) if period.length is Length.MONTH else period.span
-        return Place(self.location, period.length, span, self.dimension, period.start, period.end)
+        return SumKey(self.location, period.length, span, self.dimension, period.start, period.end)
 
 
 @dataclass
@@ -112,7 +112,7 @@ class Sum:
     A stored sum has `parts` in place of a tally.
     """
 
-    tally: Tally = field(default_factory=dict)
+    tally: Totals = field(default_factory=dict)
     is_final: bool = True
     parts: Sequence[str] = ()
 
@@ -129,13 +129,13 @@ class Sum:
 class _Sales:
     """What the orders of a period sold, by each dimension at each location."""
 
-    sold: dict[Dimension, dict[str, Tally]] = field(default_factory=lambda: {one: {ALL: {}} for one in Dimension})
+    sold: dict[Dimension, dict[str, Totals]] = field(default_factory=lambda: {one: {ALL: {}} for one in Dimension})
     is_final: bool = True
 
     def count(self, order: Order, placed_at: datetime) -> None:
         self.is_final &= bool(order.head.settled)
         if order.head.status in SALE_STATUSES:
-            for dimension, tally in sales_totals.tally_order(order, placed_at).items():
+            for dimension, tally in sales_totals.total_order(order, placed_at).items():
                 for location in (order.terms.location or MAIN, ALL) if tally else ():
                     sales_totals.add(self.sold[dimension].setdefault(location, {}), tally)
 
@@ -178,7 +178,7 @@ class Reading:
         self._not_kept: dict[Period, _Sales] = {}
         self._last_minutes: list[_Sales] | None = None
 
-    def find(self, subject: Subject, timezone: tzinfo) -> Tally:
+    def find(self, subject: Subject, timezone: tzinfo) -> Totals:
         """Return what was sold in the range (naive UTC, whole quarter-hours), with the months of this time zone."""
         if not self.days:
             return {}
@@ -395,7 +395,7 @@ class Reading:
                 continue
             if parts := sales_sums.read_former_parts(length, dimension, row):
                 sold = _with_total(_split_former(dimension, sales_totals.decode(parts)))
-                idle: dict[str, Tally] = {
+                idle: dict[str, Totals] = {
                     code: {} for code in (subject.location, *self.locations) if length is Length.DAY
                 }
                 self._keep(_list_rows(period, dimension, idle | sold))
@@ -426,23 +426,23 @@ def _find_changed_days(days: set[date]) -> dict[date, datetime]:
     return {start.date(): changed_at for start, changed_at in changes.items()}
 
 
-def _split_former(dimension: Dimension, former: Tally) -> dict[str, Tally]:
+def _split_former(dimension: Dimension, former: Totals) -> dict[str, Totals]:
     """Return a sum of version 1.1.0 by location. There, the keys of a branch begin with its code and a slash."""
-    sold: dict[str, Tally] = defaultdict(dict)
+    sold: dict[str, Totals] = defaultdict(dict)
     for key, one in former.items():
         location, _, plain = str(key).rpartition("/")
         sold[location or MAIN][int(plain) if dimension is Dimension.TIME else plain] = one
     return sold
 
 
-def _with_total(sold: dict[str, Tally]) -> dict[str, Tally]:
-    whole: Tally = {}
+def _with_total(sold: dict[str, Totals]) -> dict[str, Totals]:
+    whole: Totals = {}
     for tally in sold.values():
         sales_totals.add(whole, tally)
     return {**sold, ALL: whole}
 
 
-def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Tally]) -> Iterator[NewSum]:
+def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Totals]) -> Iterator[NewSum]:
     """Yield the sums of all locations. A quarter-hour has no empty ones: the chain's sum lists the others."""
     is_short = period.length is Length.QUARTER_HOUR
     for code, tally in sold.items():

@@ -98,7 +98,7 @@ class Sold:
         )
 
 
-Tally: TypeAlias = dict[Any, Sold]
+Totals: TypeAlias = dict[Any, Sold]
 """What was sold, by the keys of a `Dimension`."""
 
 
@@ -112,15 +112,15 @@ def to_money(amount: int | None) -> Decimal:
     return Decimal(amount or 0).scaleb(-MONEY_PLACES)
 
 
-def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
+def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
     """Return what an order sold, by each dimension, less what came back. An order that came back whole sold nothing.
 
     Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
     A return without an order and an imported credit note take units off, but count as no order.
     """
     head = order.head
-    products: Tally = {}
-    promotions: Tally = {}
+    products: Totals = {}
+    promotions: Totals = {}
     pieces = 0
     taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
     written_off: dict[int, int] = defaultdict(int)
@@ -156,7 +156,7 @@ def tally_order(order: Order, placed_at: datetime) -> dict[Dimension, Tally]:
     sale = total(products.values())
     sale.orders, sale.units = min(sale.orders, 1), pieces
     number = (placed_at - EPOCH) // periods.QUARTER_HOUR
-    customers: Tally = {head.user_id.hex: sale} if head.user_id else {}
+    customers: Totals = {head.user_id.hex: sale} if head.user_id else {}
     return {
         Dimension.TIME: {number: sale},
         Dimension.PRODUCT: products,
@@ -171,14 +171,14 @@ def _label_of(row: OrderRow) -> list[str]:
     return list(read_pricing(row.pricing).base_label or (row.sku, row.name))
 
 
-def _tally_clerk(order: Order, sale: Sold) -> Tally:
+def _tally_clerk(order: Order, sale: Sold) -> Totals:
     """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
     signature = None if order.terms.imported_number else order.name_for(PENDING)
     name = actor_names.names_in(signature)[0] if signature else None
-    return {normalization.identity_of(name or "").encode().hex(): replace(sale, label=name)}
+    return {normalization.normalize_code(name or "").encode().hex(): replace(sale, label=name)}
 
 
-def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Tally:
+def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
     """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
     tally, sold = {}, line.row.quantity
     for one in order.terms.promotions:
@@ -201,15 +201,15 @@ def _to_number(amount: Decimal) -> int:
     return int(amount.scaleb(MONEY_PLACES))
 
 
-def decode(parts: Iterable[str]) -> Tally:
+def decode(parts: Iterable[str]) -> Totals:
     """Return the tally that was stored in these parts."""
-    tally: Tally = {}
+    tally: Totals = {}
     for part in parts:
         add_part(tally, part)
     return tally
 
 
-def add_part(tally: Tally, part: str) -> None:
+def add_part(tally: Totals, part: str) -> None:
     """Add a stored part of a later period. It makes no object for a key that the tally has: most of a report's time."""
     names, *numbers, labels = (columns := orjson.loads(part))[:5]
     for name, orders, units, revenue, label in zip(names, *numbers, labels or repeat(None), strict=False):
@@ -232,7 +232,7 @@ def add_part(tally: Tally, part: str) -> None:
             sold.written_off = (sold.written_off or 0) + int(further[3])
 
 
-def encode(tally: Tally) -> list[str]:
+def encode(tally: Totals) -> list[str]:
     """Return a tally in parts, at least one; the same ones for the same sales.
 
     A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
@@ -255,7 +255,7 @@ def _write_further_amounts(sold: Sold) -> list[str]:
     return [str(one) for one in (sold.costed_revenue, sold.cost, sold.written_off, sold.saving) if one is not None]
 
 
-def add(tally: Tally, more: Tally) -> None:
+def add(tally: Totals, more: Totals) -> None:
     """Add the sales of a later period, whose labels are newer."""
     for key, sold in more.items():
         sum_ = tally.get(key)

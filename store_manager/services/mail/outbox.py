@@ -121,7 +121,7 @@ def delete_all_of(user: User) -> None:
         delete(mail.mail_id)
     if user.email:
         for _, mail in _read_listed(_scope_of_mailbox(user.email)):
-            is_theirs = normalization.identity_of_email(mail.address) == normalization.identity_of_email(user.email)
+            is_theirs = normalization.normalize_email(mail.address) == normalization.normalize_email(user.email)
             if is_theirs and mail.queued_at <= user.updated_at:  # a new customer may have the address by now
                 delete(mail.mail_id)
 
@@ -183,7 +183,10 @@ def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:
     caller = callers.caller()
     limits = {
         f"of {mail.document_id}": (MAX_PER_DOCUMENT, "for this order"),
-        f"by {normalization.identity_of(caller.name) if caller else ''}": (per_caller, "from you (SMTP_DAILY_LIMIT)"),
+        f"by {normalization.normalize_code(caller.name) if caller else ''}": (
+            per_caller,
+            "from you (SMTP_DAILY_LIMIT)",
+        ),
     }
     if mail.kind != PURCHASE_ORDER:
         limits[_scope_of_mailbox(mail.address)] = MAX_RECEIPTS_PER_ADDRESS, "for this address"
@@ -191,7 +194,7 @@ def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:
 
 
 def _scope_of_mailbox(address: str) -> str:
-    name, _, domain = normalization.identity_of_email(address).partition("@")
+    name, _, domain = normalization.normalize_email(address).partition("@")
     mailbox = f"{name.partition('+')[0]}@{domain}"  # jd+1 and jd+2 reach the same person
     return f"to {hashlib.sha256(mailbox.encode()).hexdigest()[:16]}"
 

@@ -114,7 +114,7 @@ def _digest(characters: str) -> UUID:
 
 def characters_of(code: str) -> str:
     """Return a code in capitals, without spaces and hyphens."""
-    return normalization.identity_of(code).replace(" ", "").replace("-", "")
+    return normalization.normalize_code(code).replace(" ", "").replace("-", "")
 
 
 def is_guessable(code: str) -> bool:

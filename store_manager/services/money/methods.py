@@ -12,7 +12,7 @@ _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINT
 
 def key(method: str | None) -> str:
     """Return a method in the form in which methods are compared, which is that of SKUs. No method is empty text."""
-    return normalization.identity_of(method or "")
+    return normalization.normalize_code(method or "")
 
 
 def is_cash(method: str | None) -> bool:

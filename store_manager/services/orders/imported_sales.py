@@ -47,7 +47,7 @@ class PastSale:
     def digest(self) -> str:
         """What tells this sale from another one with the same number."""
         items = sorted(
-            f"{normalization.identity_of(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
+            f"{normalization.normalize_code(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
             + ("" if one.get("total") is None else f" {one['total']:.4f}")
             for one in self.items
         )
@@ -60,7 +60,7 @@ class PastSale:
 
 def find(sale: PastSale) -> tuple[UUID, Order | None]:
     """Return the id for a sale, and the order that is stored under its number."""
-    number = normalization.identity_of(sale.number)
+    number = normalization.normalize_code(sale.number)
     order_id, order = _find_standing(derive_id("history", number))
     if sale.location in (None, MAIN) or (order and sale.is_stored_as(order)):
         return order_id, order
@@ -79,7 +79,7 @@ def find_products(sales: list[PastSale]) -> dict[str, Product]:
     return {
         sku: found[0]
         if found
-        else Product(product_id=derive_id("SKU", normalization.identity_of(sku)), sku=sku, name=sku)
+        else Product(product_id=derive_id("SKU", normalization.normalize_code(sku)), sku=sku, name=sku)
         for sku, found in zip(skus, products.find_named([{"sku": sku} for sku in skus]), strict=True)
     }
 

@@ -31,7 +31,7 @@ from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.system import upgrades
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -108,7 +108,7 @@ def attribute_sale(sold_by: str | None, sender: Rights) -> Rights:
     Raises `RequestInvalid` for a name that nobody can have.
     """
     # Nobody gets the name of a locked till without its flag.
-    if sender.is_locked or identity_of(sold_by or "") == identity_of(callers.LOCKED_TILL):
+    if sender.is_locked or normalize_code(sold_by or "") == normalize_code(callers.LOCKED_TILL):
         callers.attribute_to_locked_till()
         return Rights(is_locked=True)
     has_no_role = sold_by is not None and callers.caller() is None  # a named seller in a store without keys

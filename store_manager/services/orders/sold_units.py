@@ -49,7 +49,7 @@ def read_stocks(basket: Basket) -> dict[UUID, Stock]:
 
 def _read_stocks(product_ids: Iterable[UUID], location: str) -> dict[UUID, Stock]:
     stock_ids = {product_id: stock_id_of(product_id, location) for product_id in product_ids}
-    found = balances.WRITERS.prefetch_heads(stock_ids.values(), skips_busy=False)
+    found = balances.GROUP_COMMITS.prefetch_heads(stock_ids.values(), skips_busy=False)
     return {product_id: found[key] for product_id, key in stock_ids.items() if key in found}
 
 

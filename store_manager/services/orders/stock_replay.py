@@ -38,16 +38,16 @@ class Taken(NamedTuple):
 
 
 @dataclass
-class Followed:
+class AppliedOrders:
     """The known values that have left the stock, and whether missing units were booked as found."""
 
     values: list[Taken] = field(default_factory=list)
     has_found: bool = False
 
 
-def follow_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing: bool = False) -> Followed:
+def apply_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing: bool = False) -> AppliedOrders:
     """Apply the moves of these orders to a stock, except returns. With `finds_missing`, the stock is never short."""
-    product_id, followed = place.product_id, Followed()
+    product_id, followed = place.product_id, AppliedOrders()
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
     found = stocks.find_operations(place.stock_id, wanted)
     # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
@@ -95,7 +95,7 @@ def store_values(order: Order, taken: list[Taken]) -> Order:
 
 
 def _follow_reservation(
-    order: Order, product_id: UUID, stored: StockOperation | None, followed: Followed, *, finds_missing: bool
+    order: Order, product_id: UUID, stored: StockOperation | None, followed: AppliedOrders, *, finds_missing: bool
 ) -> None:
     """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
     held, seen = (stored.held, stored.order_version or 0) if stored else (None, 0)

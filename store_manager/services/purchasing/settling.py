@@ -24,7 +24,7 @@ from store_manager.models.consignments import (
 from store_manager.money import ZERO
 from store_manager.services.indexes import consignment_listings
 from store_manager.services.stock import consignment_moves
-from store_manager.services.stock.flows import Flow, LateCost, arrival_id_of
+from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
@@ -63,7 +63,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
         came_at = consignment.arrival_versions if row.action == CORRECTION else {}
-        move = partial(consignment_moves.take_back, came_at=came_at) if step.takes_back else consignment_moves.send
+        move = partial(consignment_moves.reverse, came_at=came_at) if step.takes_back else consignment_moves.send
         moved = move(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )
@@ -76,7 +76,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
         action = {FREIGHT: Action.ADD_FREIGHT, COST: Action.CORRECT_COST}.get(row.action, Action.RECEIVE)
         is_late = action is not Action.RECEIVE and upgrades.TO_1_3.is_finished()
         order = consignment.until(row.step)
-        late = {one.product_id: tuple(_list_late_costs(order, one)) for one in items} if is_late else None
+        late = {one.product_id: tuple(_list_cost_adjustments(order, one)) for one in items} if is_late else None
         receive = partial(consignment_moves.receive, action=action, late=late, made_by=row.made_by, since=row.made_at)
         moved = receive(row.consignment_id, row.step, come, row.location)
     return [
@@ -84,7 +84,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
     ]
 
 
-def _list_late_costs(order: Consignment, item: ConsignmentRow) -> Iterator[LateCost]:
+def _list_cost_adjustments(order: Consignment, item: ConsignmentRow) -> Iterator[CostAdjustment]:
     """Yield what an item of the last step adds to earlier movements. Arrivals share late freight by their units."""
     amendments = {one.corrects: one.value for one in order.steps[-1].amendments if one.product_id == item.product_id}
     freight = ZERO if amendments else item.value
@@ -93,11 +93,11 @@ def _list_late_costs(order: Consignment, item: ConsignmentRow) -> Iterator[LateC
             freight += amendments.get(earlier.step, ZERO)
         elif value := amendments.get(earlier.step):
             flow, value = (Flow.SUPPLIER_RETURNS, -value) if step.is_outflow else (Flow.PURCHASES, value)
-            yield LateCost(earlier.stock_version, flow.value, 0, value)
+            yield CostAdjustment(earlier.stock_version, flow.value, 0, value)
     arrivals = order.list_arrivals(item.product_id) if freight else []
     rest = Lot(sum(units for _, units in arrivals), freight)
     for arrival, units in arrivals:
-        yield LateCost(arrival.stock_version, Flow.PURCHASES.value, 0, rest.part(units).value or ZERO)
+        yield CostAdjustment(arrival.stock_version, Flow.PURCHASES.value, 0, rest.part(units).value or ZERO)
         rest = rest.plus(rest.part(units).negated())
 
 

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 INTENTS_PER_PAGE = 100
 
-MAX_UNANSWERED = 10
+MAX_WITHOUT_RESPONSE = 10
 """After this many attempts in a row without an answer from the database, the rest of a shard is postponed."""
 
 FINISH_TIMEOUT_S = 30.0
@@ -128,12 +128,12 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
                 yield Recovered(task.purpose, task.key_name, entry.key, bool(is_finished))
                 has_postponed |= not is_finished
                 unanswered = unanswered + 1 if is_finished is None else 0
-            if unanswered == MAX_UNANSWERED:
+            if unanswered == MAX_WITHOUT_RESPONSE:
                 break
             position = position if has_postponed else entry.position
         if position != checkpoint:
             recovery.save_checkpoint(task.purpose, shard, checkpoint := position)
-        if unanswered == MAX_UNANSWERED:
+        if unanswered == MAX_WITHOUT_RESPONSE:
             return
 
 

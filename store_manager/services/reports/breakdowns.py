@@ -33,7 +33,7 @@ def sum_by_hour(days: DayRange, currency: str, until: time | None = None) -> lis
 
     The hours are those of the local clock. An hour that a change of the clock repeats has both its parts.
     """
-    hours: sales_totals.Tally = {}
+    hours: sales_totals.Totals = {}
     for number, sold in sum_sales(Dimension.TIME, days).items():
         clock = to_time(number).replace(tzinfo=UTC).astimezone(days.timezone).time()
         if until is None or clock < until:

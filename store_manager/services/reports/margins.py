@@ -16,7 +16,7 @@ from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue import suppliers
 from store_manager.services.indexes import sales_totals
 from store_manager.services.indexes.periods import DAY
-from store_manager.services.indexes.sales_totals import Dimension, Sold, Tally, to_money, to_time
+from store_manager.services.indexes.sales_totals import Dimension, Sold, Totals, to_money, to_time
 from store_manager.services.purchasing import transit
 from store_manager.services.reports.sales import DayRange, sum_with_write_offs
 from store_manager.services.requests import long_reports
@@ -122,11 +122,11 @@ def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
         if supplier := known.get(text or ""):
             yield supplier.supplier_id.hex, Margin(supplier.name, assumed_revenue=assumed), sold
         else:
-            identity = (suppliers.identity_of if by == "supplier" else normalization.identity_of)(text or "")
+            identity = (suppliers.normalize_name if by == "supplier" else normalization.normalize_code)(text or "")
             yield identity, Margin(text, assumed_revenue=assumed), sold
 
 
-def _split_by_delivery(days: DayRange) -> tuple[Tally, Tally]:
+def _split_by_delivery(days: DayRange) -> tuple[Totals, Totals]:
     """Return the sales by the supplier of each product's latest delivery, and by product those before any delivery.
 
     The period is cut at each day on which a product first came from another supplier than before.
@@ -138,8 +138,8 @@ def _split_by_delivery(days: DayRange) -> tuple[Tally, Tally]:
             if (day := clocks.day_of(next(run)[0], days.timezone)) <= days.end:
                 changes[max(day, days.start)][product_id.hex] = supplier_id
     firsts, latest = sorted(changes), dict[str, UUID]()
-    delivered: Tally = {}
-    others: Tally = {}
+    delivered: Totals = {}
+    others: Totals = {}
     for number, (first, last) in enumerate(zip(firsts, [*(one - DAY for one in firsts[1:]), days.end], strict=True)):
         latest |= changes[first]
         with long_reports.step(number / len(firsts), (number + 1) / len(firsts)):

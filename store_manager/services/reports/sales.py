@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from datetime import date, datetime, tzinfo
     from decimal import Decimal
 
-    from store_manager.services.indexes.sales_totals import Tally
+    from store_manager.services.indexes.sales_totals import Totals
 
 
 @dataclass(frozen=True)
@@ -124,13 +124,13 @@ def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     return [Spender(UUID(key), names.get(key), sold.orders, to_money(sold.revenue)) for key, sold in top]
 
 
-def sum_sales(dimension: Dimension, days: DayRange) -> Tally:
+def sum_sales(dimension: Dimension, days: DayRange) -> Totals:
     """Return what was sold on these days, without the entries that have nothing but a write-off."""
     tally = sum_with_write_offs(dimension, days)
     return {key: sold for key, sold in tally.items() if sold.orders or sold.units or sold.revenue}
 
 
 @long_reports.resumable
-def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Tally:
+def sum_with_write_offs(dimension: Dimension, days: DayRange) -> Totals:
     """Return what was sold on these days, or sold and then written off. Raises `ReportNotReady`."""
     return sales_sums.find(dimension, *days.bounds, days.location, days.timezone)

@@ -94,7 +94,7 @@ class Month:
                         yield from self._list_lines(order, placed_at[order.head.order_id])
 
     def _list_lines(self, order: Order, placed_at: datetime) -> Iterator[SalesLine]:
-        head, sums = order.head, sales_totals.tally_order(order, placed_at)
+        head, sums = order.head, sales_totals.total_order(order, placed_at)
         timezone = self.timezones.get(order.location, self.timezones[MAIN])
         for key, sold in sums[Dimension.PRODUCT].items():
             [by_clerk] = sums[Dimension.CLERK].values()

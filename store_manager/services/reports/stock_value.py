@@ -97,9 +97,9 @@ def value_stock(scope: Scope, at: datetime | None, currency: str, cursor: str | 
 
 
 def _add(groups: dict[str, CategoryValue], found: Iterable[Holding], currency: str) -> None:
-    identity_of = cache(normalization.identity_of)
+    normalize_code = cache(normalization.normalize_code)
     for one in found:
-        if (key := identity_of(one.product.category or "")) not in groups:
+        if (key := normalize_code(one.product.category or "")) not in groups:
             groups[key] = CategoryValue(one.product.category)
         groups[key].add(one, currency)
 

@@ -122,7 +122,7 @@ def _hash_caller(signature: str | None) -> str:
 
 
 def _hash_name(name: str | None) -> str:
-    return hashlib.sha256(normalization.identity_of(name).encode()).hexdigest()[:16] if name else ""
+    return hashlib.sha256(normalization.normalize_code(name).encode()).hexdigest()[:16] if name else ""
 
 
 def derive_id(call: str, key: str) -> UUID:

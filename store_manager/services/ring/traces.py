@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import products as rows
 from store_manager.dao import traces
 from store_manager.database import context
-from store_manager.database.failures import NO_ANSWER, Failure
+from store_manager.database.failures import NO_RESPONSE, Failure
 from store_manager.database.tracing import TracedStatement
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ProductNotFound
 from store_manager.services.catalogue.products import is_on_sale
@@ -118,7 +118,7 @@ class Trace:
 
         Without numbers if it was not even sent, because others had just failed.
         """
-        return self.sent.failure or (Failure(NO_ANSWER) if self.outcome is Outcome.FAILED else None)
+        return self.sent.failure or (Failure(NO_RESPONSE) if self.outcome is Outcome.FAILED else None)
 
 
 def follow(product_id: UUID, access: Access, level: str, ring: Ring) -> Trace:

@@ -143,8 +143,7 @@ def change(text: str, changes: dict[str, Any]) -> Location:
 def _with_location(settings: Shop, location: Location) -> Shop:
     others = [one for one in settings.all_locations if one.location != location.location]
     if any(
-        normalization.identity_of_category(one.name) == normalization.identity_of_category(location.name)
-        for one in others
+        normalization.normalize_category(one.name) == normalization.normalize_category(location.name) for one in others
     ):
         raise field_error("name", "is the name of another location")
     if errors := list(shop.find_class_errors(settings, location)):

@@ -79,7 +79,7 @@ def status_at(promotion: Promotion, at: datetime) -> str:
 
 def clean_code(typed: str) -> str:
     """Return a code in its stored form: letter case, accents and spaces make no difference."""
-    return normalization.identity_of_category(typed).replace(" ", "")
+    return normalization.normalize_category(typed).replace(" ", "")
 
 
 def find_offers(settings: Shop, at: datetime, location: str, codes: Iterable[str] = ()) -> list[Offer]:

@@ -35,8 +35,8 @@ def keys_of(categories: Iterable[str | None], families: Iterable[str | None], pr
     """Return the compared forms of what a promotion names, or of what a product belongs to."""
     return frozenset(
         [
-            *(("category", normalization.identity_of_category(name)) for name in categories if name),
-            *(("family", normalization.identity_of(name)) for name in families if name),
+            *(("category", normalization.normalize_category(name)) for name in categories if name),
+            *(("family", normalization.normalize_code(name)) for name in families if name),
             *(("product", key) for key in products),
         ]
     )
@@ -86,7 +86,7 @@ def offer_of(promotion: Promotion) -> Offer:
         promotion.price,
         promotion.minimum or ZERO,
         promotion.discounted or 0,
-        normalization.identity_of_category(promotion.exclusion_group) if promotion.exclusion_group else None,
+        normalization.normalize_category(promotion.exclusion_group) if promotion.exclusion_group else None,
     )
 
 

@@ -204,9 +204,9 @@ class Shop(JsonValue):
         found = self.find_location(location) if self.locations else None
         if found is None:
             return self
-        own = {normalization.identity_of_category(one.name): one.taxes for one in found.tax_classes}
+        own = {normalization.normalize_category(one.name): one.taxes for one in found.tax_classes}
         classes = (
-            TaxClass(one.name, own.get(normalization.identity_of_category(one.name), one.taxes))
+            TaxClass(one.name, own.get(normalization.normalize_category(one.name), one.taxes))
             for one in self.tax_classes
         )
         return replace(
@@ -220,7 +220,7 @@ class Shop(JsonValue):
     def find_class(self, name: str) -> TaxClass | None:
         """Return the tax class with this name. Names are compared as categories are."""
         exact = next((one for one in self.tax_classes if one.name == name), None)
-        same = normalization.identity_of_category
+        same = normalization.normalize_category
         return exact or next((one for one in self.tax_classes if same(one.name) == same(name)), None)
 
     def rates(self, tax_class: str | None, day: date) -> dict[str, Decimal]:
@@ -260,7 +260,7 @@ def _unknown(param: str, name: str, known: list[str]) -> FieldError:
 
 def split_codes(text: str | None) -> list[str]:
     """Return the tax codes in a text such as `gst, qst`."""
-    return normalization.identity_of(text or "").replace(",", " ").replace(";", " ").split()
+    return normalization.normalize_code(text or "").replace(",", " ").replace(";", " ").split()
 
 
 _newest = StoreCache[Shop | None](lambda: None)
@@ -440,7 +440,7 @@ def find_class_errors(shop: Shop, location: Location) -> Iterator[FieldError]:
     """Yield an error for each class or tax that a location repeats, or that the chain lacks."""
     seen = set()
     for index, one in enumerate(location.tax_classes):
-        param, identity = f"tax_classes[{index}]", normalization.identity_of_category(one.name)
+        param, identity = f"tax_classes[{index}]", normalization.normalize_category(one.name)
         yield from (replace(error, param=f"{param}.name") for error in shop.unknown_names([one.name]))
         yield from (replace(error, param=f"{param}.taxes") for error in shop.unknown_names((), taxes=one.taxes))
         if identity in seen or len(set(one.taxes)) < len(one.taxes):
@@ -451,11 +451,11 @@ def find_class_errors(shop: Shop, location: Location) -> Iterator[FieldError]:
 def _find_repeats(shop: Shop) -> Iterator[FieldError]:
     lists: dict[str, list[Any]] = {
         "taxes[{}].code": [tax.code for tax in shop.taxes],
-        "tax_classes[{}].name": [normalization.identity_of_category(one.name) for one in shop.tax_classes],
+        "tax_classes[{}].name": [normalization.normalize_category(one.name) for one in shop.tax_classes],
         "tills[{}].till": [one.till for one in shop.tills],
         "accounts[{}].account": [one.account for one in shop.accounts],
         "favourites[{}]": list(shop.favourites),
-        "saved_discounts[{}].name": [normalization.identity_of_category(one.name) for one in shop.saved_discounts],
+        "saved_discounts[{}].name": [normalization.normalize_category(one.name) for one in shop.saved_discounts],
     }
     for index, tax in enumerate(shop.taxes):
         lists[f"taxes[{index}].rates[{{}}].from"] = [rate.first_day for rate in tax.rates]

@@ -33,7 +33,7 @@ from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, FR
 from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.options import Check, Target
 from store_manager.services.system import upgrades
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -129,7 +129,7 @@ def _find_by_name(name: str) -> list[Product]:
         found = products.find_page(limit=MAX_LINES, cursor=None, search=name).items
     except RequestInvalid:  # the name has no word
         return []
-    return [product for product in found if identity_of(product.name) == identity_of(name)]
+    return [product for product in found if normalize_code(product.name) == normalize_code(name)]
 
 
 def _find_customer_name(email: str | None, phone: str | None) -> str | None:
@@ -204,7 +204,7 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
     standing = {head.batch_id for head in heads if head.taken_back_at is None}
     ended = len(heads) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(heads)
     claim = _find_claim(sheet, reference, heads, read_lines) if is_delivery else None
-    key = claim or _hash(sheet.digest, identity_of(reference), ended)
+    key = claim or _hash(sheet.digest, normalize_code(reference), ended)
     ids = {_id_of(sheet, key, piece): piece for piece in range(-(-sheet.accepted // MAX_LINES))}
     if is_delivery and not standing <= ids.keys() and not _only_corrects_costs(sheet):
         if sheet.layout.invoice:
@@ -230,7 +230,7 @@ def _find_claim(sheet: Sheet, reference: str, heads: list[BatchLine], read_lines
     if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
         return None
     last_undone = next((head.batch_id for head in heads if head.taken_back_at), None)
-    key = DELIVERY_KEY + _hash(identity_of(reference), last_undone)
+    key = DELIVERY_KEY + _hash(normalize_code(reference), last_undone)
     others = {head.batch_id: head for head in heads if not head.taken_back_at}
     for piece, lines in split(sheet) if others else ():
         head = others.get(_id_of(sheet, key, piece))

@@ -28,7 +28,7 @@ from store_manager.services.spreadsheets.options import ARRIVED, NEW, RETURNED
 from store_manager.services.spreadsheets.readers.costs import DeliveryReader
 from store_manager.services.spreadsheets.readers.rows import Skip
 from store_manager.services.system.upgrades import TO_1_3
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -133,7 +133,7 @@ class _Search:
         """An invoice that nobody has given a location may be for the goods of any."""
         self._lately = (min(clocks.now(), datetime.combine(invoice.day, time())) if invoice else clocks.now()) - LATELY
         numbers = _numbers_of(invoice) if invoice else []
-        self._names = set(map(identity_of, numbers))
+        self._names = set(map(normalize_code, numbers))
         begun = [moment for number in numbers for moment in target.find_booked(number).values()]
         begun += [order.head.created_at] if invoice and order else []
         self._since = min([self._lately, *(moment - clocks.USUAL_SKEW for moment in begun)])
@@ -164,7 +164,7 @@ class _Search:
         return not are_plain or self._has_number_of(receipt)
 
     def _has_number_of(self, receipt: Receipt) -> bool:
-        return identity_of(receipt.name.partition(MARK)[2].rpartition(" (")[0] or receipt.name) in self._names
+        return normalize_code(receipt.name.partition(MARK)[2].rpartition(" (")[0] or receipt.name) in self._names
 
 
 def _name_of(receipt: Receipt, target: Target) -> str:

@@ -10,7 +10,7 @@ from store_manager.services.spreadsheets.layout.guesses import estimate_code
 from store_manager.services.spreadsheets.layout.header_patterns import Headers
 from store_manager.services.spreadsheets.layout.purchase_columns import ORDER_NUMBER
 from store_manager.services.spreadsheets.sheets import name_rows
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -63,7 +63,7 @@ def _find_number(header: HeaderRow) -> int:
 
 
 def _number_in(cells: list[Cell], column: int) -> str:
-    return "" if column >= len(cells) or is_empty(cells[column]) else identity_of(estimate_code(cells[column]))
+    return "" if column >= len(cells) or is_empty(cells[column]) else normalize_code(estimate_code(cells[column]))
 
 
 def _fit(cells: list[Cell], width: int) -> list[Cell]:

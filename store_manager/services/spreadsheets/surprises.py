@@ -9,7 +9,7 @@ from store_manager.money import round_amount
 from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout import kinds
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -55,5 +55,5 @@ def _compare(values: dict[str, Any], product: Product | None, target: Target, la
             yield Fault("below_cost", name=name, price=show(price), cost=show(cost))
         if old_price and 2 * price <= old_price:
             yield Fault("price_halved", name=name, before=show(old_price), price=show(price))
-    if product and identity_of(values.get("name", product.name)) != identity_of(product.name):
+    if product and normalize_code(values.get("name", product.name)) != normalize_code(product.name):
         yield Fault("renamed", name=name, after=values["name"])

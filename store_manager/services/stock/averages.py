@@ -9,7 +9,7 @@ from store_manager.dao import stocks
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.shop import shop
 from store_manager.services.stock import flows
-from store_manager.services.stock.flows import Flow, LateCost, Parts
+from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
@@ -40,13 +40,13 @@ def _find_own(head: Stock) -> Lot | None:
         return Lot(head.on_hand, head.value)
     movements = stocks.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
     ids, left = {one.movement_id for one in movements}, Lot()
-    late = defaultdict[int, list[LateCost]](list)
+    late = defaultdict[int, list[CostAdjustment]](list)
     for one in movements:
-        for cost in map(LateCost._make, one.late_costs):
+        for cost in map(CostAdjustment._make, one.late_costs):
             late[cost.version].append(cost)
         if flows.undo_id_of(one.movement_id) in ids or one.late_costs or not (one.delta or one.value_delta):
             continue
-        gone = _left_at_average(one, flows.sum_late_costs(late[one.sequence])) if one.delta < 0 else None
+        gone = _left_at_average(one, flows.sum_cost_adjustments(late[one.sequence])) if one.delta < 0 else None
         if gone is not None and gone.value is not None:
             left = left.plus(gone)
         elif left.units:

@@ -50,7 +50,7 @@ from store_manager.services.requests.optimistic_locking import version_stale_err
 from store_manager.services.stock.flows import ALREADY_SOLD
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
-    StockWriters,
+    GroupCommits,
     await_completion,
     build_change,
     build_head,
@@ -66,7 +66,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-WRITERS = StockWriters()
+GROUP_COMMITS = GroupCommits()
 """The writers of this process."""
 
 
@@ -404,7 +404,7 @@ def locate(operations: Mapping[UUID, Operation], location: str) -> Mapping[UUID,
 def run_together(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
     """Do one operation on a stock of each of these products, in parallel. Raises an unknown outcome first."""
     futures = {
-        key: WRITERS.submit(operation.place.stock_id if operation.place else stock_id_of(key), operation)
+        key: GROUP_COMMITS.submit(operation.place.stock_id if operation.place else stock_id_of(key), operation)
         for key, operation in operations.items()
     }
     wait(futures.values(), timeout=context.remaining_s())
@@ -425,7 +425,7 @@ def fence(stock: Stock) -> None:
     void = Operation(
         Action.RELEASE, uuid4(), expected_version=stock.version, made_by=callers.caller_name(), place=stock.place
     )
-    await_completion(WRITERS.submit(stock.stock_id, void))
+    await_completion(GROUP_COMMITS.submit(stock.stock_id, void))
 
 
 def _run_operation(product: Product, place: StockPlace, operation: Operation) -> CompletedOperation:
@@ -433,7 +433,7 @@ def _run_operation(product: Product, place: StockPlace, operation: Operation) ->
     outcomes.locate(path_of(place))
     planned = change_log.describe(STOCK, place.product_id, clocks.now(), CHANGED, label=product.sku)
     plan_id = change_plans.store(planned, location=place.location, movement_id=operation.operation_id)
-    completed = await_completion(WRITERS.submit(place.stock_id, replace(operation, place=place, product=product)))
+    completed = await_completion(GROUP_COMMITS.submit(place.stock_id, replace(operation, place=place, product=product)))
     movement, on_hand = completed.movement, completed.decision.after.on_hand
     change_plans.try_to_finish(plan_id, _describe(place, product.sku, movement, on_hand) if movement else None)
     if completed.decision.refusal is not None:

@@ -18,7 +18,7 @@ from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances, cost_adjustments, undoing
-from store_manager.services.stock.flows import Flow, LateCost, arrival_id_of
+from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
 from store_manager.services.stock.operations import Action, Balance, Operation
 from store_manager.services.system import upgrades
 
@@ -94,7 +94,7 @@ def receive(
     location: str,
     *,
     action: Action = Action.RECEIVE,
-    late: Mapping[UUID, tuple[LateCost, ...]] | None = None,
+    late: Mapping[UUID, tuple[CostAdjustment, ...]] | None = None,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
@@ -119,7 +119,7 @@ def receive(
     return _follow(moved, location) if late else moved
 
 
-def take_back(
+def reverse(
     consignment_id: UUID,
     number: int,
     units: Mapping[UUID, int],
@@ -160,7 +160,7 @@ def _follow(moved: dict[UUID, Moved], location: str) -> dict[UUID, Moved]:
         if context.require_time() < allowed_s / 2 and not upgrades.TO_1_3.was_unfinished_at(one.at - clocks.USUAL_SKEW):
             break
         place = StockPlace(product_id, location)
-        cost_adjustments.follow(place, stocks.find_movement(place.stock_id, one.version))
+        cost_adjustments.propagate(place, stocks.find_movement(place.stock_id, one.version))
     return moved
 
 
@@ -178,7 +178,7 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
     rest = {key: operation for key, operation in operations.items() if key not in moved}
     for product_id, one in balances.run_together(balances.locate(rest, location)).items():
         if one.decision.already_sold:
-            cost_adjustments.follow_already_sold(product_id, location)
+            cost_adjustments.propagate_to_sold_ahead(product_id, location)
         if one.movement is not None:
             moved[product_id] = Moved(
                 one.decision.held, one.decision.value, one.movement.created_at, one.movement.sequence

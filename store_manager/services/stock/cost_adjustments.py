@@ -28,7 +28,7 @@ from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
-from store_manager.services.stock.flows import ALREADY_SOLD, LateCost
+from store_manager.services.stock.flows import ALREADY_SOLD, CostAdjustment
 from store_manager.services.stock.group_commit import intend_replay
 from store_manager.services.stock.operations import Action, Operation, Undo
 from store_manager.services.system import upgrades
@@ -92,12 +92,12 @@ def correct_delivery(place: StockPlace, delivery: StockMovement | LedgerMovement
         stock = balances.get(*place)
         came = find_delivered(stock, delivery)
         if came is None or came.value == value:
-            follow_since(place, delivery.created_at)
+            propagate_since(place, delivery.created_at)
             return False
-        cost = LateCost(delivery.sequence, flow.value, 0, value - (came.value or ZERO))
+        cost = CostAdjustment(delivery.sequence, flow.value, 0, value - (came.value or ZERO))
         operation = Operation(Action.CORRECT_COST, uuid4(), came.units, value=cost.value, late_costs=(cost,))
         if movement := _book(stock, operation):
-            follow(place, movement)
+            propagate(place, movement)
             return True
     raise _unfinished_error()
 
@@ -106,27 +106,27 @@ def recover(stock_id: UUID, since: datetime) -> bool:
     """Follow the late costs of a stock since the time of an intent. One that is still on its way will fail."""
     if stock := stocks.find(StockId(stock_id), serial=True):
         balances.fence(stock)
-        follow_since(stock.place, since)
+        propagate_since(stock.place, since)
     return True
 
 
-def follow_since(place: StockPlace, since: datetime) -> None:
+def propagate_since(place: StockPlace, since: datetime) -> None:
     """Follow the late costs of a stock since a time (naive UTC). The replay of the oldest includes the others."""
     since -= clocks.USUAL_SKEW
     movements = balances.read_back(balances.find(*place, serial=True), since=since)
     for oldest in [one for one in movements if one.created_at >= since and flows.needs_replay(one)][-1:]:
-        follow(place, oldest)
+        propagate(place, oldest)
 
 
-def follow_already_sold(product_id: UUID, location: str) -> None:
+def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
     """Give the units that were sold before a delivery its cost. Recovery does it if this misses them."""
     with suppress(StoreError):
         stock = balances.get(product_id, location)
         latest = stocks.list_movements(stock, before=stock.version + 1, limit=1)
-        follow(stock.place, next((one for one in latest if one.reason == ALREADY_SOLD), None))
+        propagate(stock.place, next((one for one in latest if one.reason == ALREADY_SOLD), None))
 
 
-def follow(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
+def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
     """Let the late cost in a movement follow its goods. Other movements need nothing. Raises `OutcomeUnknown`."""
     is_upgraded = upgrades.TO_1_3.is_finished()
     if cause is None or not flows.needs_replay(cause) or not (is_upgraded or flows.is_undo(cause)):
@@ -144,7 +144,7 @@ def follow(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> N
     raise _unfinished_error()
 
 
-def is_followed(place: StockPlace, cause: StockMovement | LedgerMovement) -> bool:
+def is_propagated(place: StockPlace, cause: StockMovement | LedgerMovement) -> bool:
     """Tell whether all orders have the cost that a replay gives them."""
     return not _list_wrong_orders(_replay(place, cause))
 
@@ -209,8 +209,8 @@ def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | N
 
 
 def _plan(window: Window) -> Operation | None:
-    late = tuple(window.list_late_costs())
-    right = Undo(flows.sum_late_costs(late), window.end.value if window.stock.on_hand else window.stock.value)
+    late = tuple(window.list_cost_adjustments())
+    right = Undo(flows.sum_cost_adjustments(late), window.end.value if window.stock.on_hand else window.stock.value)
     is_needed = right.parts or any(not one.units for one in late)  # a later replay may begin between two of them
     return Operation(Action.RECOST, uuid4(), undo=right, late_costs=late) if is_needed else None
 

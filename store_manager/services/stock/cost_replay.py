@@ -1,7 +1,7 @@
 """What a product's movements would be worth if each late cost had been known on time (ADR 050). Pure functions.
 
 Invariant: the right parts of a stock's movements lead from its value before them to its right value. So the
-differences that `Window.list_late_costs` returns add up to the difference of the stock's value.
+differences that `Window.list_cost_adjustments` returns add up to the difference of the stock's value.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
 from store_manager.money import ZERO, round_amount
 from store_manager.services.stock import flows, moving_average, recounts
-from store_manager.services.stock.flows import Flow, LateCost, Parts, arrival_id_of
+from store_manager.services.stock.flows import CostAdjustment, Flow, Parts, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action, Balance
 from store_manager.services.stock.reservations import return_id_of
@@ -76,10 +76,10 @@ class Window:
     movements: list[Booked]
     end: Lot = field(default_factory=Lot)
 
-    def list_late_costs(self) -> list[LateCost]:
+    def list_cost_adjustments(self) -> list[CostAdjustment]:
         """Return what the movements lack of their right parts."""
         return [
-            LateCost(one.movement.sequence, flow.value, units, value or ZERO)
+            CostAdjustment(one.movement.sequence, flow.value, units, value or ZERO)
             for one in self.movements
             for flow, (units, value) in flows.add_parts(one.right, flows.negate(one.parts)).items()
         ]
@@ -102,7 +102,7 @@ class _Changes:
         if one.movement.flows and flows.is_undo(one.movement):
             unchanged = {flow: Lot(part.units) for flow, part in one.standing.items()}
             return unchanged | self._by_undo.get(one.movement.movement_id, {})
-        back = recounts.take_back(self._recounted, flows.total(one.standing, flows.RECOUNTED).units)
+        back = recounts.reverse(self._recounted, flows.total(one.standing, flows.RECOUNTED).units)
         return {flow: back.get(flow, Lot()) for flow in flows.RECOUNTED}
 
     def find_share(self, flow: Flow, part: Lot) -> Lot:
@@ -238,7 +238,7 @@ class Replay:
             )
         is_sold = movement.reason == flows.ALREADY_SOLD  # its sales are out of reach, and keep their cost
         if flow in (Flow.SURPLUSES, *flows.RECOUNTED) and not is_sold:
-            return moving_average.take_back(stock.value, stock.units, -units, abs(own))
+            return moving_average.reverse(stock.value, stock.units, -units, abs(own))
         is_kept = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers
         if flow in (Flow.PURCHASES, Flow.SUPPLIER_RETURNS) or is_kept:
             return moving_average.take(stock.value, stock.units, -units, abs(own))._replace(moved=abs(own))

@@ -66,7 +66,7 @@ Parts: TypeAlias = dict[Flow, Lot]
 """Units and value by flow. What leaves is negative."""
 
 
-class LateCost(NamedTuple):
+class CostAdjustment(NamedTuple):
     """What a movement adds to one flow of the earlier movement with this version."""
 
     version: int
@@ -186,7 +186,7 @@ def total(parts: Parts, only: Container[Flow] = frozenset(Flow)) -> Lot:
     return reduce(Lot.plus, (part for flow, part in parts.items() if flow in only), Lot())
 
 
-def sum_late_costs(late_costs: Iterable[tuple[int, str, int, Decimal]]) -> Parts:
+def sum_cost_adjustments(late_costs: Iterable[tuple[int, str, int, Decimal]]) -> Parts:
     """Return the sum of each flow."""
     return add_parts(*({Flow(flow): Lot(units, value)} for _, flow, units, value in late_costs))
 

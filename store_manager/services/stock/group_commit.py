@@ -55,7 +55,7 @@ from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.stock import averages, flows, recounts, rules, value_rules
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.flows import Flow
-from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Drains
+from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
 from store_manager.services.stock.operations import BY_HAND, Action, Balance, Decision, Operation, Reservation
 from store_manager.services.system import upgrades
 from store_manager.utils import clock_records
@@ -112,7 +112,7 @@ class _QueuedOperation:
     future: Future[CompletedOperation] = field(default_factory=Future)
 
 
-class StockWriters:
+class GroupCommits:
     """The writers of this process. A product has one while operations wait."""
 
     def __init__(self) -> None:
@@ -120,7 +120,7 @@ class StockWriters:
         self._queues: dict[StockId, deque[_QueuedOperation]] = {}
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
         self._prefetched: StoreCache[dict[StockId, Stock]] = StoreCache(dict)
-        self._drains = Drains()
+        self._drains = Archiver()
         self._backoff = Backoff()
 
     def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
@@ -328,7 +328,7 @@ def _time_movement(head: Stock | None) -> datetime:
     now = clocks.now()
     if head and head.updated_at and head.updated_at > now + clocks.USUAL_SKEW:
         # A smaller leap back is more often a correction, and does little harm to the reports if it is none.
-        doubt = clock_records.find_doubt() // clocks.TICK * clocks.TICK
+        doubt = clock_records.find_suspected_error() // clocks.TICK * clocks.TICK
         if doubt.total_seconds() < -clock_records.LONG_PAUSE_S:
             return now - doubt
     return now

@@ -29,11 +29,11 @@ if TYPE_CHECKING:
 MIN_MOVEMENTS = 256
 """A product is drained once its partition has at least this many movements."""
 
-DRAIN_SIZE = 128
+ARCHIVE_SIZE = 128
 """How many movements one drain copies."""
 
 MIN_VERSIONS_BETWEEN = 64
-"""How many versions of a stock lie between two drains: half of `DRAIN_SIZE`, so that drains catch up with the sales."""
+"""How many versions of a stock lie between two archive runs: half of `ARCHIVE_SIZE`, so that they catch up."""
 
 MIN_AGE = timedelta(seconds=60)
 """Only movements older than any request are drained, because a request may still look for its own operation."""
@@ -60,7 +60,7 @@ class _Cooldown:
         return version >= self.version and time.monotonic() >= self.end_s
 
 
-class Drains:
+class Archiver:
     """The drains of this process."""
 
     def __init__(self) -> None:
@@ -93,11 +93,11 @@ class Drains:
     def _copy(self, head: Stock, *, is_shared: bool) -> None:
         before = clocks.now() - MIN_AGE
         try:
-            oldest = stocks.list_undrained(head, limit=DRAIN_SIZE)
+            oldest = stocks.list_unarchived(head, limit=ARCHIVE_SIZE)
             movements = [
                 row for row in oldest if row.created_at < before or clock_resets.is_left_behind(row.created_at)
             ]
-            if len(movements) < DRAIN_SIZE:
+            if len(movements) < ARCHIVE_SIZE:
                 return
             if is_shared and not leases.hold_for_a_term(f"ledger {head.stock_id}", self._holder):
                 return

@@ -77,7 +77,7 @@ def take(value: Decimal | None, on_hand: int, units: int, exactly: Decimal | Non
     return Valuation(moved, value - (share if moved > value or units == on_hand else moved))
 
 
-def take_back(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None) -> Valuation:
+def reverse(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None) -> Valuation:
     """Value units that never were there: at what they `brought`, or else at the average, so that nothing is left."""
     fits = value is not None and brought is not None and brought <= value and units < on_hand
     return take(value, on_hand, units, brought if fits else None)

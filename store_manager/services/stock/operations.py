@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from store_manager.services.stock import recounts
-from store_manager.services.stock.flows import Flow, LateCost, Parts
+from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
@@ -106,7 +106,7 @@ class Operation:
     # What it takes back.
     is_undo: bool = False  # of a batch's line or of an arrival
     undo: Undo | None = None  # holds only for the `expected_version`
-    late_costs: tuple[LateCost, ...] = ()  # what it adds to earlier movements
+    late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
 
     def __post_init__(self) -> None:

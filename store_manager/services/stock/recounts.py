@@ -27,7 +27,7 @@ _TAKEN_BACK_AS = dict.fromkeys((Flow.MISSING, Flow.CORRECTED, Flow.TURNED_UP), F
 }
 
 
-def take_back(recounts: Recounts, delta: int) -> Parts:
+def reverse(recounts: Recounts, delta: int) -> Parts:
     """Return the parts by which a recount of `delta` units takes changes back. They may have fewer units."""
     return _sum(_reverse(recounts, delta)[0])
 

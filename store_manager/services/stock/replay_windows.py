@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.money import ZERO
 from store_manager.services.stock import flows
 from store_manager.services.stock.cost_replay import Booked, Window
-from store_manager.services.stock.flows import ALREADY_SOLD, Flow, LateCost
+from store_manager.services.stock.flows import ALREADY_SOLD, CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
@@ -95,7 +95,7 @@ def read(
     """
     booked = right = Lot(stock.on_hand, stock.value or ZERO)
     first, is_unknown = cause or stock.version + 1, stock.value is None
-    window, searches, late = list[Booked](), list[_Search](), defaultdict[int, list[LateCost]](list)
+    window, searches, late = list[Booked](), list[_Search](), defaultdict[int, list[CostAdjustment]](list)
     was_forgotten = False
     for movement in newest_first:
         is_possible = right.units >= 0 and (right.value or ZERO) >= 0 and (right.units or not right.value)
@@ -106,14 +106,14 @@ def read(
         )
         was_forgotten |= movement.value_delta is not None and not movement.leaves_known_value
         booked = booked.plus(Lot(movement.delta, movement.value_delta or ZERO).negated())
-        for cost in map(LateCost._make, movement.late_costs):
+        for cost in map(CostAdjustment._make, movement.late_costs):
             late[cost.version].append(cost)
             first = min(first, cost.version) if cause and movement.sequence >= cause else first
         transfer_ids = [key for key in [movement.consignment_id] if key and is_transfer(key)]
         parts = flows.add_parts(
             {flow: Lot(units, value or ZERO) for flow, (units, value) in flows.split(movement, transfer_ids).items()},
-            flows.sum_late_costs(late.pop(movement.sequence, ())),
-            flows.negate(flows.sum_late_costs(movement.late_costs)),
+            flows.sum_cost_adjustments(late.pop(movement.sequence, ())),
+            flows.negate(flows.sum_cost_adjustments(movement.late_costs)),
         )
         before = Lot(booked.units, None if is_unknown else booked.value)
         window.append(one := Booked(movement, before, parts, {} if movement.late_costs else parts))

@@ -21,7 +21,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, PENDING
 from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.stock import balances
-from store_manager.services.stock.balances import WRITERS, locate, read_back
+from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
 from store_manager.services.stock.operations import Action, Finds, Operation, Refusal
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ def prefetch_stocks(demand: Mapping[UUID, int], location: str = MAIN) -> bool:
     """
     wanted = {stock_id_of(product_id, location): quantity for product_id, quantity in demand.items()}
     try:
-        heads = WRITERS.prefetch_heads(wanted)
+        heads = GROUP_COMMITS.prefetch_heads(wanted)
     except StoreError:
         return False
     return all(key in heads and heads[key].available >= quantity for key, quantity in wanted.items())

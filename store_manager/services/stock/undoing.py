@@ -39,7 +39,7 @@ def plan(stock: Stock, operation: Operation) -> Operation:
     after = stock.replace(on_hand=decision.after.on_hand, value=decision.after.value, version=undo.sequence)
     replay = cost_adjustments.replay_from(after, lambda _: chain([undo], balances.read_back(stock, since=None)), undo)
     [window] = replay.windows
-    parts = flows.add_parts(flows.split(undo), flows.sum_late_costs(window.list_late_costs()))
+    parts = flows.add_parts(flows.split(undo), flows.sum_cost_adjustments(window.list_cost_adjustments()))
     less = (
         _cost_of(one, product_id) - _cost_of(replay.correct_order(one), product_id) for one in replay.orders.values()
     )
@@ -65,4 +65,4 @@ def book(place: StockPlace, operation: Operation) -> None:
     """Write the undo of a batch's line, and follow it. Raises as `balances.change_units`, and `VersionStale`."""
     balances.change_units(place.product_id, operation, place.location)
     if operation.quantity < 0:
-        cost_adjustments.follow(place, balances.find_last_movement(place, operation.operation_id))
+        cost_adjustments.propagate(place, balances.find_last_movement(place, operation.operation_id))

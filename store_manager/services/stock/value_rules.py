@@ -23,7 +23,7 @@ def with_value(before: Balance, decision: Decision) -> Decision:
         valued, parts = _value_undo(before, decision, operation.undo), operation.undo.parts
     elif operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
         valued = moving_average.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
-        parts = flows.sum_late_costs(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
+        parts = flows.sum_cost_adjustments(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
     elif _finds_units(decision) or (delta < 0 and _is_recount(operation)):
         valued, parts = _value_recount(before, decision)
     else:
@@ -97,11 +97,11 @@ def _finds_units(decision: Decision) -> bool:
 def _value_recount(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts | None]:
     """Value units that were found, or are not there. They first take back what the latest recounts have changed."""
     stock, back = before, Parts()
-    for flow, (units, value) in sorted(recounts.take_back(before.recounted or (), decision.delta).items()):
+    for flow, (units, value) in sorted(recounts.reverse(before.recounted or (), decision.delta).items()):
         if units > 0:
             valued = moving_average.add(stock.value, stock.on_hand, units, value, None)
         else:
-            valued = moving_average.take_back(stock.value, stock.on_hand, -units, value and -value)
+            valued = moving_average.reverse(stock.value, stock.on_hand, -units, value and -value)
         back[flow] = _signed(units, valued.moved)
         stock = replace(stock, on_hand=stock.on_hand + units, value=valued.after)
     stock = replace(stock, missing=_add_missing(stock.missing, back), found=_add_found(stock.found, back))
@@ -148,7 +148,7 @@ def _value_not_found(before: Balance, decision: Decision) -> tuple[moving_averag
     """Value units that are not there. Those of a surplus leave at the value that came, and the others are a loss."""
     operation, units = decision.operation, -decision.delta
     back = before.found.part(min(units, before.found.units))
-    first = moving_average.take_back(before.value, before.on_hand, back.units, back.value)
+    first = moving_average.reverse(before.value, before.on_hand, back.units, back.value)
     second = moving_average.take(first.after, before.on_hand - back.units, units - back.units)
     surplus, loss = Lot(back.units, first.moved), Lot(units - back.units, second.moved)
     parts = {Flow.SURPLUSES: surplus, flows.flow_of(operation.reason or operation.action, -units): loss}

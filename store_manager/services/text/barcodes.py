@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from unicodedata import normalize
 
-from store_manager.services.text.normalization import clean_barcode, identity_of_barcode
+from store_manager.services.text.normalization import clean_barcode, normalize_barcode
 
 FORM = re.compile(r"[A-Za-z]*[0-9][0-9A-Za-z]*")
 """A barcode has a digit, so that a word such as `none` is not taken for one."""
@@ -51,15 +51,15 @@ def _is_whole(groups: list[str]) -> bool:
     return bool(_GTIN.fullmatch(groups[0])) if len(groups) == 1 else is_gtin("".join(groups))
 
 
-def identities_of_scan(text: str) -> list[str]:
+def list_codes_of_scan(text: str) -> list[str]:
     """Return the identities of the barcodes that a scan may mean, first that of exactly these characters.
 
     The others are the GTIN in a GS1 label or before an add-on, and the long or short form of a UPC.
     """
     code = clean_barcode(text)
     inside = [] if is_gtin(code) else [found[1] for carrier in _CARRIERS if (found := carrier.search(code))]
-    identities = [identity_of_barcode(one) for one in (text, *filter(is_gtin, inside))]
-    others = [identity_of_barcode(form) for one in identities for form in _other_upc_forms(one)]
+    identities = [normalize_barcode(one) for one in (text, *filter(is_gtin, inside))]
+    others = [normalize_barcode(form) for one in identities for form in _other_upc_forms(one)]
     return list(dict.fromkeys(identities + others))
 
 

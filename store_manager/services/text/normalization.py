@@ -35,7 +35,7 @@ _ON_KEYBOARDS = str.maketrans(
 """The quotes and dashes that phones and word processors put in the place of those on a keyboard."""
 
 
-def identity_of(text: str) -> str:
+def normalize_code(text: str) -> str:
     """Return a SKU in the form in which two of them are compared.
 
     Letter case, width, invisible characters, surplus spaces and the shape of quotes and dashes make no difference;
@@ -50,12 +50,12 @@ def identity_of(text: str) -> str:
     return normalize("NFKC", visible.upper())
 
 
-def identity_of_category(category: str) -> str:
+def normalize_category(category: str) -> str:
     """Return a category in the form in which two of them are compared: as SKUs, but without accents.
 
     Many people leave them out in capitals, and on a keyboard that lacks them.
     """
-    return identity_of(fold(category))
+    return normalize_code(fold(category))
 
 
 def trim(text: str) -> str:
@@ -84,13 +84,13 @@ def clean_barcode(text: str) -> str:
     return _AROUND_BARCODE.sub("", "".join(c for c in typed if not c.isspace() and category(c) != "Pd"))
 
 
-def identity_of_email(email: str) -> str:
+def normalize_email(email: str) -> str:
     """Return an e-mail address in the form in which two of them are compared."""
     name, at, domain = clean_email(email).rpartition("@")
     return name.casefold() + at + "".join(_KEPT_IN_DOMAINS.get(c) or c.casefold() for c in domain)
 
 
-def identity_of_barcode(barcode: str) -> str:
+def normalize_barcode(barcode: str) -> str:
     """Return a barcode in the form in which two of them are compared.
 
     Some scanners send zeros before a GTIN and some do not, so all its lengths are compared as 14 digits.

@@ -144,13 +144,13 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
     for place in places:
         if is_repeat:
             taken += stock_replay.find_taken(place, order, since)
-        followed = stock_replay.follow_orders(place, [order], finds_missing=True)
+        followed = stock_replay.apply_orders(place, [order], finds_missing=True)
         taken += followed.values
         if followed.has_found:
             remarks.add(STOCK_FOUND)
     stock_replay.store_values(order, taken)
     for place in places:
-        cost_adjustments.follow_since(place, since)
+        cost_adjustments.propagate_since(place, since)
     order = order.replace(stock_values=(orders.find(order.head.order_id, serial=True) or order).head.stock_values)
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:

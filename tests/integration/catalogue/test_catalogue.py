@@ -250,7 +250,7 @@ def test_a_barcode_is_set_changed_and_cleared_and_free_again_each_time() -> None
         changed = products.change(product.product_id, {"barcode": barcode, "name": f"With {barcode}"}, None)
         assert (changed.barcode, changed.name) == (barcode, f"With {barcode}")
         if free is not None:
-            assert claim_rows.find(BARCODE, normalization.identity_of_barcode(free)) is None
+            assert claim_rows.find(BARCODE, normalization.normalize_barcode(free)) is None
             shops.new_product(barcode=free)
 
 
@@ -271,7 +271,7 @@ def test_a_product_whose_barcode_is_free_but_not_its_sku_gives_the_barcode_back(
     barcode, sku = new_barcode(), shops.new_product().sku
     with pytest.raises(SkuTaken):
         shops.new_product(sku=sku, barcode=barcode)
-    assert claim_rows.find(BARCODE, normalization.identity_of_barcode(barcode)) is None
+    assert claim_rows.find(BARCODE, normalization.normalize_barcode(barcode)) is None
 
 
 def test_a_product_of_the_previous_release_is_found_by_its_sku_and_keeps_it() -> None:

@@ -244,7 +244,7 @@ def test_a_new_cost_changes_neither_margins_nor_the_value_of_the_stock(api):
     )
     values = {line["category"]: line for line in api.call("GET", "/stocks/reports/value")["categories"]}
     assert pick(values[category], "products without_cost at_cost at_price") == (2, 1, "30.00", "176.00")
-    sums = sales_totals.tally_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
+    sums = sales_totals.total_order(lifecycle.get(UUID(sale["order_id"])), clocks.now())
     assert list(sums["time"].values()) == [sales_totals.Sold(1, 2, 480_000, costed_revenue=160_000, cost=100_000)]
     assert all(sales_totals.decode(sales_totals.encode(tally)) == tally for tally in sums.values())
 

@@ -441,4 +441,4 @@ def test_a_stock_partition_changes_by_one_guarded_batch_range_delete_included(re
     stock = stock_rows.find(product_id)
     assert stock is not None
     assert (stock.on_hand, stock.reserved, stock.version, stock.drained) == (6, 0, 6, 3)
-    assert [row.sequence for row in stock_rows.list_undrained(stock, limit=9)] == [4, 5, 6]
+    assert [row.sequence for row in stock_rows.list_unarchived(stock, limit=9)] == [4, 5, 6]

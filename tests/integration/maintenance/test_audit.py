@@ -205,7 +205,7 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     """Do whatever the store offers, crashes that a recovery finishes included."""
     monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(0))
     monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 6)
-    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 3)
+    monkeypatch.setattr(ledger_archive, "ARCHIVE_SIZE", 3)
     monkeypatch.setattr(ledger_archive, "PAUSE_S", 0.0)
     mouse, keys = shops.new_product(9, category="peripherals"), shops.new_product(9)
     for end in concurrent_buyers.ENDS:

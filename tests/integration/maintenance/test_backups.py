@@ -666,7 +666,7 @@ def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(databas
             None,
             "ran",
         )
-    names = tables.list_copiers().keys() - tables.UPKEEP - {"restored_tills"}  # each restore adds rows there
+    names = tables.list_copiers().keys() - tables.MAINTENANCE - {"restored_tills"}  # each restore adds rows there
     assert backups.dump(database, other, names) == backups.dump(database, target, names)
     times = "SELECT WRITETIME(key) AS written, TTL(key) AS left_s FROM {}.changes LIMIT 1"
     before, after = (database.raw.execute(times.format(one.cassandra_keyspace)).one() for one in (target, other))

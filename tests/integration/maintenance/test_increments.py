@@ -69,7 +69,7 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatc
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
     assert chain.save()
-    assert chain.saved.manifest.columns.keys() >= incremental_copy.FOLLOWED - {"consignments", "batches"}
+    assert chain.saved.manifest.columns.keys() >= incremental_copy.INCREMENTAL - {"consignments", "batches"}
     assert f"orders {untouched}" not in chain.saved.manifest.editions
 
     gift_cards.issue()

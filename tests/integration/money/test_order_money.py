@@ -31,7 +31,7 @@ def refunds_of(order):
 
 def revenue_of(order):
     stored = lifecycle.get(UUID(order["order_id"]))
-    [sold] = sales_totals.tally_order(stored, stored.head.created_at)[sales_totals.Dimension.TIME].values()
+    [sold] = sales_totals.total_order(stored, stored.head.created_at)[sales_totals.Dimension.TIME].values()
     return sold.units, sales_totals.to_money(sold.revenue)
 
 

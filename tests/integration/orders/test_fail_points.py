@@ -194,10 +194,10 @@ def test_moving_old_movements_to_the_ledger(shop: Shop) -> None:
 def adjust_and_drain(product_id: UUID) -> None:
     """Change a stock, so that its movements are copied to the ledger, and once more, so that they leave."""
     with pytest.MonkeyPatch.context() as planted:  # no sooner: the movements of the preparation must stay
-        for name, value in (("MIN_MOVEMENTS", 3), ("DRAIN_SIZE", 3), ("MIN_AGE", timedelta(0))):
+        for name, value in (("MIN_MOVEMENTS", 3), ("ARCHIVE_SIZE", 3), ("MIN_AGE", timedelta(0))):
             planted.setattr(ledger_archive, name, value)
         # Each further shard that a random id chooses costs a write, and the test counts them.
         planted.setattr(intents.INTENTS, "shards", 1)
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
-        balances.WRITERS._drains._pool.shutdown()  # which waits for the copies
+        balances.GROUP_COMMITS._drains._pool.shutdown()  # which waits for the copies
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

@@ -46,7 +46,7 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations, stock_lists
-from store_manager.services.stock.group_commit import StockWriters
+from store_manager.services.stock.group_commit import GroupCommits
 from store_manager.utils import parallel
 from tests.support.database.statements import counted
 from tests.support.shop import shops
@@ -77,7 +77,7 @@ def test_an_order_holds_its_lines_prices_and_total() -> None:
 def test_of_twenty_buyers_of_two_units_exactly_two_get_one(monkeypatch: pytest.MonkeyPatch, servers: int) -> None:
     """One server queues its buyers. Between servers, only the condition on the stock's version prevents overselling."""
     product, user = shops.new_product(2), shops.new_user()
-    writers, writes = cycle([StockWriters() for _ in range(servers)]), count()
+    writers, writes = cycle([GroupCommits() for _ in range(servers)]), count()
     commit, all_have_read = stock_rows.commit, threading.Barrier(servers, timeout=shops.PATIENCE_S)
 
     def commit_together(*args: Any) -> bool:
@@ -85,7 +85,7 @@ def test_of_twenty_buyers_of_two_units_exactly_two_get_one(monkeypatch: pytest.M
             all_have_read.wait()
         return commit(*args)
 
-    monkeypatch.setattr(reservations.WRITERS, "submit", lambda *args: next(writers).submit(*args))
+    monkeypatch.setattr(reservations.GROUP_COMMITS, "submit", lambda *args: next(writers).submit(*args))
     monkeypatch.setattr(stock_rows, "commit", commit_together)
     outcomes = shops.at_once(20, lambda _: place(user.user_id, (product.product_id, 1)))
     assert Counter(type(outcome) for outcome in outcomes) == {Order: 2, StockShort: 18}

@@ -354,9 +354,9 @@ def test_many_that_can_not_be_finished_keep_no_other_order_of_their_shard_waitin
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(intent_rows.INTENTS, "shards", 1)
-    monkeypatch.setattr(recovery, "MAX_UNANSWERED", 3)
+    monkeypatch.setattr(recovery, "MAX_WITHOUT_RESPONSE", 3)
     recover()
-    stuck = [place_and_die(order_rows, "change_status") for _ in range(recovery.MAX_UNANSWERED + 2)]
+    stuck = [place_and_die(order_rows, "change_status") for _ in range(recovery.MAX_WITHOUT_RESPONSE + 2)]
     change_status = order_rows.change_status
 
     def fail(order: Order, status: str, **values: object) -> Order | None:

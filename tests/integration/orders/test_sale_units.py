@@ -89,7 +89,7 @@ def drain(monkeypatch, product_id):
     """Let all present movements leave for the ledger, by changes that add up to nothing."""
     last = balances.get(product_id).version
     with monkeypatch.context() as quick:
-        for name, value in {"MIN_AGE": timedelta(0), "MIN_MOVEMENTS": 2, "DRAIN_SIZE": 2, "PAUSE_S": 0.0}.items():
+        for name, value in {"MIN_AGE": timedelta(0), "MIN_MOVEMENTS": 2, "ARCHIVE_SIZE": 2, "PAUSE_S": 0.0}.items():
             quick.setattr(f"store_manager.services.stock.ledger_archive.{name}", value)
         quick.setattr("store_manager.services.stock.ledger_archive.MIN_VERSIONS_BETWEEN", 0)
         while balances.get(product_id).drained < last:

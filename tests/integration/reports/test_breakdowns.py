@@ -104,7 +104,7 @@ def test_an_imported_sale_does_not_count_for_the_one_who_imported_it(shop):
     sale = shop.sell_at(datetime(2022, 4, 9, 12), new_item(), by=manager("Ada"))
     own = lifecycle.get(UUID(sale["order_id"]))
     imported = own.replace(terms=Terms(imported_number="1001").encode())
-    sold = [sales_totals.tally_order(order, clocks.now())[sales_totals.Dimension.CLERK] for order in (own, imported)]
+    sold = [sales_totals.total_order(order, clocks.now())[sales_totals.Dimension.CLERK] for order in (own, imported)]
     assert [entry.label for tally in sold for entry in tally.values()] == ["Ada", None]
 
 

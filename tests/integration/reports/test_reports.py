@@ -221,7 +221,7 @@ def test_sums_of_any_size_are_kept(year: int) -> None:
     assert sum(len(row.tally) for row in shared) < 1_000, "a month of large sums would fill the partition"
 
 
-def read_stored(period: periods.Period, location: str = ALL) -> sales_totals.Tally:
+def read_stored(period: periods.Period, location: str = ALL) -> sales_totals.Totals:
     stored = sales_sums.Reading(period.start, period.end).read_stored(Subject(location, Dimension.PRODUCT), [period])
     return sales_totals.decode(part for _, parts in stored for part in parts)
 
@@ -229,7 +229,7 @@ def read_stored(period: periods.Period, location: str = ALL) -> sales_totals.Tal
 def test_a_large_sum_is_whole_or_missing(year: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sales_totals, "ENTRIES_PER_PART", 1)
     day = periods.Period(Length.DAY, datetime(year, 5, 1))
-    sold: sales_totals.Tally = {f"{key:02}": sales_totals.Sold(1, 1, 1) for key in range(PARTS_PER_GROUP + 1)}
+    sold: sales_totals.Totals = {f"{key:02}": sales_totals.Sold(1, 1, 1) for key in range(PARTS_PER_GROUP + 1)}
     rows = [sum_rows.NewSum(Subject(ALL, Dimension.PRODUCT).place_of(day), sales_totals.encode(sold))]
     sum_rows.keep(rows, summed_at=day.end)
     assert read_stored(day) == sold

@@ -184,7 +184,7 @@ def test_two_deliveries_share_what_two_sales_took_ahead(shop):
     shop.sell(shop.units(1))
     sell_ahead(shop, 3)
     sell_ahead(shop, 3)
-    with patch.object(cost_adjustments, "follow"):  # one replay then meets both deliveries
+    with patch.object(cost_adjustments, "propagate"):  # one replay then meets both deliveries
         shop.buy(2, 10)
     order = shop.buy(8, 10)
     assert books(shop, order) == {"purchases": 104, "cost_of_sales": -64, "closing": 40}
@@ -208,7 +208,7 @@ def test_the_audit_finds_and_finishes_a_delivery_whose_cost_has_not_reached_its_
     shop.buy(1, 4)
     shop.sell(shop.units(1))
     sell_ahead(shop, 3)
-    with patch.object(cost_adjustments, "follow"):
+    with patch.object(cost_adjustments, "propagate"):
         order = shop.buy(10, 7)
     [finding] = audit(shop)
     assert finding.code is Code.VALUE_UNEXPLAINED
@@ -217,7 +217,7 @@ def test_the_audit_finds_and_finishes_a_delivery_whose_cost_has_not_reached_its_
 
 
 def test_the_audit_finds_a_replay_that_calls_a_cost_a_revaluation(shop, travel, monkeypatch):
-    def list_wrongly(window, list_rightly=Window.list_late_costs):
+    def list_wrongly(window, list_rightly=Window.list_cost_adjustments):
         found = list_rightly(window) if window.stock.version < 5 else []
         return [one._replace(flow="revaluations") if one.flow == "damaged" else one for one in found]
 
@@ -226,7 +226,7 @@ def test_the_audit_finds_a_replay_that_calls_a_cost_a_revaluation(shop, travel, 
     shop.adjust(shop.units(1), -3, reason="DAMAGED")
     shop.adjust(shop.units(1), 1, unit_cost=9)
     with monkeypatch.context() as planted:
-        planted.setattr(Window, "list_late_costs", list_wrongly)
+        planted.setattr(Window, "list_cost_adjustments", list_wrongly)
         order.post("freight", freight=20)
     [finding] = audit(shop)
     assert (finding.code, "revalued -6.00 without a cause" in finding.what) == (Code.VALUE_UNEXPLAINED, True)
@@ -266,7 +266,7 @@ def test_a_first_count_is_no_surplus_to_reverse_and_an_undo_brings_a_reversed_on
     assert books(shop) == {"surpluses": 360, "revaluations": 40, "closing": 400}
 
 
-@pytest.mark.parametrize("stops_at", ["follow", "_correct_documents"])
+@pytest.mark.parametrize("stops_at", ["propagate", "_correct_documents"])
 def test_the_audit_finds_and_finishes_a_late_cost_that_has_not_arrived(shop, travel, stops_at):
     travel.by(hours=1)
     order = shop.buy(10, 4)

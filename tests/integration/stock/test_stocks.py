@@ -158,7 +158,7 @@ def test_an_operation_happens_once_however_often_it_is_asked_for() -> None:
 
 def test_two_processes_that_write_one_product_lose_nothing() -> None:
     """Two sets of writers share nothing, as two processes do."""
-    product, writers = shops.new_product(30), (group_commit.StockWriters(), group_commit.StockWriters())
+    product, writers = shops.new_product(30), (group_commit.GroupCommits(), group_commit.GroupCommits())
 
     def buy(number: int) -> bool:
         operation = Operation(Action.RESERVE, uuid4(), 1)
@@ -171,7 +171,7 @@ def test_two_processes_that_write_one_product_lose_nothing() -> None:
 
 
 def test_a_lost_race_costs_no_serial_read_and_the_next_batch_does_not_lose(monkeypatch: pytest.MonkeyPatch) -> None:
-    product_id, writers = shops.new_product(30).product_id, group_commit.StockWriters()
+    product_id, writers = shops.new_product(30).product_id, group_commit.GroupCommits()
     spies = {name: Mock(wraps=getattr(stock_rows, name)) for name in ("commit", "find", "find_operations")}
     for name, spy in spies.items():
         monkeypatch.setattr(stock_rows, name, spy)
@@ -210,7 +210,7 @@ def test_a_reservation_that_is_released_while_it_waits_holds_nothing(monkeypatch
         return find(*args, **options)  # type: ignore[arg-type]
 
     monkeypatch.setattr(stock_rows, "find", find_later)
-    writers, reservation = group_commit.StockWriters(), reservations.operation_id_of(order_id, product.product_id)
+    writers, reservation = group_commit.GroupCommits(), reservations.operation_id_of(order_id, product.product_id)
     operations = [
         Operation(Action.ADJUST, uuid4(), 1, reason="RECEIVED"),  # the writer begins with it, and the others gather
         Operation(Action.RESERVE, reservation, 2, order_id=order_id),
@@ -253,7 +253,7 @@ def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch)
 def test_old_movements_leave_for_the_ledger_and_nothing_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(0))
     monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 20)
-    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 10)
+    monkeypatch.setattr(ledger_archive, "ARCHIVE_SIZE", 10)
     monkeypatch.setattr(ledger_archive, "MIN_VERSIONS_BETWEEN", 5)
     product, order_ids = shops.new_product(100), []
     while balances.get(product.product_id).drained < 20:

@@ -273,7 +273,7 @@ def test_a_persons_note_makes_no_undo_in_the_stock_or_in_its_ledger(api):
     assert api.undo(api.deliver_in_batch(item, 4)) == []
     api.adjust(item, -1, reason="CORRECTION", note="Taken back: by the driver")
     stock = balances.get(UUID(item["product_id"]))
-    stocks.copy_to_ledger(stock, stocks.list_undrained(stock, limit=10))
+    stocks.copy_to_ledger(stock, stocks.list_unarchived(stock, limit=10))
     for read in (stock, stock.replace(drained=stock.version)):
         corrections = [row for row in stock_scans.walk_back(read) if row.delta < 0]
         assert [flows.is_undo(row) for row in corrections] == [False, True, True]

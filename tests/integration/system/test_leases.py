@@ -46,10 +46,10 @@ def test_the_work_is_done_if_nobody_can_tell_who_has_the_lease(monkeypatch, erro
 
 def test_only_one_of_the_processes_that_sell_a_product_copies_it_to_the_ledger(monkeypatch):
     monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(seconds=-1))
-    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 1)
+    monkeypatch.setattr(ledger_archive, "ARCHIVE_SIZE", 1)
     monkeypatch.setattr(leases, "TERM_S", 60)
     head = balances.get(shops.new_product(5).product_id)
-    first, second = ledger_archive.Drains(), ledger_archive.Drains()
+    first, second = ledger_archive.Archiver(), ledger_archive.Archiver()
 
     def copies(process):
         process._copy(head, is_shared=True)

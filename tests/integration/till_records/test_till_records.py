@@ -288,17 +288,17 @@ def work_between_attempts(till, product_id):
 
 def apply_with_crashes(till, product_id):
     """Let the first three calls of some steps fail just after their write, and each that takes units of the product."""
-    follow_orders, work, due = stock_replay.follow_orders, work_between_attempts(TillClient(till.app), product_id), []
+    apply_orders, work, due = stock_replay.apply_orders, work_between_attempts(TillClient(till.app), product_id), []
 
     def follow_and_die(place, *arguments, **options):
-        followed = follow_orders(place, *arguments, **options)
+        followed = apply_orders(place, *arguments, **options)
         if place.product_id == product_id and followed.values:
             due.append(work)
             raise DatabaseUnavailable("The process dies here.")
         return followed
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(stock_replay, "follow_orders", follow_and_die)
+        patch.setattr(stock_replay, "apply_orders", follow_and_die)
         patch.setattr(reservations, "MAX_MOVEMENTS_SINCE_SALE", 10)
         steps = (orders, "insert"), (orders, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
         for module, name in (*steps, (users, "insert"), (users, "change"), (shifts, "open_next"), (journal, "add")):

@@ -73,7 +73,7 @@ Specimen = type(
 )
 
 
-class Tally(StoreModel):
+class Totals(StoreModel):
     __table_name__ = "tallies"
 
     door = on_create(columns.Text(partition_key=True, required=True), "The door")

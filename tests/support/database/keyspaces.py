@@ -96,8 +96,8 @@ def finish_background_work() -> None:
     for thread in threading.enumerate():
         if thread.name == "webhook":
             thread.join()
-    until(lambda: not balances.WRITERS._queues, "the stock writers have finished")
-    drains = balances.WRITERS._drains
+    until(lambda: not balances.GROUP_COMMITS._queues, "the stock writers have finished")
+    drains = balances.GROUP_COMMITS._drains
     pools = drains._pool, parallel._pool("parallel")
     drains._pool = type(drains)()._pool
     parallel._pool.cache_clear()

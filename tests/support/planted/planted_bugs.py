@@ -28,7 +28,7 @@ from store_manager.errors import CountBelowReserved
 from store_manager.models.orders import CONFIRMED, PAID, TRANSITIONS, Order
 from store_manager.models.stocks import RELEASED, Stock
 from store_manager.services.stock import balances, reservations, rules, unit_rules
-from store_manager.services.stock.group_commit import StockWriters
+from store_manager.services.stock.group_commit import GroupCommits
 from store_manager.services.stock.operations import Action, Balance, Decision, Operation, Refusal, Reservation
 
 if TYPE_CHECKING:
@@ -74,7 +74,7 @@ class Competitors:
     """The writers of several processes, as far as a stock can tell: operations go to them by turns."""
 
     def __init__(self) -> None:
-        self._all = [StockWriters() for _ in range(3)]
+        self._all = [GroupCommits() for _ in range(3)]
         self._writers = itertools.cycle(self._all)
 
     def prefetch_heads(self, product_ids: Iterable[UUID], **options: Any) -> dict[UUID, Stock]:
@@ -91,8 +91,8 @@ def record(app: Flask, path: Path, act: Act, plant: Plant) -> History:
     shop = create_stocked_shop(calm, client, random.Random(), products=4, users=2)
     with pytest.MonkeyPatch.context() as planted:
         competitors = Competitors()
-        planted.setattr(reservations, "WRITERS", competitors)
-        planted.setattr(balances, "WRITERS", competitors)
+        planted.setattr(reservations, "GROUP_COMMITS", competitors)
+        planted.setattr(balances, "GROUP_COMMITS", competitors)
         plant(planted)
         act(app, shop, journal.write)
     journal.close(read_final_state([calm], shop.product_ids, shop.user_ids, journal.orders))

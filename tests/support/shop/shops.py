@@ -49,7 +49,7 @@ def drain(monkeypatch: pytest.MonkeyPatch, product_id: UUID) -> None:
     with monkeypatch.context() as quick:
         quick.setattr(ledger_archive, "MIN_AGE", timedelta(0))
         quick.setattr(ledger_archive, "MIN_MOVEMENTS", 4)
-        quick.setattr(ledger_archive, "DRAIN_SIZE", 4)
+        quick.setattr(ledger_archive, "ARCHIVE_SIZE", 4)
         quick.setattr(ledger_archive, "PAUSE_S", 0.0)
         end_s = time.monotonic() + PATIENCE_S
         while not balances.get(product_id).drained and time.monotonic() < end_s:

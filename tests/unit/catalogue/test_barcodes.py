@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from store_manager.services.text.barcodes import identities_of_scan, read_one
-from store_manager.services.text.normalization import identity_of_barcode
+from store_manager.services.text.barcodes import list_codes_of_scan, read_one
+from store_manager.services.text.normalization import normalize_barcode
 
 repeatable = settings(derandomize=True, max_examples=50)
 
@@ -20,13 +20,13 @@ repeatable = settings(derandomize=True, max_examples=50)
     ],
 )
 def test_each_rule_of_upc_e_works_in_both_directions(short, long):
-    assert identities_of_scan(short) == [short.zfill(14), long.zfill(14)]
-    assert identities_of_scan(long)[:2] == [long.zfill(14), short.zfill(14)]
+    assert list_codes_of_scan(short) == [short.zfill(14), long.zfill(14)]
+    assert list_codes_of_scan(long)[:2] == [long.zfill(14), short.zfill(14)]
 
 
 @pytest.mark.parametrize("scan", ["04252615", "0100042100005265", "978030640615851299"])
 def test_nothing_is_guessed_from_a_wrong_check_digit(scan):
-    assert identities_of_scan(scan) == [identity_of_barcode(scan)]
+    assert list_codes_of_scan(scan) == [normalize_barcode(scan)]
 
 
 @pytest.mark.parametrize(
@@ -45,4 +45,4 @@ def test_spaces_inside_one_code_are_allowed(text):
 @repeatable
 @given(st.text("0123456789()/ -A²\x1d", max_size=40))
 def test_any_scan_means_first_exactly_itself(text):
-    assert identities_of_scan(text)[0] == identity_of_barcode(text)
+    assert list_codes_of_scan(text)[0] == normalize_barcode(text)

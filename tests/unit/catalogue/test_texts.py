@@ -10,10 +10,10 @@ from store_manager.services.text.normalization import (
     clean_barcode,
     clean_email,
     fold,
-    identity_of,
-    identity_of_barcode,
-    identity_of_category,
-    identity_of_email,
+    normalize_barcode,
+    normalize_category,
+    normalize_code,
+    normalize_email,
     trim,
 )
 from store_manager.services.text.phones import readings_of_person, words_of_phone
@@ -65,21 +65,21 @@ def test_a_text_is_found_by_these_words(text, words):
     ],
 )
 def test_what_people_type_for_one_value_has_one_identity(text, identity):
-    assert identity_of(text) == identity
+    assert normalize_code(text) == identity
 
 
 @pytest.mark.parametrize(
     "typed", ["VETEMENTS D'ETE", "vêtements d\N{RIGHT SINGLE QUOTATION MARK}été ", "Vêtements  d'ÉTÉ"]
 )
 def test_accents_make_no_other_category(typed):
-    assert identity_of_category(typed) == "VETEMENTS D'ETE"
+    assert normalize_category(typed) == "VETEMENTS D'ETE"
 
 
 @repeatable
 @given(st.text(max_size=30))
 def test_the_identity_of_a_category_is_its_own_identity(text):
-    identity = identity_of_category(text)
-    assert identity_of_category(identity) == identity
+    identity = normalize_category(text)
+    assert normalize_category(identity) == identity
 
 
 @repeatable
@@ -87,15 +87,15 @@ def test_the_identity_of_a_category_is_its_own_identity(text):
 @example("\N{GREEK SMALL LETTER IOTA WITH DIALYTIKA AND TONOS}")
 @example("\N{SMALL EM DASH}\N{LATIN SMALL LETTER N PRECEDED BY APOSTROPHE}\N{FULLWIDTH GRAVE ACCENT}")
 def test_an_identity_is_its_own_identity(text):
-    identity = identity_of(text)
-    assert identity_of(identity) == identity
+    identity = normalize_code(text)
+    assert normalize_code(identity) == identity
     assert identity == identity.strip()
 
 
 @repeatable
 @given(st.text(max_size=30))
 def test_letter_case_and_surplus_spaces_change_no_identity(text):
-    assert identity_of(f" {text.upper()}\n") == identity_of(text)
+    assert normalize_code(f" {text.upper()}\n") == normalize_code(text)
 
 
 @repeatable
@@ -200,9 +200,9 @@ def test_a_barcode_is_read_without_what_people_and_scanners_add(typed, barcode):
 
 
 def test_the_lengths_of_a_gtin_are_one_barcode_and_other_codes_keep_their_zeros():
-    assert len({identity_of_barcode(typed) for typed in ("036000291452", "0036000291452", "00036000291452")}) == 1
-    assert identity_of_barcode("036000291452") == identity_of_barcode("36000291452")  # out of a spreadsheet
-    assert identity_of_barcode("007") != identity_of_barcode("7")
+    assert len({normalize_barcode(typed) for typed in ("036000291452", "0036000291452", "00036000291452")}) == 1
+    assert normalize_barcode("036000291452") == normalize_barcode("36000291452")  # out of a spreadsheet
+    assert normalize_barcode("007") != normalize_barcode("7")
 
 
 @pytest.mark.parametrize("copied", ["Jane Doe <jd@example.ca>", "mailto:jd@example.ca", "<jd@example.ca>\n"])
@@ -213,15 +213,15 @@ def test_an_email_address_is_read_as_mail_programs_and_browsers_copy_it(copied):
 @given(st.text())
 @repeatable
 def test_trimming_changes_neither_the_identity_nor_what_is_trimmed(text):
-    assert identity_of(trim(text)) == identity_of(text)
+    assert normalize_code(trim(text)) == normalize_code(text)
     assert trim(trim(text)) == trim(text)
 
 
 @given(st.emails(), st.text("0123456789 -\n"))
 @settings(repeatable, max_examples=30)  # making an address takes long
 def test_the_identity_of_an_email_or_barcode_is_its_own_identity(email, barcode):
-    assert identity_of_email(identity_of_email(email)) == identity_of_email(email)
-    assert identity_of_barcode(identity_of_barcode(barcode)) == identity_of_barcode(barcode)
+    assert normalize_email(normalize_email(email)) == normalize_email(email)
+    assert normalize_barcode(normalize_barcode(barcode)) == normalize_barcode(barcode)
 
 
 def test_an_address_is_looked_for_in_a_long_text_without_going_back():
@@ -234,7 +234,7 @@ def test_an_address_is_looked_for_in_a_long_text_without_going_back():
 @example("Jane`s  USB-C 2,5 kg")
 def test_plain_text_takes_a_shortcut_to_the_same_result(text):
     invisible = "\N{ZERO WIDTH SPACE}"
-    for read in (fold, identity_of, words_of):
+    for read in (fold, normalize_code, words_of):
         assert read(text) == read(text + invisible)
 
 
@@ -244,4 +244,4 @@ def test_plain_text_takes_a_shortcut_to_the_same_result(text):
 def test_plain_ascii_has_the_words_and_the_identity_that_the_full_rules_give(text):
     with_invisible = f"\N{ZERO WIDTH SPACE}{text}"
     assert words_of(text) == words_of(with_invisible)
-    assert identity_of(text) == identity_of(with_invisible)
+    assert normalize_code(text) == normalize_code(with_invisible)

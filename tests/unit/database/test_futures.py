@@ -21,8 +21,8 @@ from cassandra.protocol import (
 )
 
 from store_manager.database.failures import DRIVER_ERRORS, translate
-from store_manager.database.futures import await_first_answer
-from store_manager.database.policies import MAX_RETRIES, BudgetedSpeculation, IdempotentRetryPolicy, LastAnswers
+from store_manager.database.futures import await_first_response
+from store_manager.database.policies import MAX_RETRIES, BudgetedSpeculation, IdempotentRetryPolicy, LastResponses
 from store_manager.database.statements import Kind
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 
@@ -83,7 +83,7 @@ class Request:
     """A read that is under way to the first of these nodes; time passes when a test says so."""
 
     def __init__(self, *nodes: Node) -> None:
-        self.answers = LastAnswers()
+        self.answers = LastResponses()
         self._timers: list[Callable[[], None]] = []
         session = SimpleNamespace(
             keyspace=None,
@@ -101,7 +101,7 @@ class Request:
             load_balancer=SimpleNamespace(make_query_plan=lambda _keyspace, _query: nodes),
             speculative_execution_plan=BudgetedSpeculation(0.1).new_plan(None, None),
         )
-        await_first_answer(self.future, self.answers)
+        await_first_response(self.future, self.answers)
         self.future.send_request()
 
     def _start_timer(self, _delay_s: float, at_its_end: Callable[[], None]) -> Any:

@@ -173,7 +173,7 @@ def test_a_suspect_is_asked_last_until_it_has_answered_and_for_a_moment_more(rin
     clock[0] += 1000
     assert plan(policy)[:2] == "bc"
     assert plan(policy)[-1] == "a"
-    suspects.record_answered_probe(ring.hosts[0])
+    suspects.record_probe_response(ring.hosts[0])
     assert plan(policy)[-1] == "a"
     clock[0] += policies.RECOVERED_SUSPECT_S
     assert plan(policy)[:3] == "abc"

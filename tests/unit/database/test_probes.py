@@ -9,7 +9,7 @@ import pytest
 from cassandra import OperationTimedOut
 from cassandra.cluster import NoHostAvailable
 
-from store_manager.database.policies import MAX_UNANSWERED_PROBES, Suspects
+from store_manager.database.policies import MAX_MISSED_PROBES, Suspects
 from store_manager.database.probes import Prober
 
 TIMEOUT_S = 1.0
@@ -83,7 +83,7 @@ def test_a_frozen_node_stays_suspected_for_as_long_as_it_does_not_answer(
     for number in range(60):
         raw.probes[number].failed(OperationTimedOut())
         assert node in suspects
-        assert suspects.is_silent(node) == (number + 1 >= MAX_UNANSWERED_PROBES)
+        assert suspects.is_silent(node) == (number + 1 >= MAX_MISSED_PROBES)
         raw.go_on()
     raw.probes[-1].answered([])
     assert not suspects.is_silent(node)

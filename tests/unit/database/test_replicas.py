@@ -10,7 +10,7 @@ from cassandra import ConsistencyLevel
 
 from store_manager.database.health import Coverage
 from store_manager.database.levels import describe_gaps, may_miss, required_replicas
-from store_manager.database.policies import MAX_UNANSWERED_PROBES, Suspects
+from store_manager.database.policies import MAX_MISSED_PROBES, Suspects
 from store_manager.database.replicas import MAX_UNNOTICED_S, Replicas, Shortage
 
 ONE, QUORUM, ALL = ConsistencyLevel.LOCAL_ONE, ConsistencyLevel.LOCAL_QUORUM, ConsistencyLevel.ALL
@@ -46,8 +46,8 @@ class Ring:
         suspected = Suspects()
         for node in suspects:
             suspected.add(node)
-            for _ in range(MAX_UNANSWERED_PROBES):
-                suspected.record_unanswered_probe(node)
+            for _ in range(MAX_MISSED_PROBES):
+                suspected.record_missed_probe(node)
         return Replicas(self, "dc1", suspected)
 
 
@@ -180,7 +180,7 @@ def test_two_nodes_have_just_failed_until_the_others_must_have_noticed_one(monke
     suspects.add(ring.nodes[1])
     assert not look_after(0), "its probe has only just been sent"
     assert look_after(1)
-    suspects.record_answered_probe(ring.nodes[1])
+    suspects.record_probe_response(ring.nodes[1])
     assert not look_after(1)
     ring.nodes[2].is_up = False
     assert look_after(1)

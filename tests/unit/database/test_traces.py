@@ -19,7 +19,7 @@ from cassandra import (
 from cassandra.cluster import NoHostAvailable
 from cassandra.protocol import ErrorMessage
 
-from store_manager.database.failures import NO_ANSWER, TOO_FEW_ALIVE, TOO_FEW_ANSWERED, Failure, explain
+from store_manager.database.failures import NO_RESPONSE, TOO_FEW_ALIVE, TOO_FEW_RESPONDED, Failure, explain
 from store_manager.database.tracing import TracedStatement, describe
 
 FIRST, SECOND = SimpleNamespace(address="127.0.0.1"), SimpleNamespace(address="127.0.0.2")
@@ -40,7 +40,7 @@ def test_of_a_statement_that_was_sent_again_the_last_answer_counts_and_all_who_w
 
 def test_a_statement_that_nobody_answered_has_neither_coordinator_nor_trace() -> None:
     sent = describe(future(FIRST), 0.5, OperationTimedOut())
-    assert (sent.coordinator, sent.trace_id, sent.failure) == (None, None, Failure(NO_ANSWER))
+    assert (sent.coordinator, sent.trace_id, sent.failure) == (None, None, Failure(NO_RESPONSE))
 
 
 @pytest.mark.parametrize(
@@ -49,20 +49,20 @@ def test_a_statement_that_nobody_answered_has_neither_coordinator_nor_trace() ->
         (UNAVAILABLE, Failure(TOO_FEW_ALIVE, 3, 2)),
         (
             ReadTimeout("", consistency=5, required_responses=3, received_responses=2, data_retrieved=True),
-            Failure(TOO_FEW_ANSWERED, 3, 2),
+            Failure(TOO_FEW_RESPONDED, 3, 2),
         ),
         (
             WriteTimeout("", consistency=8, required_responses=2, received_responses=0, write_type=WriteType.CAS),
-            Failure(TOO_FEW_ANSWERED, 2, 0),
+            Failure(TOO_FEW_RESPONDED, 2, 0),
         ),
         (
             ReadFailure("", consistency=6, required_responses=2, received_responses=1, failures=1),
-            Failure(TOO_FEW_ANSWERED, 2, 1),
+            Failure(TOO_FEW_RESPONDED, 2, 1),
         ),
         (NoHostAvailable("", {"one": DriverException(), "two": UNAVAILABLE}), Failure(TOO_FEW_ALIVE, 3, 2)),
-        (NoHostAvailable("", {"one": OperationTimedOut()}), Failure(NO_ANSWER)),
-        (NoHostAvailable("", {}), Failure(NO_ANSWER)),
-        (ErrorMessage(0x1700, "CAS operation result is unknown", None), Failure(NO_ANSWER)),
+        (NoHostAvailable("", {"one": OperationTimedOut()}), Failure(NO_RESPONSE)),
+        (NoHostAvailable("", {}), Failure(NO_RESPONSE)),
+        (ErrorMessage(0x1700, "CAS operation result is unknown", None), Failure(NO_RESPONSE)),
     ],
 )
 def test_a_failure_is_told_in_numbers_where_there_are_any(error: Exception, failure: Failure) -> None:

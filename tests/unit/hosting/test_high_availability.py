@@ -17,8 +17,9 @@ from hypothesis import strategies as st
 from store_manager import clocks
 from store_manager.cli import main
 from store_manager.hosting.errors import DeploymentInvalid
-from store_manager.hosting.high_availability import heartbeat, join_client, join_server, member_state, peer_api
+from store_manager.hosting.high_availability import join_client, join_server, member_state, peer_api
 from store_manager.hosting.high_availability.cluster_view import MAX_ABSENCE_S, Status, View
+from store_manager.hosting.high_availability.heartbeat import Heartbeat
 from store_manager.hosting.high_availability.join_codes import Code
 from store_manager.hosting.high_availability.rosters import (
     FACTOR_2,
@@ -188,8 +189,8 @@ def test_a_node_whose_first_start_was_interrupted_is_not_started_again():
     set_up("--name", "Léa")
     member_state.found("127.0.108.1")
     waiting = member_state.Membership("id3", THREE.at(STREAMING), "127.0.108.1")
-    assert heartbeat.Keeper(load(), waiting, None).view().needs_node
-    assert not heartbeat.Keeper(load(), replace(waiting, tried_serial=2), None).view().needs_node
+    assert Heartbeat(load(), waiting, None).view().needs_node
+    assert not Heartbeat(load(), replace(waiting, tried_serial=2), None).view().needs_node
 
 
 @pytest.mark.usefixtures("folder")
@@ -199,9 +200,9 @@ def test_a_machine_with_a_full_disk_still_answers_the_others(monkeypatch):
 
     set_up("--name", "Léa")
     member_state.found("127.0.108.1")
-    keeper = heartbeat.Keeper(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), None)
+    heartbeat = Heartbeat(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), None)
     monkeypatch.setattr(durable_files, "write", refuse)
-    assert keeper.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
+    assert heartbeat.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
 
 
 @pytest.fixture
@@ -214,16 +215,16 @@ def invitation(folder, monkeypatch):
         )
     monkeypatch.setenv("HTTP_HOST", "127.0.108.1")
     member_state.found("127.0.108.1")
-    keeper = heartbeat.Keeper(load(), member_state.find(), None)
-    describe = keeper.describe
-    keeper.describe = lambda: replace(describe(), factor=1)
+    heartbeat = Heartbeat(load(), member_state.find(), None)
+    describe = heartbeat.describe
+    heartbeat.describe = lambda: replace(describe(), factor=1)
     monkeypatch.setattr(member_state.Membership, "save", _saving_only_at(folder / "new"))
-    door = join_server.Admissions(keeper, folder)
+    door = join_server.JoinServer(heartbeat, folder)
     with peer_api.serving("127.0.108.1", door.answer), _listening("127.0.108.1", 7000, 9042):
         code = peer_api.call("127.0.108.1", peer_api.make_context(), {"call": "invite", "replace": None})["code"]
         monkeypatch.chdir(folder / "new")
         monkeypatch.setenv("HTTP_HOST", "127.0.109.1")
-        yield SimpleNamespace(code=code, keeper=keeper)
+        yield SimpleNamespace(code=code, heartbeat=heartbeat)
 
 
 def _saving_only_at(folder, save=member_state.Membership.save):
@@ -284,11 +285,11 @@ def test_a_machine_that_does_not_fit_is_refused_before_anything_changes(invitati
             refused = join(invitation)
         assert (refused.exit_code, reason in refused.output) == (1, True), refused.output
         assert [one for one in Path().rglob("*") if one.is_file()] == []
-        assert len(invitation.keeper.membership.roster.members) == 1
+        assert len(invitation.heartbeat.membership.roster.members) == 1
 
 
 @pytest.mark.usefixtures("invitation")
 def test_without_a_certificate_nobody_is_invited_or_told_a_status():
     for request in ({"call": "invite", "replace": None}, {"call": "exchange", "status": {}}):
         with pytest.raises(DeploymentInvalid, match="Only the shop's machines"):
-            peer_api.call("127.0.108.1", peer_api.make_guest_context(None), request)
+            peer_api.call("127.0.108.1", peer_api.make_joining_context(None), request)

@@ -162,7 +162,7 @@ def test_a_dated_copy_expires_unless_the_clock_is_doubtful(monkeypatch, days, do
     data_copies.make_dated()
     later = clocks.system_time() + timedelta(days=days)
     monkeypatch.setattr(clocks, "system_time", lambda: later)
-    monkeypatch.setattr(clock_records, "find_doubt", lambda: timedelta(days=doubt))
+    monkeypatch.setattr(clock_records, "find_suspected_error", lambda: timedelta(days=doubt))
     data_copies.remove_expired()
     assert len(read_copies()) == left
 

@@ -16,7 +16,7 @@ from click.testing import CliRunner
 from store_manager.cli import main
 from store_manager.database.node_settings import UnsafeSetting
 from store_manager.maintenance.cluster import management, repairs, replication
-from store_manager.maintenance.cluster.errors import ManagementError, UpkeepFailed
+from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
 from store_manager.maintenance.cluster.management import Endpoint, RepairEvent, RepairMessage
 from store_manager.maintenance.cluster.statuses import ClusterStatus, NodeStatus
 from store_manager.schema.errors import NodeAway
@@ -83,18 +83,18 @@ def test_every_node_repairs_every_keyspace_one_after_the_other() -> None:
 def test_a_repair_that_fails_ends_the_run_and_says_where() -> None:
     repaired: list[tuple[str, str]] = []
     nodes = pairs(FakeManagement(ONE, repaired, refuses="system_auth"), FakeManagement(TWO, repaired))
-    with pytest.raises(UpkeepFailed, match=rf"The repair of system_auth failed on {ONE}; .* run it again"):
+    with pytest.raises(MaintenanceFailed, match=rf"The repair of system_auth failed on {ONE}; .* run it again"):
         list(repairs.repair(nodes, KEYSPACES, repairs.FULL_OPTIONS))
     assert repaired == [(ONE, "store")]
 
 
 def test_no_repair_begins_while_a_node_is_away() -> None:
-    with pytest.raises(UpkeepFailed, match=f"and {TWO} is not"):
+    with pytest.raises(MaintenanceFailed, match=f"and {TWO} is not"):
         pairs(FakeManagement(ONE, []), FakeManagement(TWO, []), states="UN DN")
 
 
 def test_no_repair_begins_that_would_leave_a_node_out() -> None:
-    with pytest.raises(UpkeepFailed, match=f"CASSANDRA_JMX_HOSTS leaves out {TWO}"):
+    with pytest.raises(MaintenanceFailed, match=f"CASSANDRA_JMX_HOSTS leaves out {TWO}"):
         pairs(FakeManagement(ONE, []))
 
 
@@ -134,7 +134,7 @@ def test_the_systems_keyspaces_follow_the_stores() -> None:
 
 
 def test_without_the_stores_keyspace_there_is_nothing_to_follow() -> None:
-    with pytest.raises(UpkeepFailed, match="There is no keyspace store: run"):
+    with pytest.raises(MaintenanceFailed, match="There is no keyspace store: run"):
         replication.plan(database_with(system_auth={"class": SIMPLE, "replication_factor": "1"}), "store")
 
 
@@ -146,7 +146,9 @@ def test_while_a_node_is_away_nothing_is_changed_and_what_is_advised_can_be_done
 
     monkeypatch.setattr(replication, "require_nodes", require_nodes)
     database: Any = SimpleNamespace(cluster=Mock(), raw=None)
-    with pytest.raises(UpkeepFailed, match=f"^No response from {TWO}, so nothing more was changed: start the node"):
+    with pytest.raises(
+        MaintenanceFailed, match=f"^No response from {TWO}, so nothing more was changed: start the node"
+    ):
         replication.apply(database, [replication.ReplicationChange("system_auth", "ALTER", "")])
 
 

@@ -43,7 +43,7 @@ class FakeCluster:
         return cast("Database", SimpleNamespace(raw=self, cluster=SimpleNamespace(metadata=metadata)))
 
     def execute_async(self, query: Any, *, host: Any, timeout: float) -> Any:
-        assert timeout == statuses.ANSWER_S
+        assert timeout == statuses.RESPONSE_TIMEOUT_S
         return SimpleNamespace(result=lambda: self._answer(query.query_string, host.address))
 
     def _answer(self, query: str, address: str) -> list[dict[str, Any]]:

@@ -311,5 +311,5 @@ def test_the_till_compares_categories_and_families_as_the_server_does():
     signs += "\t\u00a0\u00ad\u00b4\u200b\u2013\u2019\u201c\u202f\u2033\u3000\ufb01\ufe0f\ufeff\uff21"
     names = ["".join(rng.choices(signs, k=rng.randint(1, 6))) for _ in range(3000)]
     assert ask_till(names=names)["names"] == [
-        [normalization.identity_of(one), normalization.identity_of_category(one)] for one in names
+        [normalization.normalize_code(one), normalization.normalize_category(one)] for one in names
     ]

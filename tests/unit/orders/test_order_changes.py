@@ -109,7 +109,7 @@ def check_money(order: Order) -> None:
     for line in order.present_lines:
         assert 0 <= line.returned <= line.handed_over <= line.row.quantity
         assert 0 <= line.refunded <= line.returned * line.row.unit_price
-    sold = sales_totals.tally_order(order, order.head.created_at)
+    sold = sales_totals.total_order(order, order.head.created_at)
     [whole] = sold[sales_totals.Dimension.TIME].values() or [sales_totals.Sold(0, 0, 0)]
     units, amount = whole.units, whole.revenue
     assert units == sum(line.row.quantity - line.returned for line in order.present_lines)

@@ -46,7 +46,7 @@ def test_each_period_contains_its_moment_and_is_made_of_its_parts(moment: dateti
 
 
 @given(TALLIES)
-def test_a_stored_tally_comes_back_whatever_its_size(tally: sales_totals.Tally) -> None:
+def test_a_stored_tally_comes_back_whatever_its_size(tally: sales_totals.Totals) -> None:
     assert sales_totals.decode(sales_totals.encode(tally)) == tally
 
 
@@ -66,7 +66,7 @@ def test_a_tally_is_stored_as_the_releases_store_it() -> None:
 
 
 def test_a_large_tally_is_stored_in_parts_that_do_not_depend_on_its_order() -> None:
-    tally: sales_totals.Tally = {number: Sold(1, 2, 3, None) for number in range(5_000)}
+    tally: sales_totals.Totals = {number: Sold(1, 2, 3, None) for number in range(5_000)}
     parts = sales_totals.encode(tally)
     assert len(parts) == 3
     assert parts == sales_totals.encode(dict(reversed(tally.items())))
@@ -74,7 +74,7 @@ def test_a_large_tally_is_stored_in_parts_that_do_not_depend_on_its_order() -> N
 
 
 def test_sums_add_up_and_the_later_name_stays() -> None:
-    tally: sales_totals.Tally = {}
+    tally: sales_totals.Totals = {}
     sales_totals.add(tally, {"a": Sold(1, 2, 299_900, ["M", "Mouse"])})
     sales_totals.add(tally, {"a": Sold(1, 1, 100_000, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])})
     assert tally == {"a": Sold(2, 3, 399_900, ["M", "Gamer mouse"]), "b": Sold(1, 1, 1, ["K", "Keys"])}

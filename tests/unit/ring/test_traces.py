@@ -12,7 +12,7 @@ import pytest
 from store_manager.dao import products as rows
 from store_manager.dao import traces as written
 from store_manager.database import context
-from store_manager.database.failures import NO_ANSWER, TOO_FEW_ALIVE, Failure
+from store_manager.database.failures import NO_RESPONSE, TOO_FEW_ALIVE, Failure
 from store_manager.database.tracing import TracedStatement
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ProductNotFound
 from store_manager.models import Product
@@ -86,7 +86,7 @@ def test_a_level_that_can_t_be_met_is_an_outcome_in_numbers(monkeypatch: pytest.
 
 def test_a_read_that_was_not_even_sent_has_failed_for_a_reason(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rows, "find_at", Mock(side_effect=DatabaseUnavailable("Others have asked in vain")))
-    assert follow().failure == Failure(NO_ANSWER)
+    assert follow().failure == Failure(NO_RESPONSE)
 
 
 @pytest.mark.parametrize("operation", Access)

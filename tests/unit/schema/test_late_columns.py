@@ -42,7 +42,7 @@ def list_late_columns(models):
         for name, column in table.shape.items()
         if not column.is_key
         and name not in CREATED_WIDE.get(table.name, "").split()
-        and late_columns.find_place(name, table.shape) > late_columns.MAX_SAFE_PLACE
+        and late_columns.find_position(name, table.shape) > late_columns.MAX_SAFE_POSITION
     ]
 
 
@@ -57,7 +57,7 @@ def test_an_upgrade_from_1_0_adds_the_value_of_movements_before_newer_columns_ma
     earlier = {name: column for name, column in table.shape.items() if name not in newer}
     for name in ("value", "value_delta"):
         assert added.index(name) < min(map(added.index, newer))
-        assert late_columns.find_place(name, earlier) <= late_columns.MAX_SAFE_PLACE
+        assert late_columns.find_position(name, earlier) <= late_columns.MAX_SAFE_POSITION
 
 
 def test_a_late_column_is_found_in_any_model_of_a_table():

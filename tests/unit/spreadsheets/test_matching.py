@@ -10,7 +10,7 @@ import pytest
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
 from store_manager.models.suppliers import SupplierMatch
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 from tests.support.spreadsheets import read, store_of, values_of, wrong_of
 
 EAN = "4006381333931"
@@ -38,7 +38,7 @@ def booked(content, target=STORE, **hints):
 def after(content, **hints):
     """Return the store that has remembered the answers for a document of Acme."""
     with read(content, STORE, supplier="Acme", **hints) as sheet:
-        matches = {identity_of(one.values["code"]): SupplierMatch(**one.values) for one in sheet.new_matches}
+        matches = {normalize_code(one.values["code"]): SupplierMatch(**one.values) for one in sheet.new_matches}
     return store_of(*GOODS, recall_matches=lambda supplier: dict(matches) if supplier == "Acme" else {})
 
 

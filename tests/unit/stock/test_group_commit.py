@@ -20,7 +20,7 @@ from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.stock import averages, backoff, group_commit, ledger_archive
 from store_manager.services.stock.backoff import Backoff
-from store_manager.services.stock.group_commit import StockWriters, await_completion
+from store_manager.services.stock.group_commit import GroupCommits, await_completion
 from store_manager.services.stock.operations import Action, Operation
 from store_manager.services.system import leases
 from tests.support.waiting import until
@@ -81,7 +81,7 @@ class Rows:
         self.movements |= {change.movement.sequence: change.movement for change in changes}
         return True
 
-    def list_undrained(self, stock: Stock, *, limit: int) -> list[StockMovement]:
+    def list_unarchived(self, stock: Stock, *, limit: int) -> list[StockMovement]:
         if self.unreadable is not None:
             raise self.unreadable
         span = range(stock.drained + 1, stock.drained + limit + 1)
@@ -95,7 +95,7 @@ class Rows:
 @pytest.fixture
 def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     made = Rows()
-    for name in ("find", "find_operations", "commit", "list_undrained", "copy_to_ledger"):
+    for name in ("find", "find_operations", "commit", "list_unarchived", "copy_to_ledger"):
         monkeypatch.setattr(stocks, name, getattr(made, name))
     monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
     monkeypatch.setattr(averages, "find", lambda *_: None)
@@ -103,13 +103,13 @@ def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     return made
 
 
-def count(writers: StockWriters, product_id: object, quantity: int = 5) -> Future[CompletedOperation]:
+def count(writers: GroupCommits, product_id: object, quantity: int = 5) -> Future[CompletedOperation]:
     return writers.submit(product_id, Operation(Action.COUNT, uuid4(), quantity))  # type: ignore[arg-type]
 
 
 def test_those_who_wait_together_are_carried_by_one_batch(rows: Rows) -> None:
     rows.gate = multiprocessing.get_context("fork").Event()  # type: ignore[assignment]
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     futures = [count(writers, product_id) for _ in range(70)]
     assert rows.gate is not None
     rows.gate.set()
@@ -121,7 +121,7 @@ def test_those_who_wait_together_are_carried_by_one_batch(rows: Rows) -> None:
 
 def test_a_reservation_and_its_release_are_never_in_one_batch(rows: Rows) -> None:
     rows.gate = threading.Event()
-    writers, product_id, reservation = StockWriters(), uuid4(), uuid4()
+    writers, product_id, reservation = GroupCommits(), uuid4(), uuid4()
     first = count(writers, product_id)
     futures = [
         writers.submit(product_id, Operation(Action.RESERVE, reservation, 2, order_id=uuid4())),
@@ -155,7 +155,7 @@ class Pauses:
 
 
 def test_who_was_just_answered_comes_along_with_those_who_wait(rows: Rows, monkeypatch: pytest.MonkeyPatch) -> None:
-    pauses, writers, product_id = Pauses(monkeypatch), StockWriters(), uuid4()
+    pauses, writers, product_id = Pauses(monkeypatch), GroupCommits(), uuid4()
     come_back: list[Future[CompletedOperation]] = []
     pauses.first = lambda: come_back.append(count(writers, product_id))
     rows.gate = threading.Event()
@@ -172,14 +172,14 @@ def test_who_was_just_answered_comes_along_with_those_who_wait(rows: Rows, monke
 
 @pytest.mark.usefixtures("rows")
 def test_nobody_is_waited_for_when_nobody_waits(monkeypatch: pytest.MonkeyPatch) -> None:
-    pauses, writers, product_id = Pauses(monkeypatch), StockWriters(), uuid4()
+    pauses, writers, product_id = Pauses(monkeypatch), GroupCommits(), uuid4()
     for number in range(5):
         await_completion(count(writers, product_id, number))
     assert pauses.count == 0
 
 
 def test_an_error_reaches_everybody_who_waits_and_the_next_one_is_served(rows: Rows) -> None:
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     rows.error = DatabaseUnavailable("planted")
     for future in [count(writers, product_id) for _ in range(3)]:
         with pytest.raises(DatabaseUnavailable):
@@ -189,7 +189,7 @@ def test_an_error_reaches_everybody_who_waits_and_the_next_one_is_served(rows: R
 
 
 def test_an_error_that_can_t_be_copied_reaches_everybody_all_the_same(rows: Rows) -> None:
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     rows.error = WriteTimeout("too late", write_type=WriteType.CAS)
     with pytest.raises(WriteTimeout):
         count(writers, product_id).result(PATIENCE_S)
@@ -199,7 +199,7 @@ def test_an_error_that_can_t_be_copied_reaches_everybody_all_the_same(rows: Rows
 
 @pytest.mark.usefixtures("rows")
 def test_when_a_writer_fails_who_waits_hears_of_it_and_the_next_one_is_served(monkeypatch: pytest.MonkeyPatch) -> None:
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     late: list[Future[CompletedOperation]] = []
 
     def fail(*_: object, **__: object) -> None:
@@ -221,7 +221,7 @@ def test_when_no_thread_can_be_started_the_next_one_may_find_one(monkeypatch: py
     def refuse(*_: object) -> None:
         raise RuntimeError("can't start new thread")
 
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     with monkeypatch.context() as full:
         full.setattr(writers, "_pool", SimpleNamespace(submit=refuse))
         with pytest.raises(DatabaseUnavailable, match="nothing was changed"):
@@ -233,7 +233,7 @@ def test_when_no_thread_can_be_started_the_next_one_may_find_one(monkeypatch: py
 
 def test_who_gives_up_in_the_queue_has_changed_nothing_and_who_is_being_written_does_not_know(rows: Rows) -> None:
     rows.gate = multiprocessing.get_context("fork").Event()  # type: ignore[assignment]
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     futures = [count(writers, product_id)]
     until(futures[0].running)
     futures.append(count(writers, product_id))
@@ -250,7 +250,7 @@ def test_who_gives_up_in_the_queue_has_changed_nothing_and_who_is_being_written_
 def test_a_process_that_was_frozen_has_no_time_anew_for_those_who_gave_up(
     rows: Rows, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    writers, now = StockWriters(), time.monotonic
+    writers, now = GroupCommits(), time.monotonic
     take = writers._dequeue
 
     def freeze(*args: Any) -> Any:
@@ -272,8 +272,8 @@ def test_whatever_happens_while_old_movements_leave_the_next_one_is_served(monke
 
     monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 1)
     monkeypatch.setattr(ledger_archive, "PAUSE_S", 0.0)
-    monkeypatch.setattr(stocks, "list_undrained", fail)
-    writers, product_id = StockWriters(), uuid4()
+    monkeypatch.setattr(stocks, "list_unarchived", fail)
+    writers, product_id = GroupCommits(), uuid4()
     with capture_logs() as told, deadline(10):
         assert [await_completion(count(writers, product_id)).decision.after.version for _ in range(3)] == [1, 2, 3]
         until(lambda: product_id not in writers._queues)
@@ -285,11 +285,11 @@ def hasty(monkeypatch: pytest.MonkeyPatch) -> None:
     """Movements leave at once, four at a time, as soon as eight have gathered."""
     monkeypatch.setattr(ledger_archive, "MIN_AGE", timedelta(seconds=-1))
     monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 8)
-    monkeypatch.setattr(ledger_archive, "DRAIN_SIZE", 4)
+    monkeypatch.setattr(ledger_archive, "ARCHIVE_SIZE", 4)
     monkeypatch.setattr(ledger_archive, "MIN_VERSIONS_BETWEEN", 2)
 
 
-def change_until(writers: StockWriters, product_id: object, rows: Rows, drained: int) -> None:
+def change_until(writers: GroupCommits, product_id: object, rows: Rows, drained: int) -> None:
     end_s = time.monotonic() + PATIENCE_S
     while rows.head is None or rows.head.drained < drained:
         assert time.monotonic() < end_s, "nothing leaves the partition"
@@ -298,7 +298,7 @@ def change_until(writers: StockWriters, product_id: object, rows: Rows, drained:
 
 @pytest.mark.usefixtures("hasty")
 def test_movements_leave_oldest_first_and_only_once_the_ledger_has_them(rows: Rows) -> None:
-    change_until(StockWriters(), uuid4(), rows, 16)
+    change_until(GroupCommits(), uuid4(), rows, 16)
     assert rows.head is not None
     assert rows.ledger[: rows.head.drained] == list(range(1, rows.head.drained + 1))
     assert list(rows.movements) == list(range(rows.head.drained + 1, rows.head.version + 1))
@@ -306,7 +306,7 @@ def test_movements_leave_oldest_first_and_only_once_the_ledger_has_them(rows: Ro
 
 @pytest.mark.usefixtures("hasty")
 def test_movements_leave_as_well_where_many_are_refused(rows: Rows) -> None:
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     for number in range(1, 101):
         await_completion(count(writers, product_id, number))
         too_many = writers.submit(product_id, Operation(Action.RESERVE, uuid4(), 1_000, order_id=uuid4()))
@@ -325,7 +325,7 @@ def test_a_sale_waits_for_no_copy(rows: Rows, monkeypatch: pytest.MonkeyPatch) -
         return rows.copy_to_ledger(stock, movements)
 
     monkeypatch.setattr(stocks, "copy_to_ledger", copy_slowly)
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))
     assert copying.wait(10)
@@ -337,7 +337,7 @@ def test_a_sale_waits_for_no_copy(rows: Rows, monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.mark.usefixtures("hasty")
 def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows: Rows) -> None:
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))
     end_s = time.monotonic() + PATIENCE_S
@@ -356,7 +356,7 @@ def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows
 def test_a_copy_that_fails_harms_no_sale_and_is_made_later(rows: Rows, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ledger_archive, "PAUSE_S", 0.0)
     rows.unreadable = DatabaseUnavailable("planted")
-    writers, product_id = StockWriters(), uuid4()
+    writers, product_id = GroupCommits(), uuid4()
     for number in range(1, 30):
         await_completion(count(writers, product_id, number))
     assert rows.head is not None

@@ -23,7 +23,7 @@ from store_manager.services.spreadsheets.layout.own_exports import is_own_export
 from store_manager.services.spreadsheets.layout.questions import Questions, column_question
 from store_manager.services.spreadsheets.layout.sales_columns import recognise as recognise_sales
 from store_manager.services.spreadsheets.options import ARRIVED, COMMAND_LIMITS
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -479,7 +479,7 @@ class Layout:
         packs: dict[str, str] = {}
         names, name = set[str](), ""
         for cells in self.header.read_rows(COMMAND_LIMITS.rows):
-            own, pack = (identity_of(str(cells[one] or "")) if one < len(cells) else "" for one in columns)
+            own, pack = (normalize_code(str(cells[one] or "")) if one < len(cells) else "" for one in columns)
             name = own or name
             if pack and packs.setdefault(name, pack) != pack:
                 names.add(name)

@@ -15,7 +15,7 @@ from store_manager.services.spreadsheets.formats.cells import is_empty
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import guesses, kinds
 from store_manager.services.spreadsheets.layout.names import letter_of, read_header, words_of
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -252,7 +252,7 @@ class Questions:
             for one in self._fields.get("name", self._fields.get("description", []))[:1]
             for cell in cells[one : one + 1]
         ]
-        return any(not is_empty(name) and identity_of(str(name)) != identity_of(product.name) for name in names)
+        return any(not is_empty(name) and normalize_code(str(name)) != normalize_code(product.name) for name in names)
 
     def _renames_most(self) -> bool:
         return 2 * sum(self._renames(*pair) for pair in self._known) > len(self._known)

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.services.spreadsheets.layout.columns import Layout
     from store_manager.services.spreadsheets.options import Target
-    from store_manager.services.spreadsheets.readers.locations import Places
+    from store_manager.services.spreadsheets.readers.locations import FileLocations
     from store_manager.services.spreadsheets.readers.rows import Row
 
 Columns = dict[str, dict[str, int]]
@@ -27,7 +27,7 @@ _ENTRY = re.compile(r" *([\w-]+) *: *(\d{1,15}(?:\.\d{1,4})?) *")
 class ValuesByLocation:
     """Gives the line of a product its `prices` and reorder levels. What the file does not name stays as it is."""
 
-    def __init__(self, places: Places, layout: Layout, target: Target) -> None:
+    def __init__(self, places: FileLocations, layout: Layout, target: Target) -> None:
         self._places, self._layout, self._target = places, layout, target
 
     def set_aside(self, row: Row) -> Columns:

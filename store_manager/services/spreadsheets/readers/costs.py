@@ -18,7 +18,7 @@ from store_manager.services.spreadsheets.readers.matching import PRODUCT_FIELDS,
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.sums import Sums
 from store_manager.services.system.upgrades import TO_1_1, TO_1_3
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 ALL_PERCENT = 100
 
@@ -186,7 +186,7 @@ class CostReader(SupplierReader):
         if cost is None or not Decimal(cost):
             raise Skip("no_value")
         first = self.first_row_of(row, "sku", product.sku)
-        if self._costs.setdefault(identity_of(product.sku), Decimal(cost)) == Decimal(cost) and first != row.number:
+        if self._costs.setdefault(normalize_code(product.sku), Decimal(cost)) == Decimal(cost) and first != row.number:
             raise Skip("copy", sentence="same_product", row=first)
         row.values |= {"sku": product.sku, "cost": cost}
         self.report_repeat(row, "sku")

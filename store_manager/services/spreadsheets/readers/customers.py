@@ -20,7 +20,7 @@ from store_manager.services.spreadsheets.readers.lines import LineReader
 from store_manager.services.spreadsheets.readers.rows import Row, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""
@@ -105,7 +105,7 @@ class CustomerReader(LineReader):
         customers: dict[str, tuple[Line, list[dict[str, Any]]]] = {}
         for row in rows:
             key = row.raw("email") or " ".join(map(row.raw, ("first_name", "name", "company", "phone")))
-            line, invoices = customers.setdefault(identity_of(key), (row.line, []))
+            line, invoices = customers.setdefault(normalize_code(key), (row.line, []))
             invoices.append(self._read_invoice(row))
             if line is not row.line:
                 line.values |= row.values | line.values

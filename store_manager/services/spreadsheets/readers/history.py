@@ -24,7 +24,7 @@ from store_manager.services.spreadsheets.readers.sales.times import read_moment
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Line, Sheet, Spool, WrongCell
 from store_manager.services.system.upgrades import TO_1_2
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 _PRODUCT = ("sku", "name", "id")
 _ONLY_VARIANT = frozenset({"regular", "regular price"})
@@ -70,13 +70,13 @@ class HistoryReader(GoodsReader):
     def survey(self, row: Row) -> None:
         """Note only the location: many rows of sales have the same product."""
         self.places.note(name := self.places.name_in(row))
-        names = self._sellers.setdefault(number := identity_of(row.raw("order")), ())
+        names = self._sellers.setdefault(number := normalize_code(row.raw("order")), ())
         if name and name not in names and len(names) <= MAX_LOCATIONS:
             self._sellers[number] = (*names, name)
 
     def _keep_apart(self, row: Row, number: str) -> str:
         """Add the shop's name to a number that another shop has at the same location. One of them keeps the number."""
-        names, shop = self._sellers.get(identity_of(number), ()), self._shops.get(identity_of(number))
+        names, shop = self._sellers.get(normalize_code(number), ()), self._shops.get(normalize_code(number))
         if (
             len(names) <= 1
             or not shop
@@ -113,10 +113,10 @@ class HistoryReader(GoodsReader):
 
     def _read_location(self, row: Row, number: str) -> str | None:
         """Return the open location of a chain that a sale names. Any other sale counts at the main location."""
-        name = self.places.name_in(row) or self._shops.get(identity_of(number))
+        name = self.places.name_in(row) or self._shops.get(normalize_code(number))
         location = self.places.default if self.hints.location else None
         if name:
-            self._shops[identity_of(number)] = name
+            self._shops[normalize_code(number)] = name
         if name and self.places.is_chain:
             try:
                 location = self.places.find(name)
@@ -130,7 +130,7 @@ class HistoryReader(GoodsReader):
     def _read_number(self, row: Row, moment: datetime | None) -> str:
         if "order" not in self.layout.fields:
             row.notes.append(Fault("number_made"))
-            text = "\n".join([str(moment), *(identity_of(row.raw(field)) for field in _PRODUCT)])
+            text = "\n".join([str(moment), *(normalize_code(row.raw(field)) for field in _PRODUCT)])
             digest = hashlib.sha256(text.encode()).hexdigest()[:16].upper()
             self._equal_rows[digest] += 1
             return f"{digest}-{self._equal_rows[digest]}"
@@ -197,7 +197,7 @@ class HistoryReader(GoodsReader):
                 item = self._item if self._item and self._item.line is row.line else _Item(row.line, {})
                 number = row.values.get("number") or row.raw("order")
                 key = _sale_key_of(self._bare_numbers.get(number, number), row) if number else row.number
-                positions.setdefault(key, {}).setdefault(identity_of(number), []).append(spool.add(item))
+                positions.setdefault(key, {}).setdefault(normalize_code(number), []).append(spool.add(item))
             for shops in positions.values():
                 lines = [one for own in shops.values() for one in self._make_lines(list(map(spool.get, own)), sheet)]
                 # The stored sale may have the rows of all these shops, which would then count twice.
@@ -279,7 +279,7 @@ class HistoryReader(GoodsReader):
 
 def _sale_key_of(number: str, row: Row) -> str:
     """Return what the rows of one sale have in common. Each shop may number its own sales."""
-    return f"{row.values.get('location', MAIN)} {identity_of(number)}"
+    return f"{row.values.get('location', MAIN)} {normalize_code(number)}"
 
 
 def _without_tips(items: list[_Item], notes: list[Fault]) -> list[_Item]:

@@ -15,14 +15,14 @@ from store_manager.services.spreadsheets.formats.cells import read_number
 from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS
 from store_manager.services.spreadsheets.measures import MEASURES, OTHER_MEASURES
 from store_manager.services.spreadsheets.readers import units
-from store_manager.services.spreadsheets.readers.locations import Places
+from store_manager.services.spreadsheets.readers.locations import FileLocations
 from store_manager.services.spreadsheets.readers.matching import PRODUCT_FIELDS, Matcher
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import Skus
 from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.text import normalization
 
-_IDENTITIES = {"barcode": normalization.identity_of_barcode, "email": normalization.identity_of_email}
+_IDENTITIES = {"barcode": normalization.normalize_barcode, "email": normalization.normalize_email}
 
 
 class LineReader(ABC):
@@ -30,7 +30,7 @@ class LineReader(ABC):
 
     def __init__(self, source: Source) -> None:
         self.source, self.layout, self.hints, self.target = source, source.sheet.layout, source.hints, source.target
-        self.places = Places(self.layout, self.hints, self.target)
+        self.places = FileLocations(self.layout, self.hints, self.target)
         self._first_rows: dict[str, int] = {}
 
     def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
@@ -66,7 +66,7 @@ class LineReader(ABC):
 
     def first_row_of(self, row: Row, name: str, text: str, location: str = "") -> int:
         """Return the first row that has this value, at a location if one is given. It may be this row."""
-        identity = _IDENTITIES.get(name, normalization.identity_of)(text)
+        identity = _IDENTITIES.get(name, normalization.normalize_code)(text)
         return self._first_rows.setdefault(f"{name}{location} {identity}", row.number)
 
     def report_repeat(self, row: Row, name: str, location: str = "") -> None:

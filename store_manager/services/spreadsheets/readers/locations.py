@@ -12,7 +12,7 @@ from store_manager.services.spreadsheets.formats.cells import is_empty
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import estimate_code
 from store_manager.services.spreadsheets.options import COMMAND_LIMITS
-from store_manager.services.text.normalization import identity_of_category
+from store_manager.services.text.normalization import normalize_category
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.columns import Layout
@@ -26,7 +26,7 @@ _BY_LOCATION = ("on_hand", "new_count", "price", "low_stock_at")
 _IN_BRACKETS = re.compile(r".*[(\[](.+)[)\]]")
 
 
-class Places:
+class FileLocations:
     """The locations of one file. In a shop with one location, everything is at that one.
 
     `default` is the location of what names none. Raises Fault if the user has chosen an unknown one.
@@ -136,4 +136,4 @@ class Places:
 
 def _key_of(name: str) -> str:
     """Return a name without capitals, accents and signs: Lightspeed writes `North_Shop`."""
-    return fold_name(name) or identity_of_category(name) or name
+    return fold_name(name) or normalize_category(name) or name

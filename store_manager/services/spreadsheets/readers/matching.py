@@ -21,7 +21,7 @@ from store_manager.services.spreadsheets.readers import units
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.skus import Skus, make_sku, options_in
 from store_manager.services.spreadsheets.sheets import Named, NewMatch
-from store_manager.services.text.normalization import identity_of, identity_of_barcode
+from store_manager.services.text.normalization import normalize_barcode, normalize_code
 
 PRODUCT_FIELDS = ("sku", "supplier_sku", "barcode", "handle", "id", "name")
 """A row can name its product by these fields."""
@@ -102,10 +102,10 @@ class Matcher:
         matches, name, barcode = self._matches_of(self._supplier_of(row)), _name_of(row), row.get("barcode") or ""
         code = next(filter(None, map(row.get, (self._code_field, "barcode", "sku", "id"))), None)
         code = (code or name or " ".join([row.raw("handle"), *options_in(row)]))[:MAX_CODE].strip()
-        match = matches.get(identity_of(code))
-        if match and (_differ(fold_name, match.name, name) or _differ(identity_of_barcode, match.barcode, barcode)):
+        match = matches.get(normalize_code(code))
+        if match and (_differ(fold_name, match.name, name) or _differ(normalize_barcode, match.barcode, barcode)):
             code = " ".join(filter(None, (code, barcode, name)))[:MAX_CODE].strip()  # sizes or sundries share the code
-            match = matches.get(identity_of(code))
+            match = matches.get(normalize_code(code))
         return code, match
 
     def _take(self, sku: str) -> tuple[Product | None, Fault | None]:
@@ -118,10 +118,10 @@ class Matcher:
         named = {its.sku for its in map(self._look_up, clues) if its}
         clues += [one for one in offers if one.value in named] or offers[:MAX_NAMED]  # variants may share a code
         if match and self._look_up(chosen := Clue("product_id", match.product_id)):
-            known = identity_of_barcode(match.barcode or "")
+            known = normalize_barcode(match.barcode or "")
             clues = [
                 chosen,
-                *(one for one in clues if one.field == "barcode" and identity_of_barcode(one.value) != known),
+                *(one for one in clues if one.field == "barcode" and normalize_barcode(one.value) != known),
             ]
         found = [(its, clue.is_sure or self._is_confirmed(row, its)) for clue in clues if (its := self._look_up(clue))]
         found = found or self._find_without_codes(row)
@@ -172,7 +172,7 @@ class Matcher:
         return clues
 
     def _list_offers(self, row: Row, supplier: str) -> list[Clue]:
-        offers = self._offers.get(identity_of(row.get(self._code_field) or ""), ())
+        offers = self._offers.get(normalize_code(row.get(self._code_field) or ""), ())
         return [Clue("sku", one.sku, bool(supplier and one.supplier)) for one in offers if _may_supply(supplier, one)]
 
     def _find_without_codes(self, row: Row) -> list[tuple[Product, bool]]:
@@ -212,9 +212,9 @@ class Matcher:
             "unit": units.name_counted(row) or None,
         }
         matches = self._matches_of(supplier)
-        old = matches.get(identity_of(code))
-        if identity_of(code) and not (old and all(getattr(old, name) == value for name, value in values.items())):
-            matches[identity_of(code)] = SupplierMatch(**values)
+        old = matches.get(normalize_code(code))
+        if normalize_code(code) and not (old and all(getattr(old, name) == value for name, value in values.items())):
+            matches[normalize_code(code)] = SupplierMatch(**values)
             if supplier:
                 self._source.sheet.new_matches.append(NewMatch(row.number, supplier, values))
 
@@ -222,10 +222,10 @@ class Matcher:
     def _offers(self) -> dict[str, list[Product]]:
         """The products that have a code of this file as their supplier's code, by its identity."""
         rows = self._source.rows() if self._code_field in self._source.sheet.layout.fields else ()
-        codes = {identity_of(code) for row in rows if (code := row.get(self._code_field))}
+        codes = {normalize_code(code) for row in rows if (code := row.get(self._code_field))}
         offers: dict[str, list[Product]] = {}
         for product in self._target.find_by_supplier_skus(codes) if codes else ():
-            offers.setdefault(identity_of(product.supplier_sku), []).append(product)
+            offers.setdefault(normalize_code(product.supplier_sku), []).append(product)
         return offers
 
     def _read_ahead(self, row: Row) -> None:

@@ -11,7 +11,7 @@ from store_manager.services.catalogue.packs import OF_THE_BASE
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout.kinds import PACK_FIELDS, PRODUCTS
 from store_manager.services.spreadsheets.sheets import WrongCell
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -53,7 +53,7 @@ class NewPacks:
                 packs.append(row)
                 continue
             if not (row.line.refused or row.values.get("unit") or row.values.get("open_price")):
-                bases.add(identity_of(row.values.get("sku", "")))
+                bases.add(normalize_code(row.values.get("sku", "")))
             yield row.line
         for row in packs:
             sheet.add_notes(row.number, self._read(row, bases))
@@ -64,7 +64,7 @@ class NewPacks:
     def _read(self, row: Row, bases: set[str]) -> list[Fault]:
         """Give a line its base product, which the row names by SKU or id. Return the notes."""
         text = row.get("pack_of") or ""
-        base, is_in_file = self._target.find_product(text), bool(text) and identity_of(text) in bases
+        base, is_in_file = self._target.find_product(text), bool(text) and normalize_code(text) in bases
         with suppress(ValueError):
             base = base or _find_by_id(self._target, UUID(text))
         if self._layout.program.name and not self._is_pack(row, base, is_in_file=is_in_file):

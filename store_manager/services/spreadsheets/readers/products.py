@@ -126,7 +126,7 @@ class ProductReader(StockReader):
         if "name" not in row.filled or self.layout.has_own_columns:
             return False
         packed = self.layout.packed_names
-        if packed is not None and normalization.identity_of(row.raw("name")) not in packed:
+        if packed is not None and normalization.normalize_code(row.raw("name")) not in packed:
             row.filled.pop("option", None)
         field = "sku" if "sku" in row.filled else "id"
         while field in row.filled:
@@ -144,8 +144,10 @@ class ProductReader(StockReader):
 
     def _refuse_if_known(self, row: Row) -> None:
         """Refuse a row that has lost its code if the store has its product: another SKU would make a second one."""
-        sku = normalization.identity_of(row.values["sku"])
-        namesakes = {normalization.identity_of(one.sku) for one in self.target.find_by_name(row.values.get("name", ""))}
+        sku = normalization.normalize_code(row.values["sku"])
+        namesakes = {
+            normalization.normalize_code(one.sku) for one in self.target.find_by_name(row.values.get("name", ""))
+        }
         row.line.refused |= bool(namesakes) and not any(sku.startswith(one) for one in namesakes)
         row.notes.append(Fault("code_lost"))
 
@@ -173,8 +175,8 @@ class ProductReader(StockReader):
         if "handle" in row.filled:
             return (
                 self._above
-                if normalization.identity_of(row.raw("handle"))
-                == normalization.identity_of(self._above.get("handle", ""))
+                if normalization.normalize_code(row.raw("handle"))
+                == normalization.normalize_code(self._above.get("handle", ""))
                 else {}
             )
         is_variant = "option" in row.filled and row.filled.keys().isdisjoint(("sku", "barcode", "id"))
@@ -401,7 +403,7 @@ class ProductReader(StockReader):
         for column, text in () if row.line.refused else found:
             for code in filter(None, (part.strip(" '") for part in re.split(r"[,;|\n]", text or ""))):
                 if (first := self.first_row_of(row, "barcode", code)) == row.number:
-                    codes.setdefault(normalization.identity_of_barcode(code), code)
+                    codes.setdefault(normalization.normalize_barcode(code), code)
                 else:
                     row.report("barcode", Fault("repeated", text=code, row=first), column)
         others = list(codes.values())

@@ -15,7 +15,7 @@ from store_manager.services.spreadsheets.readers import packs
 from store_manager.services.spreadsheets.readers.costs import SupplierReader, counted_field
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet, WrongCell
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 _PARTLY, _CANCELLED = "partly", "cancelled"
 _STATUSES = {
@@ -73,7 +73,7 @@ class _OrderReader(SupplierReader):
         """Yield a line for each order. A wrong cell in one of its rows refuses it as a whole."""
         orders: dict[str, Line] = {}
         for row in rows:
-            line = orders.setdefault(identity_of(row.values.get("number", f"\n{row.number}")), row.line)
+            line = orders.setdefault(normalize_code(row.values.get("number", f"\n{row.number}")), row.line)
             line.depends_on += (row.number,)
             if line is not row.line:
                 self._add_row(line, row)
@@ -101,7 +101,7 @@ class _OrderReader(SupplierReader):
 
 
 def _differs(one: Any, other: Any) -> bool:
-    return identity_of(str(one)) != identity_of(str(other))
+    return normalize_code(str(one)) != normalize_code(str(other))
 
 
 class PurchaseReader(_OrderReader):
@@ -121,10 +121,10 @@ class PurchaseReader(_OrderReader):
         """Note what a row says of its whole order."""
         super().survey(row)
         for field in row.filled.keys() & _OF_THE_ORDER:
-            self._heads.setdefault((identity_of(row.raw("order")), field), row)
+            self._heads.setdefault((normalize_code(row.raw("order")), field), row)
 
     def _row_with(self, row: Row, field: str) -> Row:
-        return row if field in row.filled else self._heads.get((identity_of(row.raw("order")), field), row)
+        return row if field in row.filled else self._heads.get((normalize_code(row.raw("order")), field), row)
 
     def supplier_of(self, row: Row) -> str:
         """Return the supplier of a row's order."""

@@ -11,7 +11,7 @@ from store_manager.services.spreadsheets.formats.cells import Cell, is_empty
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.readers.rows import Row, Skip
 from store_manager.services.spreadsheets.readers.skus import make_sku, options_in
-from store_manager.services.text.normalization import identity_of
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -88,7 +88,7 @@ class Repeats:
         """Skip a row that adds nothing to the first row of its product."""
         numbers: set[Fact] = {(name, Decimal(row.values[name])) for name in _NUMBERS if name in row.values}
         first, known = self._firsts.setdefault(
-            identity_of(row.values["sku"]), (row.number, numbers | _texts_of(row, range(len(row.cells))))
+            normalize_code(row.values["sku"]), (row.number, numbers | _texts_of(row, range(len(row.cells))))
         )
         if self._has_translations:
             compared: Iterable[int] = row.filled.get("barcode", ())
@@ -117,7 +117,7 @@ class Repeats:
             shared.skus[label] = make_sku([code, row.raw("id") if label[1] else label[0]])
             if shared.holder_row is None and self._target.find_product(shared.skus[label]) is None:
                 known = self._target.find_product(code)
-                stored = hash(identity_of(known.name) if known else "")
+                stored = hash(normalize_code(known.name) if known else "")
                 if stored == hash(label[0]) or stored not in shared.rows:
                     shared.skus[label], shared.holder_row = code, row.number
                 else:
@@ -129,7 +129,7 @@ class Repeats:
 
 
 def _text_of(cell: Cell) -> str:
-    return "" if is_empty(cell) else identity_of(str(cell).strip())
+    return "" if is_empty(cell) else normalize_code(str(cell).strip())
 
 
 def _texts_of(row: Row, columns: Iterable[int]) -> set[Fact]:
@@ -141,13 +141,13 @@ def _texts_of(row: Row, columns: Iterable[int]) -> set[Fact]:
 def _code_of(row: Row) -> str:
     """Return what the SKU of a row is made of, unless that is its name."""
     if "sku" in row.filled or ("handle" in row.filled and "id" not in row.filled):
-        return identity_of(" ".join([row.raw("sku"), row.raw("handle"), *options_in(row)]))
-    return identity_of(row.raw("id") or row.get("barcode") or "")
+        return normalize_code(" ".join([row.raw("sku"), row.raw("handle"), *options_in(row)]))
+    return normalize_code(row.raw("id") or row.get("barcode") or "")
 
 
 def _label_of(row: Row) -> Label:
     options = "" if "sku" in row.filled else " / ".join(options_in(row))
-    return identity_of(f"{row.raw('name')} {options}".strip()), row.raw("price") if row.filled.keys() >= {
+    return normalize_code(f"{row.raw('name')} {options}".strip()), row.raw("price") if row.filled.keys() >= {
         "sku",
         "id",
     } else ""

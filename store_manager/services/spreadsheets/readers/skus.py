@@ -39,7 +39,7 @@ class Skus:
     def survey(self, row: Row) -> None:
         """Note the names that products without a code share across categories, and the SKUs that variants share."""
         if row.filled.keys().isdisjoint(("sku", "id", "handle", "barcode")):
-            self._shared_names.note(row, product_key_of(row), normalization.identity_of(row.raw("category")))
+            self._shared_names.note(row, product_key_of(row), normalization.normalize_code(row.raw("category")))
         if (sku := row.raw("sku")) and (variant := "\n".join([row.raw("handle"), *options_in(row)])):
             self._shared_skus.note(row, sku, variant)
 
@@ -71,7 +71,7 @@ class Skus:
         if not (handle or name):
             return []
         if not handle and (barcode := row.get("barcode")):
-            return [normalization.identity_of_barcode(barcode).lstrip("0")]
+            return [normalization.normalize_barcode(barcode).lstrip("0")]
         parts = [handle or name, *options]
         if self._shared_names.rows and (namesakes := self._shared_names.rows.get(product_key_of(row))):
             parts.append(row.raw("category"))
@@ -82,7 +82,7 @@ class Skus:
 
 def make_sku(parts: list[str]) -> str:
     """Return a readable SKU that only these texts give."""
-    digest = hashlib.sha256("\n".join(map(normalization.identity_of, parts)).encode()).hexdigest()[:8]
+    digest = hashlib.sha256("\n".join(map(normalization.normalize_code, parts)).encode()).hexdigest()[:8]
     return "-".join([*fold_name(" ".join(parts))[:MAX_SKU_STEM].split(), digest]).upper()
 
 
@@ -94,4 +94,4 @@ def options_in(row: Row) -> list[str]:
 def product_key_of(row: Row) -> str:
     """Return a text that is the same in all rows about one product."""
     code = next(filter(None, map(row.raw, ("sku", "id", "handle", "barcode", "name"))), "")
-    return normalization.identity_of(" ".join([code, row.raw("handle"), *options_in(row)]))
+    return normalization.normalize_code(" ".join([code, row.raw("handle"), *options_in(row)]))

@@ -5,7 +5,7 @@ from decimal import Decimal
 from typing import Any
 
 from store_manager.services.batches.supplier_lines import DETAILS
-from store_manager.services.catalogue.suppliers import identity_of
+from store_manager.services.catalogue.suppliers import normalize_name
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.readers import units
 from store_manager.services.spreadsheets.readers.costs import SupplierReader
@@ -35,7 +35,7 @@ class OfferReader(SupplierReader):
         if (product := self.find_product(row)) is None:
             row.notes.append(Fault("offer_not_sold"))
         else:
-            self._present[product.sku] = identity_of(product.supplier or "")
+            self._present[product.sku] = normalize_name(product.supplier or "")
             row.put("sku", product.sku)
             row.copy("supplier_sku")
             row.put("purchase_cost", self.read_cost(row, product))
@@ -50,7 +50,7 @@ class OfferReader(SupplierReader):
                 yield row.line
                 continue
             name = row.values["supplier"]
-            supplier = suppliers.setdefault(identity_of(name), Line(row.number, {"supplier": name}))
+            supplier = suppliers.setdefault(normalize_name(name), Line(row.number, {"supplier": name}))
             details = {field: row.values.pop(field) for field in DETAILS if field in row.values}
             sheet.add_notes(row.number, list(_add_details(supplier.values, details)))
             row.values["supplier"] = supplier.values["supplier"]
@@ -68,7 +68,7 @@ class OfferReader(SupplierReader):
             yield best
 
     def _rank(self, sku: str, offer: dict[str, Any]) -> tuple[bool, Decimal]:
-        return identity_of(offer["supplier"]) != self._present[sku], Decimal(offer.get("purchase_cost", "Infinity"))
+        return normalize_name(offer["supplier"]) != self._present[sku], Decimal(offer.get("purchase_cost", "Infinity"))
 
     def _skip(self, sheet: Sheet, row: int, fault: Fault) -> None:
         sheet.skipped.add(SkippedRow(row, fault.reason, fault.say(sheet.language)))
