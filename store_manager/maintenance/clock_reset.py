@@ -1,4 +1,4 @@
-"""Resets what the store has derived under a later clock, and flags the sales of a wrong one. It deletes no booking."""
+"""Resets derived data after a clock rollback, and flags the sales made under a wrong clock. It deletes no booking."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def reset_derived_data(database: Database, latest: datetime) -> None:
-    """Let a store go on whose clock went back from `latest` (naive UTC). It can be repeated.
+    """Reset the derived data after a clock rollback from `latest` (naive UTC). Idempotent.
 
     No server may run, and no write time may be in the future.
     """

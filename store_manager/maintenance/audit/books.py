@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class BookingCheck(Check[OrderRow, UUID]):
-    """Checks that journal, tills and cards have followed each settled order. `OrderCheck` reports unsettled ones."""
+    """Checks that journal, tills and cards have the effects of each settled order. `OrderCheck` reports the rest."""
 
     name = "payments"
 
@@ -54,7 +54,7 @@ class BookingCheck(Check[OrderRow, UUID]):
             if booking.first_shift:
                 yield Posting, *booking.first_shift, position, figures
         if booked and any(self._judge_cards(order, booked)):
-            self.checksums.doubt(order.head.order_id)
+            self.checksums.mark_suspect(order.head.order_id)
 
     def _subtract_document(self, row: JournalDocument) -> None:
         if order_id := order_id_of(Position.parse(row.position)):

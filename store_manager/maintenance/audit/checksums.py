@@ -1,4 +1,4 @@
-"""Compares the orders with the rows that follow from them, so that the audit reads each order once.
+"""Compares the orders with the rows derived from them, so that the audit reads each order once.
 
 The orders are spread over `GROUPS` groups by their ids. Each order adds a hash of every row that it needs to the sum of
 its group. Each stored row subtracts its hash from the group of the order that it names. So a group whose sum is zero
@@ -44,7 +44,7 @@ class Checksums:
         self.has_all_orders = self.has_all_rows = False
         self._rows_of = rows_of
         self._sums = array("Q", bytes(8 * GROUPS))
-        self._doubted = bytearray(GROUPS)
+        self._suspected = bytearray(GROUPS)
         self._counts = Counter[Any]()
         self._lock = threading.Lock()
 
@@ -56,9 +56,9 @@ class Checksums:
         """Subtract a stored row that names this order."""
         self._change(order_id, -_hash(row))
 
-    def doubt(self, order_id: UUID) -> None:
-        """Let an order differ, whatever its rows are."""
-        self._doubted[_group_of(order_id)] = True
+    def mark_suspect(self, order_id: UUID) -> None:
+        """Have an order read again, whatever its rows are."""
+        self._suspected[_group_of(order_id)] = True
 
     def _change(self, order_id: UUID | None, amount: int) -> None:
         group = _group_of(order_id)
@@ -72,7 +72,7 @@ class Checksums:
     def differs(self, order_id: UUID | None) -> bool:
         """Tell whether an order, or a row that names it, must be read again."""
         group = _group_of(order_id)
-        return not (self.has_all_orders and self.has_all_rows) or bool(self._sums[group] or self._doubted[group])
+        return not (self.has_all_orders and self.has_all_rows) or bool(self._sums[group] or self._suspected[group])
 
     def compare(
         self, tables: Sequence[tuple[type[StoreModel], Callable[[Any], object]]]
@@ -97,7 +97,7 @@ class Checksums:
         self, model: type[StoreModel], pages: Iterable[ScanPage[T]], order_id_of: Callable[[T], UUID | None]
     ) -> Iterator[ScanPage[T]]:
         """Yield the rows of a compared table whose orders differ. If no order does, the pages are not read."""
-        if self.has_all_orders and self.has_all_rows and not any(self._sums) and not any(self._doubted):
+        if self.has_all_orders and self.has_all_rows and not any(self._sums) and not any(self._suspected):
             yield ScanPage([], 1.0, left_out=self._counts[model])
             return
         for page in pages:

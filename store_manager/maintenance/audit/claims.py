@@ -1,6 +1,6 @@
 """Audit of the unique values: products and users against the claims of their SKUs, barcodes and e-mail addresses.
 
-It also checks the claims against their holders.
+A claim is the uniqueness lock on one value. The audit also checks the claims against their holders.
 """
 
 from __future__ import annotations

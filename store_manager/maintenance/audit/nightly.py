@@ -1,4 +1,4 @@
-"""The audit that a shop of `setup` runs by itself: when it is due, how it yields to the tills, and what it repairs."""
+"""The scheduled audit of a managed installation: when it is due, how it yields to the tills, and what it repairs."""
 
 from __future__ import annotations
 

@@ -50,7 +50,7 @@ class OrderCheck(Check[Order, UUID]):
                     self._note(order)
             else:
                 for checksums in self._checksums:
-                    checksums.doubt(order.head.order_id)
+                    checksums.mark_suspect(order.head.order_id)
                 yield order.head.order_id
 
     def finish(self) -> list[Finding]:

@@ -91,7 +91,7 @@ def _has_its_cost(order: Consignment, step: Step) -> bool:
 def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
     for item in step.moving:
         delta = 0 if step.row.action in (FREIGHT, COST) else -item.quantity if step.is_outflow else item.quantity
-        stock_id, place = (
+        stock_id, item_where = (
             stock_id_of(item.product_id, step.row.location),
             f"{where}, step {item.step}, line {item.line}",
         )
@@ -100,14 +100,17 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
         if movement is None or movement.operation_id != settling.operation_id_of(step, item):
             repair = None if step.is_outflow else partial(_add_arrival, step._replace(items=(item,)))
             yield Finding(
-                Code.CONSIGNMENT_UNMOVED, f"{said}, but stock {stock_id} has no such movement", place, repair=repair
+                Code.CONSIGNMENT_UNMOVED,
+                f"{said}, but stock {stock_id} has no such movement",
+                item_where,
+                repair=repair,
             )
         elif movement.delta != delta or (
             (item.value and abs(item.value)) not in (None, movement.moved_value)
             and (movement.moved_value is not None or delta > 0)
         ):
             text = f"{said}, but stock {stock_id} has changed by {movement.delta} units worth {movement.moved_value}"
-            yield Finding(Code.CONSIGNMENT_MOVEMENT_WRONG, text, place)
+            yield Finding(Code.CONSIGNMENT_MOVEMENT_WRONG, text, item_where)
 
 
 def _add_arrival(step: Step) -> None:

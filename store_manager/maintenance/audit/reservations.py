@@ -93,10 +93,10 @@ class StockProofs:
             return
         if row.reason == RELEASED and not row.reserved_delta:
             if self._put_back.setdefault(row.operation_id, row) is not row:
-                self._checksums.doubt(row.order_id)
+                self._checksums.mark_suspect(row.order_id)
         elif row.reason == TAKEN and (back := self._put_back.pop(row.operation_id, None)):
             if not _undoes(back, row, is_counted=self._next_count < back.version):
-                self._checksums.doubt(row.order_id)
+                self._checksums.mark_suspect(row.order_id)
         elif row.reason == TAKEN and row.version <= drained:
             self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, TAKEN, -row.delta))
         elif row.reason == RETURNED and row.operation_id not in self._returns:

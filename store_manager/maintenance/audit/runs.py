@@ -86,7 +86,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
 def run(checks: list[Check[Any, Any]], *, repair: bool = False) -> Iterator[AuditProgress | Finding]:
     """Yield the findings and the progress; with `repair`, repair each finding first if that is possible.
 
-    Findings in flight are not repaired. Raises `DatabaseUnavailable` if the database does not answer for half a minute.
+    Findings in flight are not repaired. Raises `DatabaseUnavailable` after half a minute without a database response.
     """
     for check in checks:
         looked_at = 0

@@ -18,11 +18,11 @@ from store_manager.services.indexes.periods import Length
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-Place: TypeAlias = tuple[str, str, date]
+SumGroup: TypeAlias = tuple[str, str, date]
 """A location's months and the first day of their year, or `ALL`, the length `DAY` and a day."""
 
 
-class SalesSumCheck(Check[Place, Place]):
+class SalesSumCheck(Check[SumGroup, SumGroup]):
     """Checks every valid sum. One that lacks a change is not valid, and a missing one is made when it is needed."""
 
     name = "sales_sums"
@@ -31,9 +31,9 @@ class SalesSumCheck(Check[Place, Place]):
         super().__init__(grace)
         self._locations = {ALL}
 
-    def pages(self) -> Iterator[ScanPage[Place]]:
+    def pages(self) -> Iterator[ScanPage[SumGroup]]:
         """Yield each day that may have sums at any location, then the months of each location."""
-        days, months = set[date](), list[Place]()
+        days, months = set[date](), list[SumGroup]()
         for row in (row for page in scans.scan_keys(LocationSum) for row in page.items):
             self._locations.add(row.location)
             if row.length == Length.MONTH:
@@ -42,14 +42,14 @@ class SalesSumCheck(Check[Place, Place]):
                 days.update(row.span.replace(day=n + 1) for n in range(monthrange(row.span.year, row.span.month)[1]))
             else:
                 days.add(row.span)
-        places = [*((ALL, Length.DAY, day) for day in sorted(days)), *months]
-        yield from (ScanPage([place], number / len(places)) for number, place in enumerate(places, start=1))
+        groups = [*((ALL, Length.DAY, day) for day in sorted(days)), *months]
+        yield from (ScanPage([group], number / len(groups)) for number, group in enumerate(groups, start=1))
 
-    def select_suspects(self, items: list[Place]) -> list[Place]:
+    def select_suspects(self, items: list[SumGroup]) -> list[SumGroup]:
         """Return all of them, because an inspection of right sums reads them only once."""
         return items
 
-    def inspect(self, key: Place) -> list[Finding]:
+    def inspect(self, key: SumGroup) -> list[Finding]:
         """Return a finding for each wrong sum."""
         return inspect_repeatedly(partial(self._judge, *key))  # a return may change an order during one reading
 

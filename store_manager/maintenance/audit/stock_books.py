@@ -1,7 +1,7 @@
 """Audit of the books of each product's stocks, over their whole life: no value comes or leaves unseen.
 
 The roll-forward leads to the value report, its losses are the write-offs, and the margins explain its cost of sales.
-Each revaluation has a named cause, and the late costs that left one stock have reached another or a transfer.
+Each revaluation has a named cause, and the cost adjustments that left one stock have reached another or a transfer.
 A product that moves during each inspection is left to the next audit.
 """
 
@@ -106,11 +106,11 @@ class MarginSums:
         if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
             known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
             rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't
-        tally = total_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
+        totals = total_order(order, EPOCH)[Dimension.PRODUCT] if known else {}
         with self._lock:
             self.locations.update(filter(None, (order.location, *(one.location for one in order.returns))))
             for key in known:
-                if sold := tally.get(key.hex):
+                if sold := totals.get(key.hex):
                     self.costs[key] += to_money(sold.cost) + to_money(sold.written_off)
                     self._rounding[key] += rounding
         return known
@@ -135,18 +135,18 @@ class StockBooksCheck(Check[Product, UUID]):
         self._estimators, self._lock = Estimators(), Lock()
         self._sold: dict[UUID, Decimal] = defaultdict(Decimal)
         self._unarrived: dict[UUID, Decimal] = defaultdict(Decimal)
-        self._doubted: set[UUID] = set()
+        self._suspected: set[UUID] = set()
 
     def note(self, sound: list[History], suspects: list[Stock]) -> None:
         """Judge the stocks that `StockCheck` has read, and add up their cost of sales by product."""
-        self._doubted.update([one.place.product_id for one in suspects])
+        self._suspected.update([one.place.product_id for one in suspects])
         estimators = self._estimators.find_many(one.stock.place.product_id for one in sound)
         for history in sound:
             key = history.stock.place.product_id
             if key not in estimators or any(_judge_stock(history, estimators[key], self._first_reports)):
-                self._doubted.add(key)
+                self._suspected.add(key)
             if any(_find_remainders(history, [history])):
-                self._doubted.add(key)
+                self._suspected.add(key)
             unarrived = _sum_unarrived(history, estimators[key], self._first_reports) if key in estimators else ZERO
             sold = sum(lot.value or ZERO for lot in _sum_sales([history]).values())
             with self._lock:
@@ -155,8 +155,8 @@ class StockBooksCheck(Check[Product, UUID]):
 
     def _is_cleared(self, key: UUID) -> bool:
         """Tell whether the notes show that a product's books close. Without any notes, every product is read."""
-        is_doubted = key in self._doubted or self._unarrived.get(key)
-        return bool(self._sold) and not is_doubted and self.margins.explains(key, self._sold.get(key, ZERO))
+        is_suspected = key in self._suspected or self._unarrived.get(key)
+        return bool(self._sold) and not is_suspected and self.margins.explains(key, self._sold.get(key, ZERO))
 
     def pages(self) -> Iterator[ScanPage[Product]]:
         """Yield the products."""
@@ -200,7 +200,7 @@ class StockBooksCheck(Check[Product, UUID]):
         problems = [problem for one in histories for problem in _find_remainders(one, histories)]
         if unarrived := sum(_sum_unarrived(one, Estimator(product), reports) for one in histories):
             problems.append(f"Late costs have changed its transfers by {unarrived}, which no other stock shows")
-        repair = partial(_follow, causes) if problems and (causes := _list_causes(histories)) else None
+        repair = partial(_propagate, causes) if problems and (causes := _list_causes(histories)) else None
         found += [Finding(Code.VALUE_UNEXPLAINED, one, f"products {product_id}", repair=repair) for one in problems]
         return [*found, *_compare_margins(product_id, histories, scanned)]
 
@@ -273,7 +273,7 @@ def _find_remainders(history: History, product: Sequence[History]) -> Iterator[s
 
 
 def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) -> Decimal:
-    """Return what late costs have added to a stock's transfers. Over all stocks of a product, that is nothing."""
+    """Return what cost adjustments have added to a stock's transfers. Over a product's stocks, the sum is zero."""
     if not any(one.late_costs for one in history.newest_first):
         return ZERO
     entries = reports.books.read(history.stock, estimator, history.newest_first).entries
@@ -283,7 +283,10 @@ def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) ->
 
 
 def _list_causes(histories: list[History]) -> list[tuple[StockPlace, StockMovement | LedgerMovement]]:
-    """Return each stock's newest late cost, then its oldest, whose replay includes all but may outlast a repair."""
+    """Return each stock's newest cost adjustment, then its oldest.
+
+    The replay of the oldest includes all others, but it may take longer than a repair is allowed to.
+    """
     found = [(stock.place, list(filter(flows.needs_replay, moved))) for stock, moved in histories]
     newest = [(place, causes[0]) for place, causes in found if causes]
     return newest + [(place, causes[-1]) for place, causes in found if len(causes) > 1]
@@ -331,10 +334,10 @@ def _compare_margins(product_id: UUID, histories: list[History], scanned: Margin
         return
     else:
         problem = "A late cost or an undo has not reached all its sales"
-    repair = partial(_follow, causes) if (causes := _list_causes(histories)) else None
+    repair = partial(_propagate, causes) if (causes := _list_causes(histories)) else None
     yield Finding(Code.COST_OF_SALES_WRONG, problem, f"products {product_id}", repair=repair)
 
 
-def _follow(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> None:
+def _propagate(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> None:
     for place, cause in causes:
         cost_adjustments.propagate(place, cause)

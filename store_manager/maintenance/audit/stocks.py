@@ -202,12 +202,12 @@ class _Reading:
             if self.head is None:
                 self.head = _find_head(next(iter(page.entries), None))
             else:
-                self._follow(self.head, page, units)
+                self._catch_up(self.head, page, units)
             self.held += sum(units.values())
             self.until = page.until
             yield held
 
-    def _follow(self, before: _Head, page: StockPage, units: dict[UUID, int]) -> None:
+    def _catch_up(self, before: _Head, page: StockPage, units: dict[UUID, int]) -> None:
         """Bring the sum, and the `units` of the current page, to the present version of the balance.
 
         The page may or may not show a movement already: its operation has the time of the last one that it shows.
@@ -313,7 +313,7 @@ class _Sums:
         if self._last is not None and movement.version == self._last.version:
             if movement.operation_id != self._last.operation_id:
                 self.doubles.append(str(movement.version))
-            return  # the same movement in both places: the next batch will delete it from the partition
+            return  # the same movement in the ledger and the partition: the next batch deletes the latter
         self._skip_to(movement.version)
         self.on_hand += movement.delta or 0
         self.reserved += movement.reserved_delta or 0

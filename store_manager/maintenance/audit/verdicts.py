@@ -1,4 +1,4 @@
-"""What an audit means for a shop of `setup`: its alarm, and the backups that it keeps."""
+"""What an audit means for a managed installation: its alarm, and the backups that it keeps."""
 
 from __future__ import annotations
 

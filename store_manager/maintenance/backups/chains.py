@@ -1,4 +1,4 @@
-"""Decides whether the next backup in a place may be an increment, and records what that one needs (ADR 021)."""
+"""Decides whether the next backup in a storage may be an increment, and records what that one needs (ADR 021)."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SLOW_FULL_BACKUP = timedelta(minutes=5)
 
 
 def begin(database: Database, target: Target, name: str, since_us: int, margin: timedelta) -> BackupChain | None:
-    """Return the record of a backup that begins now, or None if no increment can follow it.
+    """Return the record of a backup that begins now, or None if no increment can build on it.
 
     `since_us` is the write time of `margin` ago.
     """
@@ -50,7 +50,7 @@ def find_last(database: Database, target: Target, existing: list[str]) -> Backup
 
 
 def find_base(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
-    """Return the backup that an increment can follow, or None if a full one is due. `existing` is newest first."""
+    """Return the backup that an increment can build on, or None if a full one is due. `existing` is newest first."""
     last = find_last(database, target, existing)
     if last is None or not last.files_digest or last.basis != _read_basis(database, target):
         return None

@@ -1,4 +1,4 @@
-"""Keeps the copy of a stock from lacking a late cost that has reached copied orders, stocks or transfers (ADR 021).
+"""Finds the stocks whose copy lacks a cost adjustment that copied orders, stocks or transfers have (ADR 021).
 
 A replay writes an intent for each stock and order before it changes any of them. So the intents name them all.
 """
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from store_manager.dao.table_copies import TableCopier
 
 
-class Undos:
-    """The undos during one backup."""
+class RecentAdjustments:
+    """The cost adjustments, including undos, that are made during one backup."""
 
     def __init__(self, copiers: dict[str, TableCopier]) -> None:
         self._copiers, self._since = copiers, clocks.now() - clocks.USUAL_SKEW
@@ -31,7 +31,7 @@ class Undos:
         self._orders_of_stock: defaultdict[StockId, set[UUID]] = defaultdict(set)
 
     def find_stale(self, copied_version: Callable[[UUID], int]) -> dict[StockId, set[UUID]]:
-        """Return the stocks whose copy lacks an undo, each with its corrected orders. Call it after reading orders."""
+        """Return the stocks whose copy lacks an adjustment, with their corrected orders. Read the orders first."""
         copier = self._copiers.get("order_intents")
 
         def read(scope: Scope) -> set[UUID]:
@@ -46,14 +46,16 @@ class Undos:
             for product_id in order.stock_demand:
                 self._orders_of_stock[stock_id_of(product_id, order.location)].add(order.head.order_id)
         return {
-            key: ids for key, ids in self._orders_of_stock.items() if self._has_undo_after(key, copied_version(key))
+            key: ids
+            for key, ids in self._orders_of_stock.items()
+            if self._has_adjustment_after(key, copied_version(key))
         }
 
-    def _has_undo_after(self, stock_id: StockId, version: int) -> bool:
+    def _has_adjustment_after(self, stock_id: StockId, version: int) -> bool:
         """Read by the copiers, because the tables may lack the newest columns before an upgrade."""
         rows = [row.values for row in self._copiers["stocks"].find((stock_id,))]
         spans = range(rows[0].get("drained", 0) // LEDGER_SPAN, -1, -1) if rows else ()
         ledger = (row.values for span in spans for row in self._copiers["stock_ledger"].read((stock_id, span)))
-        drained = takewhile(lambda one: one["sequence"] > version and one["created_at"] >= self._since, ledger)
-        later = (one for one in chain(rows, drained) if one["sequence"] > version)
+        archived = takewhile(lambda one: one["sequence"] > version and one["created_at"] >= self._since, ledger)
+        later = (one for one in chain(rows, archived) if one["sequence"] > version)
         return any(one.get("late_costs") or (one.get("flows") and one["delta"] < 0) for one in later)

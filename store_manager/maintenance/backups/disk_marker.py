@@ -23,7 +23,7 @@ _FOLDER, _MOUNT_POINT = "backup-folder", "backup-mount-point"
 
 
 def accept(folder: storages.Folder, warn: Callable[[str], object]) -> None:
-    """Take a folder as the place of the backups, on the disk that it is on now."""
+    """Accept a folder as the storage of the backups, on the disk that it is on now."""
     _mark(folder)
     alarms.write_note("BACKUP_DAMAGED", None)
     if folder.path.stat().st_dev == Path.cwd().stat().st_dev:
@@ -37,7 +37,7 @@ def expect_disk(address: str) -> None:
 
 
 def is_at_hand(storage: storages.Storage) -> bool:
-    """Tell whether a place is a bucket, or a folder with the backups' disk."""
+    """Tell whether a storage is a bucket, or a folder with the backups' disk."""
     if not isinstance(storage, storages.Folder):
         return True
     with suppress(StoreError):

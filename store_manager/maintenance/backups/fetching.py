@@ -65,7 +65,7 @@ def _open(storage: storages.Storage, read_keys: Callable[[], list[Identity]], na
 
 
 def _find_newest(storage: storages.Storage, keyspace: str) -> str:
-    """Return the newest backup of this keyspace or, for a restore under a new name, of the only one in the place."""
+    """Return the newest backup of this keyspace or, for a restore under a new name, of the only one in the storage."""
     names = storage.list_names()
     keyspaces = generations.list_keyspaces(names)
     if not keyspaces:

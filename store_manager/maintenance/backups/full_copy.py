@@ -1,10 +1,11 @@
 """Copies the tables of a store that keeps selling, so that a restore can make them agree (ADR 021).
 
-Stocks, cards, shifts and the journal *follow* the orders. The copy keeps two invariants:
+Stocks, cards, shifts and the journal are *dependents*: they get their changes from the orders.
+The copy keeps two invariants:
 
-1. Each order is read after the followers that name it. So a follower can only be behind.
-2. Each follower can be rolled forward: the stock has the units, the card has the money, and the shift exists.
-   A follower that falls short is read again, and then so are the orders that it names.
+1. Each order is read after the dependents that name it. So a dependent can only be behind.
+2. Each dependent can be rolled forward: the stock has the units, the card has the money, and the shift exists.
+   A dependent that falls short is read again, and then so are the orders that it names.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS
-from store_manager.maintenance.backups.cost_adjustments import Undos
+from store_manager.maintenance.backups.cost_adjustments import RecentAdjustments
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
 from store_manager.models.base import MAX_QUANTITY
@@ -78,7 +79,7 @@ class StoreCopy:
         self._stale_orders: set[UUID] = set()
         self._stale_cards: set[UUID] = set()
         self._consignments = CopiedConsignments(self._is_recent)
-        self._undos = Undos(tables)
+        self._adjustments = RecentAdjustments(tables)
         self._observers: dict[str, Callable[[Any, list[RowCopy]], None]] = {
             "schema_migrations": self._note_migrations,
             "shifts": self._note_shift,
@@ -197,7 +198,7 @@ class StoreCopy:
                 self._copy_stock(stock_id)
             for stock_id in self._consignments.find_stale_stocks(lambda key: self._stocks[key].version):
                 self._copy_stock(stock_id)
-            for stock_id, corrected in self._undos.find_stale(lambda key: self._stocks[key].version).items():
+            for stock_id, corrected in self._adjustments.find_stale(lambda key: self._stocks[key].version).items():
                 self._copy_stock(stock_id)
                 self._stale_orders |= corrected
             if not (tills or self._stale_cards or self._stale_orders or self._consignments.stale):

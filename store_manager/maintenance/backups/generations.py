@@ -1,4 +1,4 @@
-"""The dated backups of a keyspace in one place: their names, when the next is due, and which are deleted.
+"""The dated backups of a keyspace in one storage: their names, when the next is due, and which are deleted.
 
 Only a name of exactly this form counts. So no other file is ever deleted.
 
@@ -43,7 +43,7 @@ class Retention:
     def choose_expired(self, newest: str, earlier: list[str]) -> list[str]:
         """Return the `earlier` backups, given newest first, that can go now that `newest` is verified.
 
-        A clock that is doubtful, or has just gone back, deletes none.
+        None is deleted while a clock error is suspected, or just after a clock rollback.
         """
         if clock_records.find_suspected_error() or (earlier and _era_of(newest) > _era_of(earlier[0])):
             return []
@@ -75,8 +75,8 @@ def rank_of(name: str) -> tuple[int, str]:
 
 def name_after(previous: str, began_at: datetime) -> str:
     """Return the name of the unencrypted increment that follows a backup."""
-    place_in_chain = f"{number_of(previous) + 1:04}-of-{_full_time_of(previous)}"
-    return f"{_stem_of(keyspace_of(previous), began_at, _era_of(previous))}.increment-{place_in_chain}"
+    position_in_chain = f"{number_of(previous) + 1:04}-of-{_full_time_of(previous)}"
+    return f"{_stem_of(keyspace_of(previous), began_at, _era_of(previous))}.increment-{position_in_chain}"
 
 
 def number_of(name: str) -> int:

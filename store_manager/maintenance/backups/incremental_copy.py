@@ -52,7 +52,7 @@ INCREMENTAL = frozenset({*REPLACED, *ADDED})
 
 
 class FullBackupNeeded(Exception):
-    """The store has changed in a way that an increment can't follow."""
+    """The store has changed in a way that an increment can't capture."""
 
 
 class IncrementCopy(StoreCopy):
@@ -80,7 +80,7 @@ class IncrementCopy(StoreCopy):
         self._booked_at: set[datetime] = set()
 
     def run(self) -> None:
-        """Copy the changed partitions of the followed tables, and all other tables. Raises `FullBackupNeeded`."""
+        """Copy the changed partitions of the `INCREMENTAL` tables, and all other tables. Raises `FullBackupNeeded`."""
         self._on_progress("intents", 0)
         self._plan_documents()
         self._plan_stocks()
@@ -109,17 +109,17 @@ class IncrementCopy(StoreCopy):
     def _plan_documents(self) -> None:
         for order in orders.find_many(self._list_subjects("orders")).values():
             if order.head.product_id:  # a VOID may have no line
-                self._plan_places(
+                self._plan_stocks_at(
                     order.stock_demand, {order.location, *(one.location or MAIN for one in order.handovers)}
                 )
                 self._keys["gift_cards"] |= {(one.card_id,) for one in effects.credits_of(order)}
                 self._plan_bookings(one.position for one in bookings.of_order(order))
                 self._changes.note_order(order)
         for one in consignments.find_many(self._list_subjects("consignments")).values():
-            self._plan_places(one.product_ids, one.locations)
+            self._plan_stocks_at(one.product_ids, one.locations)
 
-    def _plan_places(self, product_ids: Iterable[UUID], locations: Iterable[str]) -> None:
-        self._keys["stocks"] |= {(stock_id_of(*storage),) for storage in product(product_ids, locations)}
+    def _plan_stocks_at(self, product_ids: Iterable[UUID], locations: Iterable[str]) -> None:
+        self._keys["stocks"] |= {(stock_id_of(*place),) for place in product(product_ids, locations)}
 
     def _plan_bookings(self, positions: Iterable[bookings.Position]) -> None:
         self._late_bookings |= {position for position in map(str, positions) if position < self._start}
@@ -127,12 +127,12 @@ class IncrementCopy(StoreCopy):
     def _plan_stocks(self) -> None:
         """Name the stocks of intents, and those that an import writes with the draft of a product."""
         for one in self._list_intents(Scope.STOCK):
-            self._plan_places([one["key"]], [one.get("location", MAIN)])
+            self._plan_stocks_at([one["key"]], [one.get("location", MAIN)])
         created = [one["key"] for one in self._list_intents(Scope.PRODUCT) if one.get("version") == feed.DRAFT_VERSION]
         for key, (row,) in TableCopier(Product, {"product_id", "state"}, is_owned=False).scan():
             if (state := row.values.get("state")) == DRAFT or (state == REFUSED and self._is_new(row)):
                 created.append(key[0])
-        self._plan_places(created, [MAIN])
+        self._plan_stocks_at(created, [MAIN])
 
     def _plan_by_write_time(self, model: type[StoreModel], key: str, column: str) -> None:
         """Name the changed partitions of a table in which every change writes this static column."""
@@ -168,7 +168,7 @@ class IncrementCopy(StoreCopy):
             return
         self._on_progress(table, done := 0)
         if table in REPLACED:
-            # These intents are read again: the followers that were just copied may name later documents.
+            # These intents are read again: the dependents that were just copied may name later documents.
             keys = self._keys[table] | {(one,) for one in self._list_subjects(table)}
             for key, rows in parallel.read_each(self._tables[table].find, keys):
                 self._add(table, key, rows, replaces=True)
@@ -184,7 +184,7 @@ class IncrementCopy(StoreCopy):
             "changes": self._changes.read,
             "journal": self._read_journal,
             "stock_ledger": lambda: parallel.read_each(
-                lambda key: self._read_drained(*key), [(one,) for one in self._stocks]
+                lambda key: self._read_archived(*key), [(one,) for one in self._stocks]
             ),
             "invoices": self._read_invoices,
         }
@@ -199,11 +199,11 @@ class IncrementCopy(StoreCopy):
             self._booked_at |= {_quarter_of(bookings.Position.parse(row.values["position"]).at) for row in rows}
             yield key, rows
 
-    def _read_drained(self, stock_id: UUID, drained: int | None = None) -> list[RowCopy]:
+    def _read_archived(self, stock_id: UUID, drained: int | None = None) -> list[RowCopy]:
         """Return the movements that may have left a stock since the last backup, newest first.
 
-        A drain is copied only after the one before was deleted from the stock. So only the newest of the drains that
-        were copied before the last backup can have been deleted after it.
+        An archive run begins only after the movements of the run before were deleted from the stock. So of the runs
+        before the last backup, only the newest can have had its movements deleted after that backup.
         """
         last = self._stocks[stock_id].drained if drained is None else drained
         read = partial(self._tables["stock_ledger"].read, size=ledger_archive.ARCHIVE_SIZE + 1)
@@ -256,7 +256,7 @@ class IncrementCopy(StoreCopy):
     def _copy_stock(self, stock_id: UUID) -> None:
         if not self._stocks[stock_id].version:  # find lower bounds of what the earlier backups have
             rows = self._tables["stocks"].find((stock_id,))
-            moved = self._read_drained(stock_id, rows[0].values.get("drained", 0)) if rows else []
+            moved = self._read_archived(stock_id, rows[0].values.get("drained", 0)) if rows else []
             drained = moved[-1].values["sequence"] - 1 if moved else 0
             older = (row for row in chain(rows, moved) if row.values.get("kind", MOVEMENT) == MOVEMENT)
             version = max((row.values["sequence"] for row in older if not self._is_new(row)), default=drained)

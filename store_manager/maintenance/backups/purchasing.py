@@ -1,4 +1,4 @@
-"""Keeps the copies of the stocks and of the consignments in step (ADR 021).
+"""Keeps the copies of the stocks consistent with those of the purchase orders and transfers (ADR 021).
 
 1. Each consignment is read after the movements that name it. So no stock is ahead of a consignment.
 2. Each stock is read after the settled steps that took units from it, because only the stock knows their value.
@@ -30,7 +30,7 @@ class CopiedConsignments:
         self._needed_versions = Counter[UUID]()
         self._copied_operations: set[UUID] = set()
         self.stale: set[UUID] = set()
-        """The consignments that the copy of a stock is ahead of."""
+        """The consignments to read again: a copied stock has a movement of a step that their copy lacks."""
 
     def note_consignment(self, _key: object, rows: list[RowCopy]) -> None:
         """Take note of a consignment that was copied."""

@@ -1,7 +1,7 @@
 """Restores a backup into an empty keyspace.
 
-A fact marks the keyspace from before the first row until after the audit. While it is there, no server starts to answer
-and no backup is made. The next restore then empties the keyspace and begins again.
+A metadata entry marks the keyspace from before the first row until after the audit. While it is there, no server starts
+to serve and no backup is made. The next restore then empties the keyspace and begins again.
 """
 
 from __future__ import annotations
@@ -175,7 +175,7 @@ class Restore:
         self._write_counters()
 
     def _write_counters(self) -> None:
-        """Add each count once to its empty table. If that is in doubt, the next restore empties the table again."""
+        """Add each count once to its empty table. After an unknown outcome, the next restore empties it again."""
         counting = {name for name, table in self._tables.items() if table.counters and name in self.manifest.columns}
         for table, values, _, _ in self._read_rows(counting) if counting else ():
             try:

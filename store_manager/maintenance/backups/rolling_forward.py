@@ -1,4 +1,4 @@
-"""Lets the restored stocks, cards, tills and journal follow the orders that changed during the backup.
+"""Applies the orders that changed during the backup to the restored stocks, cards, tills and journal.
 
 Recovery applies only the last change of an order, and here several may be missing. Every step is one of the services'
 idempotent writes. A step can only be refused if the store was already damaged. The restore then goes on, and its audit
@@ -39,8 +39,8 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
     recent = sorted(filter(None, map(orders.find, order_ids)), key=attrgetter("head.created_at"))
     decided = [order for order in recent if order.head.status != PENDING]
-    for order in _follow_in_stocks(decided):
-        _follow_returns_and_cards(order)
+    for order in _apply_to_stocks(decided):
+        _apply_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)
     books = [one for order in decided for one in effects.books_of(order)]
     for book in sorted(books, key=attrgetter("booking.position")):
@@ -51,7 +51,7 @@ def roll_forward(order_ids: Iterable[UUID]) -> None:
             crash_recovery.finish_placing(order.head.order_id, pending_before=datetime.max)  # noqa: DTZ901 - naive UTC
 
 
-def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
+def _apply_to_stocks(oldest_first: list[Order]) -> list[Order]:
     """Take the units of these orders, and return the orders with the values that have left the stocks.
 
     A stock may lack a delivery that changed its cost. The order then gets the stock's value, so that the books agree.
@@ -66,7 +66,7 @@ def _follow_in_stocks(oldest_first: list[Order]) -> list[Order]:
     return [stock_replay.store_values(order, taken[order.head.order_id]) for order in oldest_first]
 
 
-def _follow_returns_and_cards(order: Order) -> None:
+def _apply_returns_and_cards(order: Order) -> None:
     returns = (move for move in effects.moves_of(order) if move.action is Action.RETURN)
     rest: list[effects.Effect] = [*returns, *effects.unused_debits_of(order), *effects.credits_of(order)]
     for effect in rest:

@@ -67,7 +67,7 @@ def is_possible(database: Database) -> bool:
 
 
 def save(database: Database, target: Target | Path, *, on_progress: Callable[[str, int], object]) -> Saved:
-    """Back up the store. Older backups are deleted only after the new one was read back from its place."""
+    """Back up the store. Older backups are deleted only after the new one was read back from its storage."""
     if isinstance(target, Path):
         target = Target(storages.Folder(target.parent), target.name)
     keyspace, present = database.session.keyspace, tables.list_present(database)
@@ -204,7 +204,7 @@ def _require_own(storage: storages.Storage, keyspace: str, existing: list[str]) 
 
 @contextmanager
 def _writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[files.Writer]:
-    """Write a backup into its place. If it is to be encrypted, no unencrypted byte gets there."""
+    """Write a backup to its storage. If it is to be encrypted, no unencrypted byte gets there."""
     if not target.recipients:
         path = Path(target.storage.address_of(name))
         with files.writing(path, manifest) as writer:

@@ -1,4 +1,4 @@
-"""Makes a backup whenever one is due. The place and the store decide that, so a restart changes nothing."""
+"""Makes a backup whenever one is due. The storage and the store decide that, so a restart changes nothing."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class Schedule:
             raise
 
     def _take_turn(self, database: connections.Database) -> AbstractContextManager[bool]:
-        """Machines may share a place. If two wrote the same increment, the next backup would have to be a full one."""
+        """Machines may share a storage. If two wrote the same increment, the next backup would have to be full."""
         if Lease.__table_name__ not in tables.list_present(database):
             return nullcontext(enter_result=True)
         return leases.hold(f"backup to {self.target.storage}")

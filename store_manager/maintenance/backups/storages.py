@@ -258,7 +258,7 @@ def open_storage(address: str, settings: Settings) -> Storage:
 
 
 def locate(address: str, settings: Settings) -> tuple[Storage, str | None]:
-    """Return the place of an address, and the file's name if the address names a file."""
+    """Return the storage of an address, and the file's name if the address names a file."""
     if is_remote(address):
         folder, _, name = address.rpartition("/")
         is_file = (name.endswith((".backup", ".age")) or generations.number_of(name) > 0) and not folder.endswith("/")
@@ -268,7 +268,7 @@ def locate(address: str, settings: Settings) -> tuple[Storage, str | None]:
 
 
 def _find_reason(error: Exception) -> str | None:
-    if "InvalidCertificate" in str(error):  # only the details tell it from a storage that does not answer
+    if "InvalidCertificate" in str(error):  # only the details tell it from a storage that does not respond
         return _UNTRUSTED
     return next((reason for pattern, reason in _REASONS.items() if re.search(pattern, _summarize(error))), None)
 

@@ -36,7 +36,7 @@ class Target:
     increments: str = "never"
     full_interval: timedelta = timedelta(days=7)
     watcher: Settings | None = field(default=None, repr=False)
-    """The settings of the shop of `setup` whose BACKUP_TO this is. That shop has alarms about this place."""
+    """The settings of the managed installation whose BACKUP_TO this is. It has alarms about this storage."""
 
     @classmethod
     def at(

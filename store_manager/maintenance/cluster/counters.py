@@ -1,4 +1,4 @@
-"""Each node's counters of hints and read repairs: they show how the cluster heals itself."""
+"""Each node's counters of hints and read repairs: they show how the cluster repairs itself."""
 
 from __future__ import annotations
 

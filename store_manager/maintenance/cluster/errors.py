@@ -12,7 +12,7 @@ class ManagementError(StoreError):
 
 
 class ManagementSilent(ManagementError):
-    """No management interface answers at this address."""
+    """No management interface responds at this address."""
 
     code = "MANAGEMENT_SILENT"
 

@@ -32,7 +32,7 @@ RESPONSE_TIMEOUT_S = 120
 """How long a call may take. The call that waits for notifications takes a minute."""
 
 WORK_TIMEOUT_S = 86_400
-"""How long a call may take that answers only when its work is done, such as a cleanup."""
+"""How long a call may take that returns only when its work is done, such as a cleanup."""
 
 STORAGE = "org.apache.cassandra.db:type=StorageService"
 PROXY = "org.apache.cassandra.db:type=StorageProxy"
@@ -212,7 +212,7 @@ def connect(
 ) -> Iterator[list[Management]]:
     """Connect to the management interfaces of these nodes, and disconnect at the end.
 
-    Unless `require_all`, nodes that do not answer are left out. The first call of a process sets the timeout for all
+    Unless `require_all`, nodes that do not respond are left out. The first call of a process sets the timeout for all
     later ones. Raises ManagementError if this installation has no JPype or no Java, or if a node refuses.
     """
     _start_java(timeout_s)

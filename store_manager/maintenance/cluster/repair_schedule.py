@@ -48,7 +48,7 @@ def choose_due(last: Mapping[str, datetime], now: datetime, timezone: tzinfo) ->
 
 
 def repair(database: Database, settings: Settings, kind: str, report: Report = lambda _done: None) -> None:
-    """Repair all nodes, and record it. Raises UpkeepFailed, or ManagementError, as when a node is down."""
+    """Repair all nodes, and record it. Raises MaintenanceFailed, or ManagementError, as when a node is down."""
     started_at = clocks.now()
     run(settings, _list_keyspaces(database), repairs.FULL_OPTIONS if kind == FULL else repairs.PAXOS_OPTIONS, report)
     for done in {kind, PAXOS}:

@@ -42,7 +42,7 @@ class RepairProgress:
 
 
 def match_all(status: ClusterStatus, managed: Iterable[Management]) -> list[tuple[NodeStatus, Management]]:
-    """Return every node of the ring with its management; raises UpkeepFailed if a node is down or has none."""
+    """Return every node of the ring with its management; raises MaintenanceFailed if a node is down or has none."""
     away = [node.address for node in status.nodes if node.state != "UN"]
     if away:
         raise MaintenanceFailed(
@@ -68,7 +68,7 @@ def repair(
 ) -> Iterator[RepairProgress]:
     """Let one node after the other repair its own ranges of these keyspaces, and yield the progress.
 
-    At the end, every range is repaired. Raises UpkeepFailed at the first failure; then run it again.
+    At the end, every range is repaired. Raises MaintenanceFailed at the first failure; then run it again.
     """
     jobs = [(node, management, keyspace) for node, management in nodes for keyspace in keyspaces]
     for number, (node, management, keyspace) in enumerate(jobs):

@@ -36,7 +36,7 @@ class ReplicationChange:
 def plan(database: Database, keyspace: str) -> list[ReplicationChange]:
     """Return the changes that give the system keyspaces the replication of this one; none if they have it.
 
-    Raises UpkeepFailed if this keyspace does not exist.
+    Raises MaintenanceFailed if this keyspace does not exist.
     """
     try:
         rows = database.raw.execute("SELECT keyspace_name, replication FROM system_schema.keyspaces")
@@ -73,7 +73,7 @@ def apply(
 ) -> None:
     """Make the changes one by one, and wait after each until all nodes agree on it; `on_change` gets each before.
 
-    Raises UpkeepFailed or SchemaDisagreement at the first failure; then run it again.
+    Raises MaintenanceFailed or SchemaDisagreement at the first failure; then run it again.
     """
     coordinator = database.cluster.get_control_connection_host()
     for change in changes:
@@ -91,7 +91,7 @@ def apply(
 def add_datacenter(database: Database, keyspace: str, datacenter: str, replicas: int) -> None:
     """Give this keyspace and the system keyspaces replicas in another data centre, where they are empty at first.
 
-    Raises UpkeepFailed if it has another number of replicas there already, and as `apply`.
+    Raises MaintenanceFailed if it has another number of replicas there already, and as `apply`.
     """
     known = database.cluster.metadata.keyspaces.get(keyspace)
     factors = getattr(known and known.replication_strategy, "dc_replication_factors", None)

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
 
 RESPONSE_TIMEOUT_S = 3.0
-"""How long a node may take to answer."""
+"""How long a node may take to respond."""
 
 HEARTBEAT_S = 2.5
 """How long a heartbeat may stay the same before a silent node counts as down: gossip increases it every second."""
@@ -55,7 +55,7 @@ class NodeStatus:
     `address` is the one for clients or, if that is unknown, the one for nodes. `state` has nodetool's letters: U or D,
     then N, J, L or M. `share` is its part of the ring, from 0 to 1. `load_bytes` is the size of its data on disk,
     `hints_for_it` the number of files of hints that other nodes store for it, and `paxos_mib` the size of the state of
-    its conditional writes. A value that only the node itself knows is None if it does not answer.
+    its conditional writes. A value that only the node itself knows is None if it does not respond.
     """
 
     address: str
@@ -94,26 +94,26 @@ class ClusterStatus:
 
 
 def read_status(database: Database) -> ClusterStatus:
-    """Return the status of every node: from the node itself if it answers, otherwise from the gossip of the others.
+    """Return the status of every node: from the node itself if it responds, otherwise from the gossip of the others.
 
-    Raises DatabaseUnavailable if no node answers.
+    Raises DatabaseUnavailable if no node responds.
     """
-    first = answers = _query_all(database)
+    first = responses = _query_all(database)
     if not first:
         raise DatabaseUnavailable("No node returns its status: try again, and see CASSANDRA_HOSTS")
-    known = {address for answer in first.values() for address in answer.heartbeats}
+    known = {address for response in first.values() for address in response.heartbeats}
     end_s = time.monotonic() + HEARTBEAT_S
-    alive = {answer.internode_address for answer in first.values()}
+    alive = {response.internode_address for response in first.values()}
     while known - alive and time.monotonic() < end_s:
         time.sleep(POLL_S)
-        answers = answers | _query_all(database)  # keeps the first answer of a node that has fallen silent since
-        alive |= _find_growing_heartbeats(first, answers)
-    return ClusterStatus(tuple(_combine(answers, alive)))
+        responses = responses | _query_all(database)  # keeps the first response of a node that has fallen silent since
+        alive |= _find_growing_heartbeats(first, responses)
+    return ClusterStatus(tuple(_combine(responses, alive)))
 
 
 @dataclass(frozen=True)
-class _Answer:
-    """The answers of one node; `address` is the one for clients, `gossip` has the addresses for nodes as keys."""
+class _Response:
+    """The responses of one node; `address` is the one for clients, `gossip` has the addresses for nodes as keys."""
 
     address: str
     local: Mapping[str, Any]
@@ -131,11 +131,11 @@ class _Answer:
         return {address: (row["generation"], row["heartbeat"]) for address, row in self.gossip.items()}
 
 
-def _query_all(database: Database) -> dict[str, _Answer]:
-    """Query every node that the driver considers up, all at once; return the answers by host id."""
+def _query_all(database: Database) -> dict[str, _Response]:
+    """Query every node that the driver considers up, all at once; return the responses by host id."""
     up = [host for host in database.cluster.metadata.all_hosts() if host.is_up]
     sent = {str(host.address): [_send(database, query, host) for query in QUERIES] for host in up}
-    answers = {}
+    responses = {}
     for address, futures in sent.items():
         try:
             results = [tuple(future.result()) for future in futures]
@@ -145,9 +145,9 @@ def _query_all(database: Database) -> dict[str, _Answer]:
             ) from error
         except DRIVER_ERRORS:
             continue
-        answer = _read(address, *results)
-        answers[str(answer.local["host_id"])] = answer
-    return answers
+        response = _read(address, *results)
+        responses[str(response.local["host_id"])] = response
+    return responses
 
 
 def _send(database: Database, query: str, host: Any) -> Any:
@@ -162,8 +162,8 @@ def _read(
     gossip: Iterable[Any],
     hints: Iterable[Any],
     paxos: Iterable[Any],
-) -> _Answer:
-    return _Answer(
+) -> _Response:
+    return _Response(
         address=address,
         local=next(iter(local)),
         peers=tuple(peers),
@@ -173,29 +173,29 @@ def _read(
     )
 
 
-def _find_growing_heartbeats(before: Mapping[str, _Answer], now: Mapping[str, _Answer]) -> set[str]:
+def _find_growing_heartbeats(before: Mapping[str, _Response], now: Mapping[str, _Response]) -> set[str]:
     """Return the nodes, by their address for nodes, whose heartbeat has grown in the gossip of any node."""
     return {
         address
-        for observer, answer in now.items()
-        for address, heartbeat in answer.heartbeats.items()
+        for observer, response in now.items()
+        for address, heartbeat in response.heartbeats.items()
         if observer in before and before[observer].heartbeats.get(address, heartbeat) < heartbeat
     }
 
 
-def _combine(answers: Mapping[str, _Answer], alive: set[str]) -> list[NodeStatus]:
-    """Combine the answers of all nodes about themselves and about each other."""
-    members = _find_members(answers)
+def _combine(responses: Mapping[str, _Response], alive: set[str]) -> list[NodeStatus]:
+    """Combine the responses of all nodes about themselves and about each other."""
+    members = _find_members(responses)
     # The newest gossip counts: a node may still remember the predecessor of a replacement as normal.
-    rows = [row for answer in answers.values() for row in answer.gossip.values()]
+    rows = [row for response in responses.values() for row in response.gossip.values()]
     gossip = {str(row["address"]): row for row in sorted(rows, key=itemgetter("generation", "heartbeat"))}
     owned = shares({host_id: _tokens(member.row) for host_id, member in members.items()})
     hints = Counter[str]()
-    for answer in answers.values():
-        hints.update(answer.hints)
+    for response in responses.values():
+        hints.update(response.hints)
     statuses = []
     for host_id, member in sorted(members.items(), key=lambda item: _sort_key(item[1].address)):
-        row, gossiped, itself = member.row, gossip.get(member.internode_address, {}), answers.get(host_id)
+        row, gossiped, itself = member.row, gossip.get(member.internode_address, {}), responses.get(host_id)
         up = member.internode_address in alive
         statuses.append(
             NodeStatus(
@@ -218,21 +218,22 @@ def _combine(answers: Mapping[str, _Answer], alive: set[str]) -> list[NodeStatus
 
 @dataclass(frozen=True)
 class _Member:
-    """A node of the ring: its two addresses, and the row that describes it, from the node itself if it answered."""
+    """A node of the ring: its two addresses, and the row that describes it, from the node itself if it responded."""
 
     address: str
     internode_address: str
     row: Mapping[str, Any]
 
 
-def _find_members(answers: Mapping[str, _Answer]) -> dict[str, _Member]:
+def _find_members(responses: Mapping[str, _Response]) -> dict[str, _Member]:
     """Return every node of the ring by its host id."""
-    rows = [row for answer in answers.values() for row in answer.peers if row["host_id"]]
+    rows = [row for response in responses.values() for row in response.peers if row["host_id"]]
     members = {
         str(row["host_id"]): _Member(str(row["native_address"] or row["peer"]), str(row["peer"]), row) for row in rows
     }
     return members | {
-        host_id: _Member(answer.address, answer.internode_address, answer.local) for host_id, answer in answers.items()
+        host_id: _Member(response.address, response.internode_address, response.local)
+        for host_id, response in responses.items()
     }
 
 

@@ -2,7 +2,7 @@
 
 Cassandra errs both ways: it silently skips any damaged entry of the last segment, but refuses some torn writes.
 
-A segment is a header, then sections, then zeros. A section is a marker with the place of the next one, then entries.
+A segment is a header, then sections, then zeros. A section is a marker with the offset of the next one, then entries.
 Cassandra syncs a section before it acknowledges the entries, and before it writes the next marker. So a power cut can
 tear only the last section.
 """
@@ -59,9 +59,9 @@ def _mend_segment(path: Path, *, is_closed: bool) -> bool:
         start = end
     if is_closed and any(content[start : start + _PAIR.size]):
         return False
-    is_cut = start > HEADER_BYTES and len(content) < min(start + _PAIR.size, SEGMENT_MIB * 2**20)
+    is_truncated = start > HEADER_BYTES and len(content) < min(start + _PAIR.size, SEGMENT_MIB * 2**20)
     later = _POSSIBLE_MARKER.finditer(content, start + 1, len(content.rstrip(b"\0")))
-    if is_cut or end > len(content) or any(_read_marker(content, found.start(), seed) for found in later):
+    if is_truncated or end > len(content) or any(_read_marker(content, found.start(), seed) for found in later):
         return False
     # A spare segment may have lost its header. It must stay, because Cassandra numbers new segments after it.
     header = struct.pack(">IQH2sI", version, number, 2, b"{}", crc32(version.to_bytes(4) + halves + b"\0\0\0\2{}"))

@@ -66,9 +66,9 @@ class Inventory:
 
     def update(self, *, reads_all: bool = False) -> None:
         """Add the new files of a running node, and check that no others have gone."""
-        was_doubted = self.findings_path.exists()
+        had_findings = self.findings_path.exists()
         self._write(self._check(math.inf, only_changes=not reads_all))
-        if was_doubted:
+        if had_findings:
             self.findings_path.unlink(missing_ok=True)
 
     def check_indexes(self) -> None:

@@ -58,7 +58,7 @@ def read_digest(directory: Path, sstable: str) -> int | None:
 
 
 def are_statistics_sound(content: bytes) -> bool:
-    """Check a Statistics.db by its own checksums. It has a count, the places of its four blocks, and the blocks."""
+    """Check a Statistics.db by its own checksums. It has a count, the offsets of its four blocks, and the blocks."""
     starts = [int.from_bytes(content[at : at + 4]) for at in (12, 20, 28, 36)]
     blocks = [content[:8], content[:4] + content[8:44], *(content[a:b] for a, b in pairwise([*starts, len(content)]))]
     return all(block[:-4] and crc32(block[:-4]).to_bytes(4) == block[-4:] for block in blocks)

@@ -47,7 +47,7 @@ MAX_MOVEMENTS = 5_000
 
 
 class Receipt(NamedTuple):
-    """The units of one product that a delivery brought, and that no undo has taken back."""
+    """The units of one product that a delivery brought, and that no undo has reversed."""
 
     movement: StockMovement | LedgerMovement
     location: str
@@ -201,7 +201,7 @@ def _plan(line: Line, product: Product, receipt: Receipt) -> None:
 
 
 def _find_unit_cost(order: Consignment, item: ConsignmentRow, units: int, value: Decimal) -> Decimal | None:
-    """Return the cost at which an arrival's units that are not free have this value. It may need over four places."""
+    """Return the cost at which an arrival's units that are not free have this value. It may need over four decimals."""
     cost: Decimal | None = item.unit_cost
     paid, price_per = units - (item.free or 0), order.lines[item.product_id].row.price_per
     for more_places in range(len(str(paid)) + 1) if paid > 0 else ():

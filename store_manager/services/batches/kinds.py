@@ -1,4 +1,4 @@
-"""A batch and its kinds: how each kind is planned, done and taken back, by the services of the single calls."""
+"""A batch and its kinds: how each kind is planned, done and reversed, by the services of the single calls."""
 
 from __future__ import annotations
 
@@ -82,11 +82,11 @@ class Kind(ABC):
         """Do a planned line, or find that it was done; return its outcome."""
 
     def undo_together(self, batch: Batch, lines: list[Line]) -> None:  # noqa: B027 - most lines stand alone
-        """Take back those of these lines that share a write, and note them as `CHANGED`. Raises no `StoreError`."""
+        """Reverse those of these lines that share a write, and note them as `CHANGED`. Raises no `StoreError`."""
 
     @abstractmethod
     def undo(self, batch: Batch, line: Line) -> str:
-        """Take a line back, or find that it never was done; return the outcome."""
+        """Reverse a line, or find that it never was done; return the outcome."""
 
 
 class RoutedKind(Kind):
@@ -137,7 +137,7 @@ class RoutedKind(Kind):
             kind.undo_together(batch, own)
 
     def undo(self, batch: Batch, line: Line) -> str:
-        """Let the kind of the line take it back."""
+        """Let the kind of the line reverse it."""
         return self._kind_of(line).undo(batch, line)
 
 

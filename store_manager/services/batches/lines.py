@@ -27,7 +27,7 @@ class Line:
 
     `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
     fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
-    `taken_back` is the outcome of taking it back, None until somebody tries. `was_tried` says that an earlier call may
+    `taken_back` is the outcome of reversing it, None until somebody tries. `was_tried` says that an earlier call may
     have done what this one is to do. If the line `was_previewed`, `expected` is the `before` of that preview.
     """
 

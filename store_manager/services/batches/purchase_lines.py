@@ -411,7 +411,7 @@ def _sum_values(order: Consignment, mark: str) -> defaultdict[UUID, Decimal]:
 
 
 def _count_arrived(order: Consignment) -> Counter[UUID]:
-    """Return the units that have arrived, without those that an undo has taken back."""
+    """Return the units that have arrived, without those that an undo has reversed."""
     arrivals = [step for step in order.steps if step.row.action == ARRIVAL]
     return _count(arrivals) - _count(_steps_with(order, (UNDONE, WITHDRAWN)))
 

@@ -1,4 +1,4 @@
-"""Batches: up to a hundred changes by one call, such as a delivery, that can be looked up and taken back.
+"""Batches: up to a hundred changes by one call, such as a delivery, that can be looked up and reversed.
 
 1. What each line names is read, and the batch is written with what each line will change.
 2. The lines are done, some at a time in parallel, each as the single call does it, and once under an id of its own.
@@ -7,7 +7,7 @@
 
 If the process dies between two lines, the record names every line that may have been done, without an outcome:
 callers see it as `unknown`. The same call sent again, with its key, finds which of them were done and does the rest.
-Taking the batch back finds the same, and takes back only what was done. Only one call at a time works on a batch.
+A reversal of the batch finds the same, and reverses only what was done. Only one call at a time works on a batch.
 """
 
 from __future__ import annotations
@@ -271,7 +271,7 @@ def _refuse_problems(lines: list[Line]) -> None:
             line.outcome = REFUSED
 
 
-# Looking up and taking back
+# Looking up and reversing
 
 
 def get(batch_id: UUID) -> Batch:
@@ -321,9 +321,9 @@ def find_page(*, limit: int, cursor: str | None, reference: str | None = None) -
 
 
 def undo(batch_id: UUID) -> Batch:
-    """Take back what the lines of a batch have done, each once; return the batch with the outcome of each.
+    """Reverse what the lines of a batch have done, each once; return the batch with the outcome of each.
 
-    A line that can't be taken back says why in its `problem`, and is tried again by the next call. From now on the call
+    A line that can't be reversed says why in its `problem`, and is tried again by the next call. From now on the call
     that made the batch does nothing more, even if it is sent again.
 
     Raises `BatchNotFound`, `OperationNotAllowed` as `run`, and `Contended` while another call works on the batch.

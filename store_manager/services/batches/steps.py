@@ -37,8 +37,8 @@ def act_on_each(
 ) -> None:
     """Act on these lines in parallel, and note the outcome of each as this attribute.
 
-    The lines of one product run in their order. A line is `unknown` if the database did not answer, if it was not begun
-    in time, or if an earlier line of its product is `unknown`.
+    The lines of one product run in their order. A line is `unknown` if the database gave no response, if it was not
+    begun in time, or if an earlier line of its product is `unknown`.
     """
     groups: dict[UUID, list[Line]] = {}
     for line in lines:

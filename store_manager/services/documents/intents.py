@@ -1,4 +1,4 @@
-"""Intents: a call that will change a document writes one first, so that recovery finds what a crash interrupted."""
+"""Intents: write-ahead records. A call writes one before it changes a document, so recovery finds interrupted work."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Intent:
             intent_rows.note_intent(self.scope, self.document_id, self.at, self.call_id, others=others)
 
     def withdraw(self) -> None:
-        """Withdraw the intent, if the database answers; otherwise recovery checks the document."""
+        """Withdraw the intent, if the database responds; otherwise recovery checks the document."""
         with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(WITHDRAWAL_TIMEOUT_S):
             intent_rows.forget_intent(self.scope, self.document_id, self.at, self.call_id)
 

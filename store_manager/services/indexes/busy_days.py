@@ -1,7 +1,7 @@
 """Decides which changes are listed by day instead of by month, so that no partition grows too large.
 
 Each process counts what it lists in a scope on a day. After `QUIET_CHANGES`, it announces the day, and from then on
-uses the day's partitions. Readers read the months and the announced days, so either place is right for any change.
+uses the day's partitions. Readers read the months and the announced days, so either partition is right for any change.
 Servers of version 0.1.0 read only the months. So no day is announced until the upgrade is finished.
 """
 
@@ -24,20 +24,20 @@ _announced = StoreCache(set[tuple[str, date]])
 
 def count_change(scope: str, day: date) -> bool:
     """Count a change, and return whether to list it by day. It never waits for the database."""
-    place, counts = (scope, day), _counts.value
-    if place in _announced.value:
+    scope_day, counts = (scope, day), _counts.value
+    if scope_day in _announced.value:
         return True
     if len(counts) > MAX_COUNTED:
         counts.clear()
         _announced.value.clear()
-    counts[place] += 1
-    if counts[place] >= QUIET_CHANGES:
-        counts[place] = 0  # if the announcement fails, a later change tries again
-        parallel.run_in_background(partial(_announce, place))
+    counts[scope_day] += 1
+    if counts[scope_day] >= QUIET_CHANGES:
+        counts[scope_day] = 0  # if the announcement fails, a later change tries again
+        parallel.run_in_background(partial(_announce, scope_day))
     return False
 
 
-def _announce(place: tuple[str, date]) -> None:
+def _announce(scope_day: tuple[str, date]) -> None:
     if not metadata.find(metadata.UPGRADE_BEGUN) or metadata.find(metadata.UPGRADE_FINISHED):
-        changes.announce_day(*place)
-        _announced.value.add(place)
+        changes.announce_day(*scope_day)
+        _announced.value.add(scope_day)

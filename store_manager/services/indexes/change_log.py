@@ -76,10 +76,10 @@ def additions_of_placing(order: Order) -> list[BatchPart]:
 @lru_cache(maxsize=1000)
 def scopes_of(kind: str, name: str | None) -> tuple[str, ...]:
     """Return where a change is listed: among all of its kind first, then among those of each person in it."""
-    return (kind, *(f"{kind} {identity}" for identity in _identities_in(name)))
+    return (kind, *(f"{kind} {normalized}" for normalized in _normalized_names_in(name)))
 
 
-def _identities_in(name: str | None) -> list[str]:
+def _normalized_names_in(name: str | None) -> list[str]:
     return list(dict.fromkeys(map(normalize_code, actor_names.names_in(name)))) if name else []
 
 
@@ -121,7 +121,7 @@ def find_page(
     def keep(change: Change) -> bool:
         return (
             kind in (None, change.kind)
-            and (by is None or set(_identities_in(by)) <= set(_identities_in(change.made_by)))
+            and (by is None or set(_normalized_names_in(by)) <= set(_normalized_names_in(change.made_by)))
             and (since is None or change.at >= since)
             and (only is None or SELECTIONS[only](change))
         )

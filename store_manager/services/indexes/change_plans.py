@@ -66,12 +66,12 @@ def finish(plan_id: UUID | None, made: Change | None) -> None:
 
 
 def try_to_finish(plan_id: UUID | None, made: Change | None) -> None:
-    """Do as `finish` if the database answers, and otherwise leave it to recovery."""
+    """Do as `finish` if the database responds, and otherwise leave it to recovery."""
     with suppress(DatabaseUnavailable), outcomes.preparing():
         finish(plan_id, made)
 
 
 def try_to_list(made: Change | None) -> None:
-    """List a change without a plan, if the database answers. A repeat does so, in case its first call had no plan."""
+    """List a change without a plan, if the database responds. A repeat does so, in case its first call had no plan."""
     if made is not None:
         try_to_finish(None, made)

@@ -1,4 +1,4 @@
-"""The lists in which a consignment is found. Settling writes them, so a crash delays a row until recovery."""
+"""The lists of purchase orders and transfers. Settling writes them, so a crash delays a row until recovery."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def _list_earlier_ends(consignment: Consignment) -> Iterator[datetime]:
     """Yield when an order had ended before it was opened again, or a transfer before more of its goods turned up."""
     yield from (row.ended_at for row in consignment.reopenings)
     if consignment.head.kind == TRANSFER:
-        if consignment.was_closed_by_hand:  # a late cost changes the loss of its own day
+        if consignment.was_closed_by_hand:  # a cost adjustment changes the loss of its own day
             yield from (one.moved_at for step in consignment.steps for one in step.amendments)
         for step in dropwhile(lambda one: one.row.action != CLOSING, consignment.steps[:-1]):
             yield max([consignment.head.closed_at, *(item.moved_at for item in step.items if item.moved_at)])

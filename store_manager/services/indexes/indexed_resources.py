@@ -69,9 +69,9 @@ class IndexedResource(Generic[T]):
 
     def listing(self, table: ListingTable, scopes_of: Callable[[T], Iterable[str]]) -> None:
         """Declare a listing by the scopes in which a resource stands, in the order of creation."""
-        self.index(table, lambda one: [table.row(scope, *self.place_of(one)) for scope in scopes_of(one)])
+        self.index(table, lambda one: [table.row(scope, *self.position_of(one)) for scope in scopes_of(one)])
 
-    def place_of(self, resource: T) -> tuple[UUID, datetime]:
+    def position_of(self, resource: T) -> tuple[UUID, datetime]:
         """Return the id of a resource and its time of creation."""
         head = self.head_of(resource)
         return getattr(head, self.id_column), head.created_at
@@ -82,7 +82,7 @@ class IndexedResource(Generic[T]):
 
     def can_check(self, resource: T) -> bool:
         """Tell whether the indexes must have exactly the `rows_of` a resource by now."""
-        return self.is_settled(resource) and (not self.is_listed(resource) or None not in self.place_of(resource))
+        return self.is_settled(resource) and (not self.is_listed(resource) or None not in self.position_of(resource))
 
     def rows_of(self, resource: T, table: IndexTable | None = None) -> list[IndexRow]:
         """Return the rows that a resource needs in all indexes, or in one table."""

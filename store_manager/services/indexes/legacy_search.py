@@ -1,6 +1,6 @@
 """Keeps search working while servers of version 0.1.0, which know only the table `words`, run beside this one.
 
-From the migration until the operator finishes the upgrade, this version also writes `words`. A background job follows
+From the migration until the operator finishes the upgrade, this version also writes `words`. A background job polls
 the list of changes, and adds to the new index what those servers wrote. A new store does neither.
 """
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from store_manager.services.indexes.search import Search
 
 COPIED_UNTIL, FINISHED = metadata.UPGRADE_BEGUN, metadata.UPGRADE_FINISHED
-"""The names of two facts. They are separate, so that a late write of the first can't reopen the upgrade."""
+"""The names of two metadata entries. They are separate, so that a late write of the first can't reopen the upgrade."""
 
 INTERVAL_S = 5.0
 PAGE_SIZE = 200
@@ -45,7 +45,9 @@ def keep_for(search: Search[Any]) -> None:
     def rows_of(row: Any) -> list[IndexRow]:
         if not _upgrading.value:
             return []
-        return words.former_rows_of(search.kind, *search.indexed.place_of(row), set(_beginnings_of(search.kind, row)))
+        return words.former_rows_of(
+            search.kind, *search.indexed.position_of(row), set(_beginnings_of(search.kind, row))
+        )
 
     search.indexed.index(words.FORMER_TABLE, rows_of, is_exact=False)
     _searches.append(search)

@@ -72,7 +72,7 @@ def _as_confirmed(order: Order) -> Order:
 
 
 def _status_row(order: Order, status: str) -> IndexRow:
-    return listings.OPEN_ORDERS.row(status, *INDEXED.place_of(order))
+    return listings.OPEN_ORDERS.row(status, *INDEXED.position_of(order))
 
 
 def add(order: Order) -> None:
@@ -86,7 +86,7 @@ def add_interrupted(order: Order) -> None:
 
 
 def remove(order: Order) -> None:
-    """Take a refused order off its listings; without an answer of the database, they show it as REJECTED."""
+    """Take a refused order off its listings; without a response from the database, they show it as REJECTED."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
         indexes.remove(INDEXED.rows_of(_as_confirmed(order)), for_good=True)
 
@@ -101,7 +101,7 @@ def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()
 
 
 def remove_from_statuses(order: Order, *statuses: str) -> None:
-    """Take an order off the lists of open statuses that it has left, if the database answers."""
+    """Take an order off the lists of open statuses that it has left, if the database responds."""
     with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(REMOVAL_TIMEOUT_S):
         indexes.remove([_status_row(order, status) for status in statuses], for_good=True)
 

@@ -79,8 +79,8 @@ def note_change(placed_at: datetime) -> None:
     now = clocks.now()
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
-        places = [NoteKey(one.length, one.span, by, one.start) for one in containing for by in Dimension]
-        sales_sums.note_change(places, changed_at=now + MAX_CLOCK_SKEW)
+        keys = [NoteKey(one.length, one.span, by, one.start) for one in containing for by in Dimension]
+        sales_sums.note_change(keys, changed_at=now + MAX_CLOCK_SKEW)
 
 
 def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Totals:
@@ -109,18 +109,18 @@ class Subject(NamedTuple):
 class Sum:
     """The sales of a period; `is_final` is false while it must not be kept: an order is not settled, or just was.
 
-    A stored sum has `parts` in place of a tally.
+    A stored sum has `parts` instead of `totals`.
     """
 
-    tally: Totals = field(default_factory=dict)
+    totals: Totals = field(default_factory=dict)
     is_final: bool = True
     parts: Sequence[str] = ()
 
     def add(self, later: Sum) -> None:
         """Add the sales of a later period."""
-        sales_totals.add(self.tally, later.tally)
+        sales_totals.add(self.totals, later.totals)
         for part in later.parts:
-            sales_totals.add_part(self.tally, part)
+            sales_totals.add_part(self.totals, part)
             long_reports.advance()
         self.is_final &= later.is_final
 
@@ -135,15 +135,15 @@ class _Sales:
     def count(self, order: Order, placed_at: datetime) -> None:
         self.is_final &= bool(order.head.settled)
         if order.head.status in SALE_STATUSES:
-            for dimension, tally in sales_totals.total_order(order, placed_at).items():
-                for location in (order.terms.location or MAIN, ALL) if tally else ():
-                    sales_totals.add(self.sold[dimension].setdefault(location, {}), tally)
+            for dimension, totals in sales_totals.total_order(order, placed_at).items():
+                for location in (order.terms.location or MAIN, ALL) if totals else ():
+                    sales_totals.add(self.sold[dimension].setdefault(location, {}), totals)
 
     def add(self, later: _Sales) -> None:
         self.is_final &= later.is_final
         for dimension, by_location in later.sold.items():
-            for location, tally in by_location.items():
-                sales_totals.add(self.sold[dimension].setdefault(location, {}), tally)
+            for location, totals in by_location.items():
+                sales_totals.add(self.sold[dimension].setdefault(location, {}), totals)
 
     def sum_of(self, subject: Subject) -> Sum:
         return Sum(self.sold[subject.dimension].get(subject.location, {}), self.is_final)
@@ -159,8 +159,9 @@ class _Portion(NamedTuple):
 class Reading:
     """Reads the sums from `start` until before `end`, and makes those that are missing or not valid.
 
-    It began at `now`, when there were orders on these `days` (UTC). One `in_background` works half of the time, and
-    has `left` some quarter-hours to the processes that are summing them. What locations share is read only once.
+    `now` is when the reading began, and `days` are the days (UTC) that had orders then. A reading `in_background`
+    sleeps as long as it works. It skips the quarter-hours that other processes are summing, and notes them in `left`.
+    What locations share is read only once.
     """
 
     def __init__(self, start: datetime, end: datetime, *, in_background: bool = False, takes_over: bool = True) -> None:
@@ -190,7 +191,7 @@ class Reading:
             self._last_minutes = list(_sum_orders(dict(listed)).values())
         for sales in self._last_minutes:
             whole.add(sales.sum_of(subject))
-        return whole.tally
+        return whole.totals
 
     def read_whole(self, subject: Subject, wanted: list[Period]) -> Sum:
         """Return the sum of all these periods, which are in their order."""
@@ -295,9 +296,9 @@ class Reading:
         self, subject: Subject, wanted: list[Period], *, with_tally: bool = True
     ) -> dict[Period, LocationSum]:
         """Return the rows of the valid sums of these periods, which are of one length."""
-        places = {subject.place_of(period): period for period in wanted}
-        stored = sales_sums.find(list(places), with_tally=with_tally) if places else {}
-        return {places[at]: row for at, row in stored.items() if self.is_valid(row, places[at])}
+        by_key = {subject.place_of(period): period for period in wanted}
+        stored = sales_sums.find(list(by_key), with_tally=with_tally) if by_key else {}
+        return {by_key[at]: row for at, row in stored.items() if self.is_valid(row, by_key[at])}
 
     def _read(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:
         """Yield each of these periods that may have orders with its sum, in their order."""
@@ -332,8 +333,10 @@ class Reading:
                 self._advance(part)
             for period, one in made.items():
                 one.is_final &= not self._has_just_changed(period)
-            final = {period: one.tally for period, one in made.items() if one.is_final}
-            self._keep(NewSum(subject.place_of(period), sales_totals.encode(tally)) for period, tally in final.items())
+            final = {period: one.totals for period, one in made.items() if one.is_final}
+            self._keep(
+                NewSum(subject.place_of(period), sales_totals.encode(totals)) for period, totals in final.items()
+            )
             yield from ((period, taken.get(period) or made[period]) for period in some)
 
     def _make_quarter_hours(self, subject: Subject, missing: list[Period]) -> dict[Period, Sum]:
@@ -405,7 +408,7 @@ class Reading:
         return taken
 
     def _keep(self, sums: Iterable[NewSum]) -> None:
-        """Store these sums, if the database answers and their orders were read at a safe level."""
+        """Store these sums, if the database responds and their orders were read at a safe level."""
         if context.current().read_level in SAFE_LEVELS:
             with suppress(DatabaseUnavailable, OutcomeUnknown):
                 sales_sums.keep(sums, summed_at=self.now)
@@ -437,17 +440,17 @@ def _split_former(dimension: Dimension, former: Totals) -> dict[str, Totals]:
 
 def _with_total(sold: dict[str, Totals]) -> dict[str, Totals]:
     whole: Totals = {}
-    for tally in sold.values():
-        sales_totals.add(whole, tally)
+    for totals in sold.values():
+        sales_totals.add(whole, totals)
     return {**sold, ALL: whole}
 
 
 def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Totals]) -> Iterator[NewSum]:
     """Yield the sums of all locations. A quarter-hour has no empty ones: the chain's sum lists the others."""
     is_short = period.length is Length.QUARTER_HOUR
-    for code, tally in sold.items():
-        place = Subject(code, dimension).place_of(period)
-        yield NewSum(place, sales_totals.encode(tally), set(sold) if is_short and code == ALL else None)
+    for code, totals in sold.items():
+        key = Subject(code, dimension).place_of(period)
+        yield NewSum(key, sales_totals.encode(totals), set(sold) if is_short and code == ALL else None)
 
 
 def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
@@ -507,7 +510,7 @@ def _compare(reading: Reading, locations: list[str], again: dict[Period, _Sales]
 
 def _differs(parts: list[str], again: Sum) -> bool:
     """Compare the figures. A sum of version 1.1.0 does not tell which location used the latest name of a product."""
-    stored, made = sales_totals.decode(parts), again.tally
+    stored, made = sales_totals.decode(parts), again.totals
     return again.is_final and (
         stored.keys() != made.keys()
         or any(sold != made[key] and replace(sold, label=made[key].label) != made[key] for key, sold in stored.items())

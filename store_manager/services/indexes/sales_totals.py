@@ -1,4 +1,4 @@
-"""Tallies: numbers of orders, units and amounts of money by a key, and how they are stored."""
+"""Sales totals: numbers of orders, units and amounts of money by a key, and how they are stored."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ _WITH_SAVING, _WITH_WRITE_OFF = 2, 4
 class Dimension(StrEnum):
     """By what sales are summed. The keys are the number of a quarter-hour since 1970, or an id as 32 digits.
 
-    The key of a clerk is the identity of their name in hex digits, and the label is the name.
+    The key of a clerk is the normalized form of their name in hex digits, and the label is the name.
     """
 
     TIME = "time"
@@ -55,7 +55,7 @@ class Dimension(StrEnum):
 
 @dataclass(slots=True)
 class Sold:
-    """What was sold under one key of a tally. Amounts are in 1/10,000, and None where no sale had such an amount."""
+    """What was sold under one key of `Totals`. Amounts are in 1/10,000, and None where no sale had such an amount."""
 
     orders: int
     units: int
@@ -103,12 +103,12 @@ Totals: TypeAlias = dict[Any, Sold]
 
 
 def to_time(number: int) -> datetime:
-    """Return the start (naive UTC) of a quarter-hour in a tally by time."""
+    """Return the start (naive UTC) of a quarter-hour from its key in the totals by time."""
     return EPOCH + number * periods.QUARTER_HOUR
 
 
 def to_money(amount: int | None) -> Decimal:
-    """Return an amount of a tally in the store's currency; a missing one is zero."""
+    """Return an amount of `Sold` in the store's currency; a missing one is zero."""
     return Decimal(amount or 0).scaleb(-MONEY_PLACES)
 
 
@@ -141,7 +141,7 @@ def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
         if units or amount or sold.cost or sold.written_off:
             add(products, {row.product_id.hex: sold})
             pieces += max(-1, min(units, 1)) if unit else units
-            add(promotions, _tally_savings(order, line, units, amount))
+            add(promotions, _total_savings(order, line, units, amount))
     # The value that left the stock replaces the costs of the lines.
     for product_id, goods in value_goods(order).items():
         if goods.value is not None and (product_id.hex in products or goods.written_off):
@@ -162,7 +162,7 @@ def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
         Dimension.PRODUCT: products,
         Dimension.CUSTOMER: customers,
         Dimension.PROMOTION: promotions,
-        Dimension.CLERK: _tally_clerk(order, sale),
+        Dimension.CLERK: _total_clerk(order, sale),
     }
 
 
@@ -171,22 +171,22 @@ def _label_of(row: OrderRow) -> list[str]:
     return list(read_pricing(row.pricing).base_label or (row.sku, row.name))
 
 
-def _tally_clerk(order: Order, sale: Sold) -> Totals:
+def _total_clerk(order: Order, sale: Sold) -> Totals:
     """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
     signature = None if order.terms.imported_number else order.name_for(PENDING)
     name = actor_names.names_in(signature)[0] if signature else None
     return {normalization.normalize_code(name or "").encode().hex(): replace(sale, label=name)}
 
 
-def _tally_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
+def _total_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
     """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
-    tally, sold = {}, line.row.quantity
+    totals, sold = {}, line.row.quantity
     for one in order.terms.promotions:
         if (saving := line.pricing.savings.get(str(one.promotion_id))) and (units or amount):
             cost = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
             pieces = min(units, 1) if line.pricing.unit else units
-            tally[one.promotion_id.hex] = Sold(1, pieces, amount, [one.name], saving=_to_number(cost))
-    return tally
+            totals[one.promotion_id.hex] = Sold(1, pieces, amount, [one.name], saving=_to_number(cost))
+    return totals
 
 
 def _note_costs(sold: Sold, pricing: LinePricing, not_restocked: int) -> None:
@@ -202,27 +202,27 @@ def _to_number(amount: Decimal) -> int:
 
 
 def decode(parts: Iterable[str]) -> Totals:
-    """Return the tally that was stored in these parts."""
-    tally: Totals = {}
+    """Return the totals that were stored in these parts."""
+    totals: Totals = {}
     for part in parts:
-        add_part(tally, part)
-    return tally
+        add_part(totals, part)
+    return totals
 
 
-def add_part(tally: Totals, part: str) -> None:
-    """Add a stored part of a later period. It makes no object for a key that the tally has: most of a report's time."""
+def add_part(totals: Totals, part: str) -> None:
+    """Add a stored part of a later period. Known keys get no new object, because a report spends most time here."""
     names, *numbers, labels = (columns := orjson.loads(part))[:5]
     for name, orders, units, revenue, label in zip(names, *numbers, labels or repeat(None), strict=False):
-        sold = tally.get(name)
+        sold = totals.get(name)
         if sold is None:
-            tally[name] = Sold(orders, units, int(revenue), label)
+            totals[name] = Sold(orders, units, int(revenue), label)
         else:
             sold.orders += orders
             sold.units += units
             sold.revenue += int(revenue)
             sold.label = label
     for further in columns[5:]:
-        sold = tally[further[0]]
+        sold = totals[further[0]]
         if len(further) == _WITH_SAVING:
             sold.saving = (sold.saving or 0) + int(further[1])
             continue
@@ -232,20 +232,20 @@ def add_part(tally: Totals, part: str) -> None:
             sold.written_off = (sold.written_off or 0) + int(further[3])
 
 
-def encode(tally: Totals) -> list[str]:
-    """Return a tally in parts, at least one; the same ones for the same sales.
+def encode(totals: Totals) -> list[str]:
+    """Return the totals in parts, at least one; the same ones for the same sales.
 
     A part is a JSON array: the keys, orders, units, revenues and labels, then each key that has further amounts.
     """
-    names = sorted(tally)
+    names = sorted(totals)
     parts = []
     for first in range(0, len(names) or 1, ENTRIES_PER_PART):
         some = names[first : first + ENTRIES_PER_PART]
-        sold = [tally[name] for name in some]
+        sold = [totals[name] for name in some]
         orders, units, labels = [one.orders for one in sold], [one.units for one in sold], [one.label for one in sold]
         # JSON's numbers end at 64 bits here.
         revenues = [one.revenue if abs(one.revenue) <= MAX_JSON_NUMBER else str(one.revenue) for one in sold]
-        further = [[name, *amounts] for name in some if (amounts := _write_further_amounts(tally[name]))]
+        further = [[name, *amounts] for name in some if (amounts := _write_further_amounts(totals[name]))]
         parts.append(orjson.dumps([some, orders, units, revenues, labels if any(labels) else None, *further]).decode())
     return parts
 
@@ -255,12 +255,12 @@ def _write_further_amounts(sold: Sold) -> list[str]:
     return [str(one) for one in (sold.costed_revenue, sold.cost, sold.written_off, sold.saving) if one is not None]
 
 
-def add(tally: Totals, more: Totals) -> None:
+def add(totals: Totals, more: Totals) -> None:
     """Add the sales of a later period, whose labels are newer."""
     for key, sold in more.items():
-        sum_ = tally.get(key)
+        sum_ = totals.get(key)
         if sum_ is None:
-            tally[key] = sold.copy()
+            totals[key] = sold.copy()
         else:
             sum_.add(sold)
 

@@ -60,13 +60,13 @@ class Search(Generic[T]):
     codes: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)
     """The columns in which it is not, each with the function that returns its words."""
     exact: Mapping[str, Callable[[str], list[str]]] = field(default_factory=dict)
-    """The columns whose whole value is found first. Each function returns a text's identity, then other meanings."""
+    """The columns whose whole value is found first. Each function returns the normalized form, then other meanings."""
     read: Callable[[str], list[Reading]] = readings_of
 
     def __post_init__(self) -> None:
         self.indexed.index(words.TABLE, self._rows_of)
 
-    def _identities_of(self, row: object) -> list[str]:
+    def _exact_values_of(self, row: object) -> list[str]:
         return [self.exact[name](text)[0] for name, text in _list_texts(row, self.exact)]
 
     def _names_of(self, row: object) -> list[str]:
@@ -77,22 +77,22 @@ class Search(Generic[T]):
 
     def _words_of(self, resource: T) -> Words:
         row = self.indexed.head_of(resource)
-        return Words([*self._names_of(row), *map(_exact, self._identities_of(row))], self._codes_of(row))
+        return Words([*self._names_of(row), *map(_exact, self._exact_values_of(row))], self._codes_of(row))
 
-    def _find_fit(self, resource: T, identities: list[str], readings: list[Reading]) -> int | None:
+    def _find_fit(self, resource: T, exact_values: list[str], readings: list[Reading]) -> int | None:
         """Return the number of the first lookup that fits a resource: the exact values, and then the readings."""
         row = self.indexed.head_of(resource)
-        if same := set(identities).intersection(self._identities_of(row)):
-            return min(map(identities.index, same))
+        if same := set(exact_values).intersection(self._exact_values_of(row)):
+            return min(map(exact_values.index, same))
         names = self._names_of(row)
         if readings[0].fits(Words(names, [])):  # usually, so the codes need not be split
-            return len(identities)
+            return len(exact_values)
         found = Words(names, self._codes_of(row))
-        return next((number for number, one in enumerate(readings, len(identities)) if one.fits(found)), None)
+        return next((number for number, one in enumerate(readings, len(exact_values)) if one.fits(found)), None)
 
     def _rows_of(self, resource: T) -> list[IndexRow]:
         terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
-        return words.rows_of(self.kind, *self.indexed.place_of(resource), terms)
+        return words.rows_of(self.kind, *self.indexed.position_of(resource), terms)
 
     def find_page(
         self,
@@ -111,8 +111,8 @@ class Search(Generic[T]):
         if not readings:
             message = "must contain a letter or a digit"
             raise RequestInvalid("There is nothing to search for.", [FieldError("search", message)])
-        identities = list(dict.fromkeys(value for read in self.exact.values() for value in read(typed)))
-        wanted = [*([_exact(identity)] for identity in identities), *(reading.words for reading in readings)]
+        exact_values = list(dict.fromkeys(value for read in self.exact.values() for value in read(typed)))
+        wanted = [*([_exact(normalized)] for normalized in exact_values), *(reading.words for reading in readings)]
         narrowing = words_of(narrowed_by)[-1:]
         lookups = [_choose_terms([*some, *narrowing]) for some in wanted]
         items, allowed_s = list[T](), context.require_time()
@@ -121,7 +121,7 @@ class Search(Generic[T]):
             if position not in first_fit:
                 first_fit[position] = None
                 if one is not None and self.indexed.is_listed(one) and keep(one):
-                    first_fit[position] = self._find_fit(one, identities, readings)
+                    first_fit[position] = self._find_fit(one, exact_values, readings)
             if one is not None and first_fit[position] == number:
                 if len(items) == limit:
                     return Page(items, cursor)
@@ -135,8 +135,8 @@ class Search(Generic[T]):
         """Yield the candidates after a cursor, each with the number of its reading and its position."""
         numbered = list(enumerate(lookups))
         stages = [(numbered, words.NEWEST)]
-        if place := decode_cursor(cursor, _CURSOR):
-            start, first = bytes.fromhex(place.partition("/")[0]), int(place.partition("/")[2])
+        if resume_at := decode_cursor(cursor, _CURSOR):
+            start, first = bytes.fromhex(resume_at.partition("/")[0]), int(resume_at.partition("/")[2])
             stages = [(numbered[first : first + 1], start), (numbered[first + 1 :], words.NEWEST)]
         read: dict[UUID, T | None] = {}
 
@@ -170,9 +170,9 @@ def _list_texts(row: object, columns: Iterable[str]) -> list[tuple[str, str]]:
     ]
 
 
-def _exact(identity: str) -> str:
+def _exact(normalized: str) -> str:
     """Return the term of an exact value: a digest, so that a long name takes no more room than a short one."""
-    return EXACT + hashlib.blake2s(identity.encode(), digest_size=8).hexdigest()
+    return EXACT + hashlib.blake2s(normalized.encode(), digest_size=8).hexdigest()
 
 
 def _terms_of(word: str) -> list[str]:

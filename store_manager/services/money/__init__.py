@@ -1,1 +1,1 @@
-"""Prices and taxes, and what follows the payments of an order: gift cards, tills and the journal."""
+"""Prices and taxes, and what the payments of an order change: gift cards, tills and the journal."""

@@ -144,7 +144,7 @@ def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
     _read_payment(user_id, payment_id)
 
     def build(_: CustomerAccount) -> CardOperation:
-        back = _follow(_read_payment(user_id, payment_id)[-1], REFUND, payment_id)
+        back = _derive_entry(_read_payment(user_id, payment_id)[-1], REFUND, payment_id)
         return CardOperation(amount=-back.amount, payout=back.encode())
 
     _book(_get(user_id), _key_of_reversal(payment_id), build)
@@ -165,7 +165,7 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str) -> CustomerAcc
         if card_rows.find_operation(account.card_id, _key_of_reversal(payment_id)):
             raise field_error("method", "can't be corrected: the payment was undone")
         right = replace(
-            _follow(found[-1], CORRECTION, payment_id),
+            _derive_entry(found[-1], CORRECTION, payment_id),
             method=method,
             rounding=first.rounding if methods.is_cash(method) else ZERO,
             moved_at=first.at,
@@ -194,7 +194,7 @@ def _read_payment(user_id: UUID, payment_id: UUID) -> list[CardOperation]:
     return found
 
 
-def _follow(payment: CardOperation, kind: str, payment_id: UUID) -> payouts.PayoutEntry:
+def _derive_entry(payment: CardOperation, kind: str, payment_id: UUID) -> payouts.PayoutEntry:
     """Return an entry that moves the money of a payment now, at its till."""
     paid = replace(payouts.PayoutEntry.decode(payment.payout), debt_left=ZERO, moved_at=None, was_counted=False)
     shift = shifts.current(paid.till).shift if paid.till else None

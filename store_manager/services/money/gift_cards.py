@@ -272,7 +272,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
         new.balance_after, caused = card.balance + new.amount, []
         if isinstance(changed, CustomerAccount):
             if has_items and not is_online_sale and new.kind != LIMIT:
-                caused = _follow_history(changed, new)
+                caused = _fit_into_history(changed, new)
             new.due_days = changed.due_days if new.due_days is None else new.due_days
         write = partial(gift_cards.commit, changed, (caused or [new])[-1].balance_after, new, *caused)
         if change_plans.make(
@@ -282,7 +282,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
     raise Contended("Other requests kept changing the gift card.")
 
 
-def _follow_history(account: CustomerAccount, new: CardOperation) -> list[CardOperation]:
+def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[CardOperation]:
     """Give a late operation the days to pay of its time. Return the recovery that it causes, and change the limit."""
     earlier = history(account.card_id, serial=True)
     if new.due_days is None and new.order_id:

@@ -1,9 +1,9 @@
-"""The points that an order earns, and those that its refunds take back. These functions read and write nothing.
+"""The points that an order earns, and those that its refunds reverse. These functions read and write nothing.
 
 A point is worth one minor unit of the currency, so the amounts here are money. Entries and terms never change, so every
 process derives the same points at any time.
 
-Invariant: only money that was paid for goods earns points, and once that money is refunded, all of them are taken back.
+Invariant: only money that was paid for goods earns points, and once that money is refunded, all of them are reversed.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class Change(NamedTuple):
-    """The value of the points that a booking earns; negative if it takes them back. `entry` is its last entry."""
+    """The value of the points that a booking earns; negative if it reverses them. `entry` is its last entry."""
 
     entry: Entry
     amount: Decimal
@@ -57,7 +57,7 @@ def sum_in_points(entries: Iterable[Entry], kind: str) -> Decimal:
 
 
 def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
-    """Return what the sale has earned, then what each refund takes back. `planned` are refunds that are not stored."""
+    """Return what the sale has earned, then what each refund reverses. `planned` are refunds that are not stored."""
     rule = order.terms.points_rule
     last_payment = next((one for one in order.entries if one.completes), None) if rule else None
     if rule is None or last_payment is None:

@@ -79,7 +79,7 @@ def derive(history: Sequence[CardOperation]) -> OpenItems:
             item.settled_at = None if item.open or item.written_off else one.since
         unsettled = [item for item in unsettled if item.settled_at is None]
     unbooked = given_up + sum(item.written_off for item in unsettled) - sum_written_off(history)
-    # Until the difference is booked, the items follow the books.
+    # Until the difference is booked, the items agree with the books.
     _move(unsettled, -unbooked, "open", "written_off")
     _move(unsettled, unbooked, "written_off", "open")
     return OpenItems(items, unbooked)

@@ -1,7 +1,7 @@
 """A customer's loyalty points. A `PointsBalance` has their value in money.
 
 Invariant: the balance is never negative, and what the card owes is the sum of the changes by orders, voids and imports.
-Points that a refund takes back and the card lacks are `missing`, and the next points make up for them.
+Points that a refund reverses and the card lacks are `missing`, and the next points make up for them.
 So the changes of orders give the same result in any sequence, as a restore needs.
 """
 
@@ -29,7 +29,7 @@ KINDS = (EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED, OPENING)
 """The kinds of changes in a history."""
 
 _BY_RULE = "points "
-"""Begins the name of an operation that earns points or takes them back."""
+"""Begins the name of an operation that earns or reverses points."""
 
 
 class Balance(NamedTuple):
@@ -77,13 +77,13 @@ def read_value_after(order: Order, refunds: Sequence[Entry]) -> Decimal:
 
 
 def find_missing(order: Order, refunds: Sequence[Entry]) -> Decimal:
-    """Return the value of the points that an order takes back, with these planned refunds, and its customer lacks."""
-    taken_back = sum((-one.amount for one in loyalty.list_changes(order, refunds) if one.amount < 0), ZERO)
-    return min(max(-read_value_after(order, refunds), ZERO), taken_back) if taken_back else ZERO
+    """Return the value of the points that an order reverses, with these planned refunds, and its customer lacks."""
+    reversed_value = sum((-one.amount for one in loyalty.list_changes(order, refunds) if one.amount < 0), ZERO)
+    return min(max(-read_value_after(order, refunds), ZERO), reversed_value) if reversed_value else ZERO
 
 
 def add(card_id: UUID, operation: str, amount: Decimal, order_id: UUID, entry: Entry) -> None:
-    """Add points or take them back, once for each operation of an order, at the time and in the name of its entry."""
+    """Add or reverse points, once for each operation of an order, at the time and in the name of its entry."""
 
     def build(card: Card) -> CardOperation:
         added = PointsBalance.from_card(card).find_added(amount)
@@ -121,7 +121,7 @@ def find_balance_after(order: Order, entries: Sequence[Entry]) -> Decimal | None
     """Return the value of the points that the entries of a booking have left, or None if they changed none."""
     changes = [one for one in loyalty.list_changes(order) if one.entry in entries]
     names = [one.operation or "" for one in entries if loyalty.is_in_points(one)]
-    # In the sequence in which they are applied: what is taken back, the entries, what is earned.
+    # In the sequence in which they are applied: what is reversed, the entries, what is earned.
     names = [*(operation_of(one) for one in changes if one.amount < 0), *names]
     names += [operation_of(one) for one in changes if one.amount > 0]
     if not names:

@@ -68,7 +68,7 @@ class ReceiptPayment(NamedTuple):
 
 
 class ReceiptPoints(NamedTuple):
-    """The loyalty points that a booking has earned or taken back, and those that it has left the customer."""
+    """The loyalty points that a booking has earned or reversed, and those that it has left the customer."""
 
     earned: int = 0
     taken_back: int = 0

@@ -1,6 +1,6 @@
 """Finds the part of each booking to which no tax applies.
 
-A booking has the base of each tax, but two bases may cover the same goods. Where that leaves a doubt, the order tells.
+A booking has the base of each tax, but two bases may cover the same goods. Where that is ambiguous, the order is read.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ _BASES = (Figure.TAXABLE, Figure.EXEMPT)
 def add_to(booked: Iterator[tuple[Position, Figures]]) -> Iterator[tuple[Position, Figures]]:
     """Yield these rows of the journal, each with its figure `UNTAXED`."""
     while some := dict(islice(booked, BOOKINGS_AT_ONCE)):
-        doubtful = {UUID(position.source_id) for position, figures in some.items() if _is_in_doubt(figures)}
+        ambiguous = {UUID(position.source_id) for position, figures in some.items() if _is_ambiguous(figures)}
         exact = {
             booking.position: _sum_taxed(booking)
-            for order in orders.find_many(doubtful).values()
+            for order in orders.find_many(ambiguous).values()
             for booking in bookings.of_order(order)
         }
         for position, figures in some.items():
@@ -47,7 +47,7 @@ def _list_bases(figures: Figures) -> list[Decimal]:
     return [sum((figures.of(kind, name) for kind in _BASES), ZERO) for name in figures.names(*_BASES)]
 
 
-def _is_in_doubt(figures: Figures) -> bool:
+def _is_ambiguous(figures: Figures) -> bool:
     bases = _list_bases(figures)
     return len(bases) > 1 and _net_of(figures) not in bases
 

@@ -1,1 +1,1 @@
-"""Orders: placing, changing, handing over and returning them."""
+"""Orders: placing, changing, fulfilling and returning them."""

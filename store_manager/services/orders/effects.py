@@ -1,7 +1,7 @@
 """What an order implies for stocks, cards, tills and the journal, as values.
 
 Settling applies the effects of the last change, a restore applies all, and the audit compares them with what is stored.
-Each effect names the `version` of the order that it follows. Applying an effect twice changes nothing, except that a
+Each effect names the `version` of the order that caused it. Applying an effect twice changes nothing, except that a
 stock forgets ended reservations. So settling never repeats an earlier move, and a restore first looks into the ledger.
 """
 
@@ -67,7 +67,7 @@ class Move:
         return self.handover.location if self.handover and self.action is Action.RETURN else self.order.location
 
     def apply(self) -> dict[UUID, Decimal]:
-        """Change the stocks. Return the value that a fulfilment or a hand-over has taken from each, if it is known."""
+        """Change the stocks. Return the value that a full or partial fulfilment has taken from each, if it is known."""
         order_id, location = self.order.head.order_id, self.location
         if self.action is Action.CHANGE:
             by = self.by if self.handover else callers.caller_name()  # the order does not say who changed its items
@@ -119,7 +119,7 @@ class Credit:
 
 @dataclass(frozen=True, kw_only=True)
 class PointsCredit(Credit):
-    """A credit of a customer's points that follows an `entry`. It is never refused, even if it is negative."""
+    """A credit of a customer's points that an `entry` causes. It is never refused, even if it is negative."""
 
     entry: Entry
 
@@ -223,7 +223,7 @@ def _version_of_fulfilment(order: Order) -> int:
 def credits_of(order: Order) -> Iterator[Credit]:
     """Yield what a decided order adds to cards and takes from them."""
     order_id = order.head.order_id
-    # Points are taken back before a refund gives any, so that nobody can spend those in between.
+    # Points are reversed before a refund gives any, so that nobody can spend those in between.
     for change in loyalty.list_changes(order):
         version, of_points = _version_of(order, change.entry), PointsBalance.id_for(order.head.user_id)
         yield PointsCredit(version, order_id, of_points, points.operation_of(change), change.amount, entry=change.entry)

@@ -74,7 +74,7 @@ def exchange(
     location: str | None = None,
     key: IdempotencyKey | None = None,
 ) -> Exchange:
-    """Take back units and sell a basket to the same customer, at a `location`: by default that of the order.
+    """Accept returned units and sell a basket to the same customer, at a `location`: by default that of the order.
 
     `tenders` pay a higher price, `refund_methods` refund a lower one.
     The return becomes store credit, or goes to the points or the account that had paid, and these pay for the sale.
@@ -177,7 +177,7 @@ def return_without_order(
     *,
     chooses_promotions: bool = False,
 ) -> Order:
-    """Take back goods whose sale is not in the store, and refund what the basket would cost today.
+    """Accept returned goods whose sale is not in the store, and refund what the basket would cost today.
 
     The result is an order that has sold nothing and has one return, so reports count it like any other. Its first
     write decides it. `restock` has a value for each item. Raises `ReferenceInvalid`, and as `placing.submit`.

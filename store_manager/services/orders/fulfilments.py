@@ -1,10 +1,10 @@
-"""Transfers of an order's units: they are handed over in parts, given up, or come back.
+"""Partial fulfilments, cancellations of units, and returns. The order stores each of them as a `Handover`.
 
-A conditional write notes a handover in the order, and so decides it. Then the stock follows, exactly once. Any process
+A conditional write notes a handover in the order, and so decides it. Then the stock changes, exactly once. Any process
 can finish that after a crash, because the order is not settled until it is done.
 
-Invariant: of no line more units are handed over than were ordered, nor come back than were handed over, and no more
-money comes back than they had cost. What is ordered and not handed over stays reserved.
+Invariant: a line never has more units fulfilled than ordered, more returned than fulfilled, or more money refunded than
+the units cost. Units that are ordered and not fulfilled stay reserved.
 """
 
 from __future__ import annotations
@@ -37,13 +37,13 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 MAX_HANDOVERS = 100
-"""How many hand-overs in parts and returns one order can have, because each reader gets them all."""
+"""How many partial fulfilments, cancellations and returns one order can have, because each reader gets them all."""
 
 
 def hand_over(
     order_id: UUID, items: list[Item], version: int | None = None, key: IdempotencyKey | None = None
 ) -> Order:
-    """Hand over some units of a paid order, and return it. It is FULFILLED once nothing is left.
+    """Fulfil some units of a paid order, and return it. It is FULFILLED once nothing is left.
 
     Raises `OrderNotFound`, `OrderStateConflict` also for more units than are left, `ReferenceInvalid` for a product
     that is not in the order, `VersionStale`; with an idempotency key also `KeyReused`.
@@ -73,7 +73,7 @@ def return_items(
     version: int | None = None,
     key: IdempotencyKey | None = None,
 ) -> Order:
-    """Take back units that were handed over, or pay back a `refund` without units, and return the order.
+    """Accept the return of fulfilled units, or pay back a `refund` without units, and return the order.
 
     By default, the refund is what the units had cost. `refund_methods` are those of `payment_entries.plan_refunds`.
     Raises as `lifecycle.advance`, `refunds.for_return` and `make_return_stamp`.
@@ -145,7 +145,7 @@ def add_handover(
         message = f"The order has {MAX_HANDOVERS} hand-overs and returns, and can't have more."
         raise OrderStateConflict(message, order_status=head.status)
     if any(item.quantity % read_pricing(order.lines[item.line].pricing).units_per_item for item in items):
-        upgrades.TO_1_3.require_finished("A return of a part of a pack")  # 1.2.0 would take the pack back whole
+        upgrades.TO_1_3.require_finished("A return of a part of a pack")  # 1.2.0 would restock the whole pack
     location = stamp.location if kind == RETURNED and stamp.location else order.location
     handover = Handover(
         number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location

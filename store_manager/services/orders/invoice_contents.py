@@ -25,7 +25,7 @@ CHOSEN = ("buyer", "buyer_order_number", "exemption_kind")
 """The columns that a caller chooses, and that a credit note takes from its invoice."""
 
 _PRICE_STEPS = (Decimal("0.0001"), Decimal("0.00001"), Decimal("0.000001"))
-"""A price that included a tax needs more places without it. France allows six."""
+"""A price that included a tax needs more decimal places without it. France allows six."""
 
 
 def clean(details: dict[str, Any]) -> dict[str, Any]:

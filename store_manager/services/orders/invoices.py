@@ -282,17 +282,17 @@ def find_page(*, limit: int, cursor: str | None, order_id: UUID | None, month: s
     position = paging.decode_cursor(cursor, _CURSOR)
     name, _, sequence = (position or "~/0").partition("/")
     before, found = (name, int(sequence)), list[Invoice]()
-    listed = sorted(list_of_order(order_id), key=_place_of, reverse=True) if order_id else _walk(before, month or "")
+    listed = sorted(list_of_order(order_id), key=_position_of, reverse=True) if order_id else _walk(before, month or "")
     for invoice in listed:
-        is_wanted = _place_of(invoice) < before and invoice.series.startswith(month or "")
+        is_wanted = _position_of(invoice) < before and invoice.series.startswith(month or "")
         if is_wanted and (order_id or locations.is_allowed(invoice.location)):
             if len(found) == limit:
-                return paging.Page(found, paging.encode_cursor("/".join(map(str, _place_of(found[-1])))))
+                return paging.Page(found, paging.encode_cursor("/".join(map(str, _position_of(found[-1])))))
             found.append(invoice)
     return paging.Page(found, None)
 
 
-def _place_of(invoice: Invoice) -> tuple[str, int]:
+def _position_of(invoice: Invoice) -> tuple[str, int]:
     return invoice.series.replace("-", ""), invoice.sequence
 
 

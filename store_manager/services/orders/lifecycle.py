@@ -204,7 +204,7 @@ def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Orde
 
 
 def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
-    """Hand over a paid order: its units leave the stock. Raises as `pay`."""
+    """Fulfil a paid order: its units leave the stock. Raises as `pay`."""
     return _end_once(order_id, FULFILLED, version, key)
 
 

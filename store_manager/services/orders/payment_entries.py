@@ -101,20 +101,20 @@ def with_card(entry: Entry, card_id: UUID | None) -> Entry:
 # Payments
 
 
-def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, place: str = "") -> Entry:
-    """Return the payment that follows the `earlier` ones of the same write. `place` begins the field names in errors.
+def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: Stamp, prefix: str = "") -> Entry:
+    """Return the payment that follows the `earlier` ones of the same write. `prefix` begins the field names in errors.
 
     Raises `RequestInvalid`, `GiftCardNotFound`, `InsufficientBalance`, and `UpgradeUnfinished` for points.
     """
     due = order.due - sum(one.amount for one in earlier)
     if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
-        raise field_error(f"{place}amount", f"must be more than 0 and at most {due}, which is due")
+        raise field_error(f"{prefix}amount", f"must be more than 0 and at most {due}, which is due")
     entry = stamp.entry(order, earlier, PAYMENT, tender.amount or due)
     if tender.method in PERSONAL:
-        entry = _pay_from_customer(order, earlier, with_tender(entry, tender), tender, place)
+        entry = _pay_from_customer(order, earlier, with_tender(entry, tender), tender, prefix)
     elif tender.store_credit:
         owner_id, card = store_credit.find(tender.store_credit)
-        store_credit.require_owner(order, owner_id, f"{place}store_credit")
+        store_credit.require_owner(order, owner_id, f"{prefix}store_credit")
         entry = _limit_to(card.balance, with_tender(entry, replace(tender, store_credit=owner_id)), earlier, tender)
         if store_credit.is_payout(order, [*earlier, entry], owner_id):
             tender.require_payout_right()
@@ -123,28 +123,28 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     elif tender.tendered is not None:
         step = shop.current().cash_step
         if step and entry.amount < due and entry.amount % step:
-            raise field_error(f"{place}amount", f"must be a multiple of {step}: only the last cash payment is rounded")
-        cash = pricing.pay_cash(entry.amount, tender.tendered, step, param=f"{place}tendered")
+            raise field_error(f"{prefix}amount", f"must be a multiple of {step}: only the last cash payment is rounded")
+        cash = pricing.pay_cash(entry.amount, tender.tendered, step, param=f"{prefix}tendered")
         if cash.amount < entry.amount and (tender.amount or not cash.amount):
-            raise field_error(f"{place}tendered", f"must cover {entry.amount}")
+            raise field_error(f"{prefix}tendered", f"must cover {entry.amount}")
         entry.amount, entry.rounding = cash.amount, cash.rounding
     entry.completes = entry.amount == due
     if not entry.completes and len(money_taken.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
-        raise field_error(f"{place}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
+        raise field_error(f"{prefix}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return entry
 
 
-def _pay_from_customer(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, place: str) -> Entry:
+def _pay_from_customer(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, prefix: str) -> Entry:
     method = tender.method or ""
     kind = KINDS[method]
     if not kind.must_be_opened:  # else its opening has passed the gate
         kind.payment_gate.require_finished(f"Paying with a {kind.noun}")
     if (spendable := _read_spendable(order, method)) is None:
         needed = f"the order's customer has an {kind.noun}" if kind.must_be_opened else "the order has a `user_id`"
-        raise field_error(f"{place}method", f"can be {method} only if {needed}")
+        raise field_error(f"{prefix}method", f"can be {method} only if {needed}")
     most = _find_unpaid_goods(order, earlier, method)
     if not most or (tender.amount or ZERO) > most:
-        raise field_error(f"{place}amount", f"must be at most {most}: the {kind.noun} pays for goods, not gift cards")
+        raise field_error(f"{prefix}amount", f"must be at most {most}: the {kind.noun} pays for goods, not gift cards")
     entry = with_card(replace(entry, amount=min(entry.amount, most)), kind.model.id_for(order.head.user_id))
     return _limit_to(spendable, entry, earlier, tender)
 
@@ -218,7 +218,7 @@ def plan_refunds(
     `amount`, and the rest the way it was paid. Store credit goes to the order's customer, or to the order itself if it
     has none.
 
-    What was paid in points always goes back as points. If the customer has spent the points that the refund takes back,
+    What was paid in points always goes back as points. If the customer has spent the points that the refund reverses,
     their value goes to the points as well, from the money that no method has claimed by an `amount`.
     What was charged to an account always goes back to that account.
     """

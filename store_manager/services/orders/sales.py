@@ -1,4 +1,4 @@
-"""A sale in one call: an order that is placed, paid and handed over by a single decision, or not at all.
+"""A sale in one call: an order that is placed, paid and fulfilled by a single decision, or not at all.
 
 `sell`, `_decide` and `_settle` show the steps in their order (ADR 020). After a crash before the decision, recovery
 rejects the sale, and its units and the money of its cards go back. After the decision, recovery books it.

@@ -1,6 +1,7 @@
 """Settles an order: applies its last change to the stock, the gift cards, the till and the journal, each exactly once.
 
-`effects` says what that is. Settling is idempotent, so any process can finish it after a crash.
+To settle is to apply the side effects, which `effects` lists. It is idempotent, so any process can finish it after
+a crash.
 """
 
 from __future__ import annotations

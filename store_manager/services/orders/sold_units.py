@@ -1,9 +1,9 @@
 """The units of a sale: it takes them by one conditional write for each product, and puts them back if it is rejected.
 
 Invariant: a sale takes the units of a product at most once, and never after it has put them back. The row of its
-operation ensures that, but a drain deletes the row. So each write names up to which version of the stock a drain can't
+operation ensures that, but archiving deletes the row. So each write names up to which stock version archiving can't
 have deleted it unnoticed. At first that is the line's `stock_version`, which was read before the sale existed. If the
-stock was drained further, the sale reads the movements since then, and tries again. No clock has a part in this.
+stock was archived further, the sale reads the movements since then, and tries again. No clock has a part in this.
 
 Until an upgrade is finished, a sale reserves its units instead: the recovery of 1.0.0 would not put them back.
 """
@@ -43,7 +43,7 @@ class Taken(NamedTuple):
 
 
 def read_stocks(basket: Basket) -> dict[UUID, Stock]:
-    """Read the stocks of a sale that is not written yet, by product. Their writers start from these balances."""
+    """Read the stocks of a sale that is not written yet, by product. Their group commits start from these balances."""
     return _read_stocks((item.product_id for item in basket.items), basket.location)
 
 
@@ -73,7 +73,7 @@ def take(order: Order, found: Mapping[UUID, Product] | None = None, *, first: Co
     """Take the units of a PENDING sale from its stocks. Idempotent, also in the values.
 
     `found` are the products if the caller has just read them. If one of the products in `first` is short, the others
-    are left alone. Raises the errors of the writers.
+    are left alone. Raises the errors of the group commits.
     """
     demand, made_by = order.stock_demand, order.name_for(PENDING)
     if not order.takes_at_once:

@@ -1,4 +1,4 @@
-"""Lets a restored stock follow decided orders, of which it may lack several changes or all. Idempotent."""
+"""Applies decided orders to a restored stock, which may lack some or all of their changes. Idempotent."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class AppliedOrders:
 
 def apply_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing: bool = False) -> AppliedOrders:
     """Apply the moves of these orders to a stock, except returns. With `finds_missing`, the stock is never short."""
-    product_id, followed = place.product_id, AppliedOrders()
+    product_id, applied = place.product_id, AppliedOrders()
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
     found = stocks.find_operations(place.stock_id, wanted)
     # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
@@ -61,11 +61,11 @@ def apply_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing:
             if key not in unmade:
                 sold_units.put_back(order, [product_id])
         elif key in found and found[key].operation_state == HELD:
-            _follow_reservation(order, product_id, found[key], followed, finds_missing=finds_missing)
+            _replay_reservation(order, product_id, found[key], applied, finds_missing=finds_missing)
         elif key in unmade and order.head.status in SALE_STATUSES:
             # A sale that took its units at once does it in two writes here, with the same movements.
-            _follow_reservation(order, product_id, None, followed, finds_missing=finds_missing)
-    return followed
+            _replay_reservation(order, product_id, None, applied, finds_missing=finds_missing)
+    return applied
 
 
 def find_taken(place: StockPlace, order: Order, since: datetime) -> list[Taken]:
@@ -94,8 +94,8 @@ def store_values(order: Order, taken: list[Taken]) -> Order:
     raise Contended(f"Other requests kept changing order {order.number}.")
 
 
-def _follow_reservation(
-    order: Order, product_id: UUID, stored: StockOperation | None, followed: AppliedOrders, *, finds_missing: bool
+def _replay_reservation(
+    order: Order, product_id: UUID, stored: StockOperation | None, applied: AppliedOrders, *, finds_missing: bool
 ) -> None:
     """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
     held, seen = (stored.held, stored.order_version or 0) if stored else (None, 0)
@@ -105,15 +105,15 @@ def _follow_reservation(
             continue
         is_placing = move.action is Action.CHANGE and move.handover is None
         if is_placing and held is None and units:
-            followed.has_found |= _reserve(order, move.units, finds_missing=finds_missing)
+            applied.has_found |= _reserve(order, move.units, finds_missing=finds_missing)
         elif not is_placing or held != units:
             if finds_missing and is_placing and not order.handovers:
-                followed.has_found |= _find_missing(order, product_id, units - (held or 0))
+                applied.has_found |= _find_missing(order, product_id, units - (held or 0))
             left = replace(move, is_known=False).apply()
-            # A hand-over that the stock has seen returns the value of the last one. The order has its own.
+            # A partial fulfilment that the stock has seen returns the value of the last one. The order has its own.
             if left and not (move.handover and move.handover.version <= seen):
                 version = move.handover.version if move.handover else FULFILMENT
-                followed.values.append(Taken(order.head.order_id, version, product_id, left[product_id]))
+                applied.values.append(Taken(order.head.order_id, version, product_id, left[product_id]))
 
 
 def _reserve(order: Order, units: dict[UUID, int], *, finds_missing: bool) -> bool:

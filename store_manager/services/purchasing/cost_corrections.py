@@ -79,7 +79,7 @@ def _amend_arrival(
     unit_costs: Mapping[UUID, Decimal],
     freight: Decimal | None,
 ) -> Iterator[ConsignmentRow]:
-    """Value the units of an arrival that were not taken back, and let them share its freight again."""
+    """Value the units of an arrival that were not reversed, and let them share its freight again."""
     if freight and not arrived:
         raise ConsignmentStateConflict("No goods of this arrival are left to bear its freight.")
     if freight is None and all(unit_costs.get(one.product_id, one.unit_cost) == one.unit_cost for one, _ in arrived):

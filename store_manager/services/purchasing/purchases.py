@@ -280,7 +280,7 @@ def correct(
     *,
     note: str | None = None,
 ) -> Consignment:
-    """Take back units that were booked but never came, the latest first. They are expected again.
+    """Reverse the arrival of units that were booked but never came, the latest first. They are expected again.
 
     Units that a later count has written off do not leave twice. Raises `UpgradeUnfinished`, and as `return_items`.
     """

@@ -1,4 +1,4 @@
-"""Finds consignments in their lists."""
+"""Finds purchase orders and transfers in their lists."""
 
 from __future__ import annotations
 

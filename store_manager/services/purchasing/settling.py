@@ -1,4 +1,4 @@
-"""Settles a consignment: the stock and the lists follow its last step, each exactly once.
+"""Settles a purchase order or transfer: applies the side effects of its last step to stocks and lists, exactly once.
 
 Settling is idempotent, so any process can finish it after a crash.
 """
@@ -76,8 +76,10 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
         action = {FREIGHT: Action.ADD_FREIGHT, COST: Action.CORRECT_COST}.get(row.action, Action.RECEIVE)
         is_late = action is not Action.RECEIVE and upgrades.TO_1_3.is_finished()
         order = consignment.until(row.step)
-        late = {one.product_id: tuple(_list_cost_adjustments(order, one)) for one in items} if is_late else None
-        receive = partial(consignment_moves.receive, action=action, late=late, made_by=row.made_by, since=row.made_at)
+        adjustments = {one.product_id: tuple(_list_cost_adjustments(order, one)) for one in items} if is_late else None
+        receive = partial(
+            consignment_moves.receive, action=action, adjustments=adjustments, made_by=row.made_by, since=row.made_at
+        )
         moved = receive(row.consignment_id, row.step, come, row.location)
     return [
         one.replace(stock_version=moved[one.product_id].version, moved_at=moved[one.product_id].at) for one in items

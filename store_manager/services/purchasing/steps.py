@@ -1,4 +1,4 @@
-"""What all kinds of consignments share: the draft, and how a step is decided and written.
+"""What purchase orders and transfers share: the draft, and how a step is decided and written.
 
 A kind only *plans*: its functions check a request against the consignment and return rows. They write nothing.
 """
@@ -74,7 +74,7 @@ class Item(NamedTuple):
 
 @dataclass(frozen=True)
 class Plan:
-    """The next step, and the status after it. The stock at `location` follows its items."""
+    """The next step, and the status after it. Its items change the stocks at `location`."""
 
     action: str
     status: str

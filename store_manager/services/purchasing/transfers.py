@@ -106,11 +106,11 @@ def receive(
             upgrades.TO_1_2.require_finished("An arrival after the closing")
         else:
             TRANSFERS.require_status(transfer, "received", SENT)
-        place = locations.resolve(location or head.destination)
-        if place not in transfer.locations:
+        arrives_at = locations.resolve(location or head.destination)
+        if arrives_at not in transfer.locations:
             raise field_error("location", f"must be {head.destination}, or {head.source} to call the goods back")
-        locations.require_allowed(place)
-        if place == head.source:
+        locations.require_allowed(arrives_at)
+        if arrives_at == head.source:
             require_recall()
         units = steps.count_line_units(transfer, items)
         left = {one: line.lost if is_late else line.outstanding for one, line in transfer.lines.items()}
@@ -120,7 +120,7 @@ def receive(
         values = {one: share_value(left[one], units[one]) for one in units}
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
         status = CLOSED if steps.completes(transfer, units) else SENT
-        return Plan(RECALL if place == head.source else ARRIVAL, status, place, arrived, note)
+        return Plan(RECALL if arrives_at == head.source else ARRIVAL, status, arrives_at, arrived, note)
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 

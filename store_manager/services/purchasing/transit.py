@@ -1,4 +1,4 @@
-"""Goods on their way, and goods that were lost, for reports. All sums follow from the consignments."""
+"""Goods on their way, and goods that were lost, for reports. All sums come from purchase orders and transfers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Declares each kind of intent once, for its three readers: recovery, the event feed and incremental backups."""
+"""Declares each kind of intent (write-ahead record) once, for recovery, the event feed and incremental backups."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class IntentKind:
     fence: Callable[[list[OrderIntent]], None] | None = None
     """For a change that is a single write: makes sure that these intents' writes can't be applied late."""
     holds_watermark: bool = False
-    """Whether the watermark waits for the task or the fence. The feed and incremental backups follow it."""
+    """Whether the watermark waits for the task or the fence. The feed and incremental backups read up to it."""
 
 
 KINDS = {

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 INTENTS_PER_PAGE = 100
 
 MAX_WITHOUT_RESPONSE = 10
-"""After this many attempts in a row without an answer from the database, the rest of a shard is postponed."""
+"""After this many attempts in a row without a response from the database, the rest of a shard is postponed."""
 
 FINISH_TIMEOUT_S = 30.0
 
@@ -113,7 +113,7 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
 
     `lease` takes the shard's lease once there is enough work to be worth it; with None, the work is done anyway.
     """
-    checkpoint, has_postponed, unanswered = recovery.find_checkpoint(task.purpose, shard), False, 0
+    checkpoint, has_postponed, without_response = recovery.find_checkpoint(task.purpose, shard), False, 0
     for page in _read_pages(scope, shard, checkpoint, listings.time_of(until)):
         if lease is not None and len(page) == INTENTS_PER_PAGE:
             if not lease.enter_context(leases.hold(f"recovery {task.purpose} {shard}")):
@@ -127,13 +127,13 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
                 is_finished = _finish(task, entry.key, Times(listings.moment_of(entry.position), until))
                 yield Recovered(task.purpose, task.key_name, entry.key, bool(is_finished))
                 has_postponed |= not is_finished
-                unanswered = unanswered + 1 if is_finished is None else 0
-            if unanswered == MAX_WITHOUT_RESPONSE:
+                without_response = without_response + 1 if is_finished is None else 0
+            if without_response == MAX_WITHOUT_RESPONSE:
                 break
             position = position if has_postponed else entry.position
         if position != checkpoint:
             recovery.save_checkpoint(task.purpose, shard, checkpoint := position)
-        if unanswered == MAX_WITHOUT_RESPONSE:
+        if without_response == MAX_WITHOUT_RESPONSE:
             return
 
 
@@ -155,7 +155,7 @@ def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator
 
 
 def _finish(task: Task, key: UUID, times: Times) -> bool | None:
-    """Return whether the task is finished for this key, None if the database did not answer."""
+    """Return whether the task is finished for this key, None if the database did not respond."""
     try:
         with context.deadline(FINISH_TIMEOUT_S), callers.as_service():
             return task.finish(key, times)

@@ -43,7 +43,7 @@ class Row(NamedTuple):
     """
 
     entry: int
-    """The document's place in the file, from 1."""
+    """The document's position in the file, from 1."""
     day: date
     document: str
     title: str

@@ -105,25 +105,25 @@ def _by_product(days: DayRange, _by: str) -> Iterator[tuple[str, Margin, Sold]]:
 
 
 def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
-    """Group by category or supplier. Sales that no delivery explains follow the product as it is today."""
+    """Group by category or supplier. Sales that no delivery explains are grouped by the product as it is today."""
     with long_reports.step(0, 0.5):
-        delivered, tally = (
+        delivered, totals = (
             _split_by_delivery(days) if by == "supplier" else ({}, sum_with_write_offs(Dimension.PRODUCT, days))
         )
     for supplier_id, sold in delivered.items():
         yield supplier_id.hex, Margin(suppliers.get(supplier_id).name), sold
     names: dict[str, str | None] = {}
-    for some in chunks.split(map(UUID, tally), PRODUCTS_AT_ONCE):
+    for some in chunks.split(map(UUID, totals), PRODUCTS_AT_ONCE):
         names |= {key.hex: getattr(product, by) for key, product in products.find_many(some).items()}
-        long_reports.advance(0.5 + 0.5 * len(names) / len(tally))
+        long_reports.advance(0.5 + 0.5 * len(names) / len(totals))
     known = suppliers.find_named({name for name in names.values() if name}) if by == "supplier" else {}
-    for key, sold in tally.items():
+    for key, sold in totals.items():
         text, assumed = names.get(key), to_money(sold.revenue)
         if supplier := known.get(text or ""):
             yield supplier.supplier_id.hex, Margin(supplier.name, assumed_revenue=assumed), sold
         else:
-            identity = (suppliers.normalize_name if by == "supplier" else normalization.normalize_code)(text or "")
-            yield identity, Margin(text, assumed_revenue=assumed), sold
+            normalized = (suppliers.normalize_name if by == "supplier" else normalization.normalize_code)(text or "")
+            yield normalized, Margin(text, assumed_revenue=assumed), sold
 
 
 def _split_by_delivery(days: DayRange) -> tuple[Totals, Totals]:

@@ -91,8 +91,8 @@ def _read_demand(recent: DayRange, codes: tuple[str, ...]) -> _Demand:
     sold, reading = {}, sales_sums.Reading(*recent.bounds)
     for number, code in enumerate(codes):
         with long_reports.step(number / len(codes), (number + 1) / len(codes)):
-            tally = reading.find(Subject(code, Dimension.PRODUCT), recent.timezone)
-        sold[code] = {sys.intern(key): one.units for key, one in tally.items()}
+            totals = reading.find(Subject(code, Dimension.PRODUCT), recent.timezone)
+        sold[code] = {sys.intern(key): one.units for key, one in totals.items()}
     return _Demand(sold, transit.count_sent(recent.location, recent.bounds[0]))
 
 
@@ -141,7 +141,7 @@ class _Planner:
             return {}
         # Read before the stocks: goods that arrive meanwhile then count twice, and are not ordered again.
         incoming = self._incoming
-        stocks = [balances.find_many([one.product_id for one in found], place) for place in self._locations]
+        stocks = [balances.find_many([one.product_id for one in found], location) for location in self._locations]
         made = {}
         for product in found:
             key = product.product_id

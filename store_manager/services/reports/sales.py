@@ -102,17 +102,17 @@ def sum_by_day(days: DayRange) -> list[DaySales]:
 
 def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
     """Return the products with the most units sold. A weighed or measured product ranks by its number of orders."""
-    tally = sum_sales(Dimension.PRODUCT, days)
+    totals = sum_sales(Dimension.PRODUCT, days)
 
     def rank(key: str) -> tuple[int, list[str]]:
-        sold = tally[key]
+        sold = totals[key]
         _sku, _name, *unit = sold.label
         return -(sold.orders if unit else sold.units), sold.label
 
     found = []
-    for key in nsmallest(limit, tally, key=rank):
-        sku, name, *unit = tally[key].label
-        found.append(BestSeller(UUID(key), sku, name, tally[key].units, to_money(tally[key].revenue), *unit))
+    for key in nsmallest(limit, totals, key=rank):
+        sku, name, *unit = totals[key].label
+        found.append(BestSeller(UUID(key), sku, name, totals[key].units, to_money(totals[key].revenue), *unit))
     return found
 
 
@@ -126,8 +126,8 @@ def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
 
 def sum_sales(dimension: Dimension, days: DayRange) -> Totals:
     """Return what was sold on these days, without the entries that have nothing but a write-off."""
-    tally = sum_with_write_offs(dimension, days)
-    return {key: sold for key, sold in tally.items() if sold.orders or sold.units or sold.revenue}
+    totals = sum_with_write_offs(dimension, days)
+    return {key: sold for key, sold in totals.items() if sold.orders or sold.units or sold.revenue}
 
 
 @long_reports.resumable

@@ -43,7 +43,7 @@ CHANGES = tuple(dict.fromkeys(flow.amount for flow in Flow))
 """The figures between the opening and the closing value."""
 
 ESTIMATE = "ESTIMATE"
-"""The reason of the entry that follows a changed cost, or drops the estimate of units that have got a value."""
+"""The reason of the entry that books a changed cost, or drops the estimate of units that have got a value."""
 
 _BEFORE_ANY_STORE = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 
@@ -123,7 +123,7 @@ class StockBooks:
         ]
         opening, closing = _add_late(opening, dated, self._opening.at), _add_late(closing, dated, self.until)
         entries = [one for one in dated if one.at >= self._since]
-        entries += self._follow_estimate(opening, entries, closing)
+        entries += self._adjust_estimate(opening, entries, closing)
         return Account(opening, sorted(entries, key=attrgetter("at"), reverse=True), closing)
 
     def _list_moved(self, product_id: UUID, movements: Iterable[StockMovement | LedgerMovement]) -> Iterator[Entry]:
@@ -153,7 +153,7 @@ class StockBooks:
                     booked_at=at if is_earlier else None,
                 )
 
-    def _follow_estimate(self, opening: Amount, entries: list[Entry], closing: Amount) -> list[Entry]:
+    def _adjust_estimate(self, opening: Amount, entries: list[Entry], closing: Amount) -> list[Entry]:
         """Return the entry for what the estimate has changed by without a movement, if it has."""
         estimated = [one for one in entries if one.unknown_units]
         value = closing.estimate - opening.estimate - sum(one.value or ZERO for one in estimated)

@@ -140,7 +140,7 @@ def _scan_chain(at: datetime, currency: str) -> StockValue:
 
 
 def _find_on_sale(inventory: Inventory, scope: Scope, cursor: str | None) -> Page[Holding]:
-    """Read only the products on sale, as servers of 1.1.0 do, so that either version can follow the other's cursor."""
+    """Read only the products on sale, as servers of 1.1.0 do, so that either version can use the other's cursor."""
     first, *others = scope.locations
     limit = max(PRODUCTS_PER_READ // len(scope.locations), 1)
     page = stock_lists.overview(limit=limit, cursor=cursor, location=first)

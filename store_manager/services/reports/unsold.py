@@ -49,8 +49,8 @@ _sold = PageShare[frozenset[object]]()
 
 
 def _list_sold(days: DayRange) -> frozenset[object]:
-    tally = sales.sum_sales(Dimension.PRODUCT, days)
-    return frozenset(key for key, sold in tally.items() if sold.orders or sold.units > 0)
+    totals = sales.sum_sales(Dimension.PRODUCT, days)
+    return frozenset(key for key, sold in totals.items() if sold.orders or sold.units > 0)
 
 
 def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[UnsoldStock]:

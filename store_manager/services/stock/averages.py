@@ -40,13 +40,13 @@ def _find_own(head: Stock) -> Lot | None:
         return Lot(head.on_hand, head.value)
     movements = stocks.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
     ids, left = {one.movement_id for one in movements}, Lot()
-    late = defaultdict[int, list[CostAdjustment]](list)
+    adjustments = defaultdict[int, list[CostAdjustment]](list)
     for one in movements:
         for cost in map(CostAdjustment._make, one.late_costs):
-            late[cost.version].append(cost)
+            adjustments[cost.version].append(cost)
         if flows.undo_id_of(one.movement_id) in ids or one.late_costs or not (one.delta or one.value_delta):
             continue
-        gone = _left_at_average(one, flows.sum_cost_adjustments(late[one.sequence])) if one.delta < 0 else None
+        gone = _left_at_average(one, flows.sum_cost_adjustments(adjustments[one.sequence])) if one.delta < 0 else None
         if gone is not None and gone.value is not None:
             left = left.plus(gone)
         elif left.units:
@@ -54,10 +54,12 @@ def _find_own(head: Stock) -> Lot | None:
     return left if left.units else None
 
 
-def _left_at_average(one: MovementColumns, late: Parts) -> Lot:
-    """Return the units that a movement took at the average, with their `late` costs. A reversal has its own value."""
+def _left_at_average(one: MovementColumns, adjustments: Parts) -> Lot:
+    """Return the units that a movement took at the average, with their `adjustments`. A reversal has its own value."""
     if one.flows and one.reason != flows.ALREADY_SOLD:
-        moved = flows.total(flows.add_parts(flows.split(one), late), flows.MAY_TURN_UP)
+        moved = flows.total(flows.add_parts(flows.split(one), adjustments), flows.MAY_TURN_UP)
     else:
-        moved = Lot(-one.delta, one.moved_value).negated().plus(flows.total(late, set(Flow) - {Flow.REVALUATIONS}))
+        moved = (
+            Lot(-one.delta, one.moved_value).negated().plus(flows.total(adjustments, set(Flow) - {Flow.REVALUATIONS}))
+        )
     return moved.negated() if moved.units < 0 else Lot()

@@ -33,7 +33,7 @@ class _Rivalry(NamedTuple):
 
 
 class Backoff:
-    """The products that other processes write too. Only the writer of a product calls these methods for it."""
+    """The products that other processes write too. Only the group commit of a product calls these methods for it."""
 
     def __init__(self) -> None:
         self._rivalries: dict[StockId, _Rivalry] = {}

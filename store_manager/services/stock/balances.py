@@ -1,4 +1,4 @@
-"""Stocks: count, adjust, revalue, read. Every change goes through the stock's writer (`writers`).
+"""Stocks: count, adjust, revalue, read. Every change goes through the stock's group commit (`group_commit`).
 
 The caller has checked the `location`. A stock that is returned names its product and location in `place`.
 """
@@ -67,7 +67,7 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 GROUP_COMMITS = GroupCommits()
-"""The writers of this process."""
+"""The group commits of this process."""
 
 
 MOVEMENTS_TOGETHER = 100

@@ -1,4 +1,4 @@
-"""What a consignment does to stocks: one sends units, another receives them.
+"""What a purchase order or transfer does to stocks: one sends units, another receives them.
 
 Each operation is done once, and returns the same result when it is repeated.
 """
@@ -94,14 +94,14 @@ def receive(
     location: str,
     *,
     action: Action = Action.RECEIVE,
-    late: Mapping[UUID, tuple[CostAdjustment, ...]] | None = None,
+    adjustments: Mapping[UUID, tuple[CostAdjustment, ...]] | None = None,
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
     """Add the units of an arrival with their value, also those of a retired product. Never refused.
 
     Units of unknown value come at the product's cost, as they were reported in transit, or else at the average.
-    Other actions add only the value, to the earlier movements that `late` names, and let it follow the goods.
+    Other actions add only the value, to the earlier movements that `adjustments` names, and propagate it.
     """
     operations = {
         product_id: Operation(
@@ -111,12 +111,12 @@ def receive(
             made_by=made_by,
             consignment_id=consignment_id,
             value=value,
-            late_costs=(late or {}).get(product_id, ()),
+            late_costs=(adjustments or {}).get(product_id, ()),
         )
         for product_id, (quantity, value) in items.items()
     }
     moved = _run_once(operations, location, since)
-    return _follow(moved, location) if late else moved
+    return _propagate_costs(moved, location) if adjustments else moved
 
 
 def reverse(
@@ -150,11 +150,15 @@ def reverse(
         waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}
         if not waiting:
             break
-    return _follow(_run_once(operations, location, since), location)
+    return _propagate_costs(_run_once(operations, location, since), location)
 
 
-def _follow(moved: dict[UUID, Moved], location: str) -> dict[UUID, Moved]:
-    """Follow for half of the time, so that a long step can be settled. Each stock's intent then finishes its line."""
+def _propagate_costs(moved: dict[UUID, Moved], location: str) -> dict[UUID, Moved]:
+    """Propagate the cost adjustments of these movements until half of the request's remaining time is used.
+
+    The other half is left for settling the step. Recovery propagates the rest, by the intent of each stock. A movement
+    from before the upgrade to 1.3 was finished has no such intent, so the time limit does not stop at it.
+    """
     allowed_s = context.require_time()
     for product_id, one in moved.items():
         if context.require_time() < allowed_s / 2 and not upgrades.TO_1_3.was_unfinished_at(one.at - clocks.USUAL_SKEW):

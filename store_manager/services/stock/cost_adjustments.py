@@ -1,7 +1,7 @@
-"""A late cost follows its goods into stocks, transfers and orders (ADR 050).
+"""Propagates a cost adjustment to the stocks, transfers and orders that its goods have reached (ADR 050).
 
 Invariant: each write sets what a replay has found, on the condition of what the replay has read. So any process may
-follow the same late cost again, and the work is done once a replay finds no difference.
+propagate the same adjustment again, and the work is done once a replay finds no difference.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ MAX_ROUNDS = 30
 
 
 def require_within_bound(product_id: UUID, since: datetime) -> None:
-    """Raise `TooLateToCorrect` if a product has more movements since a time (naive UTC) than a late cost may follow."""
+    """Raise `TooLateToCorrect` if a product has too many movements since a time (naive UTC) to replay them."""
     heads = _find_stocks(product_id)
     if sum(one.version for one in heads) <= replay_windows.MAX_MOVEMENTS or not upgrades.TO_1_3.is_finished():
         return
@@ -72,7 +72,7 @@ def _find_stocks(product_id: UUID) -> list[Stock]:
 
 
 def find_delivered(stock: Stock, delivery: StockMovement | LedgerMovement) -> Lot | None:
-    """Return the units of an adjustment with their present value; None if they were taken back."""
+    """Return the units of an adjustment with their present value; None if they were reversed."""
     window = replay_windows.read(
         stock, balances.read_back(stock, since=None), clocks.now(), delivery.sequence, bool, lambda _: False
     )
@@ -81,7 +81,7 @@ def find_delivered(stock: Stock, delivery: StockMovement | LedgerMovement) -> Lo
 
 
 def correct_delivery(place: StockPlace, delivery: StockMovement | LedgerMovement, value: Decimal) -> bool:
-    """Give the units of an adjustment their right value; return False if they had it, or were taken back. Idempotent.
+    """Give the units of an adjustment their right value; return False if they had it, or were reversed. Idempotent.
 
     Raises `UpgradeUnfinished`, `TooLateToCorrect`, `OutcomeUnknown`.
     """
@@ -103,7 +103,7 @@ def correct_delivery(place: StockPlace, delivery: StockMovement | LedgerMovement
 
 
 def recover(stock_id: UUID, since: datetime) -> bool:
-    """Follow the late costs of a stock since the time of an intent. One that is still on its way will fail."""
+    """Propagate a stock's cost adjustments since the time of an intent. A write that is still in flight will fail."""
     if stock := stocks.find(StockId(stock_id), serial=True):
         balances.fence(stock)
         propagate_since(stock.place, since)
@@ -111,7 +111,7 @@ def recover(stock_id: UUID, since: datetime) -> bool:
 
 
 def propagate_since(place: StockPlace, since: datetime) -> None:
-    """Follow the late costs of a stock since a time (naive UTC). The replay of the oldest includes the others."""
+    """Propagate a stock's cost adjustments since a time (naive UTC). The replay of the oldest includes the others."""
     since -= clocks.USUAL_SKEW
     movements = balances.read_back(balances.find(*place, serial=True), since=since)
     for oldest in [one for one in movements if one.created_at >= since and flows.needs_replay(one)][-1:]:
@@ -127,7 +127,7 @@ def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
-    """Let the late cost in a movement follow its goods. Other movements need nothing. Raises `OutcomeUnknown`."""
+    """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`."""
     is_upgraded = upgrades.TO_1_3.is_finished()
     if cause is None or not flows.needs_replay(cause) or not (is_upgraded or flows.is_undo(cause)):
         return
@@ -195,9 +195,10 @@ def replay_from(
 
 
 def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | None) -> bool:
-    """Book what the stocks lack, and tell whether any did. An undo that cancels its delivery out can wait.
+    """Book a correction in each stock whose values differ from the replay; return whether any stock needed one.
 
-    The undo of a count has the count's date, and so has what follows from it in its own stock.
+    An undo that cancels its delivery out needs no correction yet. The undo of a count has the count's date, and so
+    has the correction that it causes in its own stock.
     """
     planned = [(window.stock, operation) for window in replay.windows if (operation := _plan(window))]
     for stock_id in {cause.stock_id, *(stock.stock_id for stock, _ in planned)} if planned else ():
@@ -209,10 +210,12 @@ def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | N
 
 
 def _plan(window: Window) -> Operation | None:
-    late = tuple(window.list_cost_adjustments())
-    right = Undo(flows.sum_cost_adjustments(late), window.end.value if window.stock.on_hand else window.stock.value)
-    is_needed = right.parts or any(not one.units for one in late)  # a later replay may begin between two of them
-    return Operation(Action.RECOST, uuid4(), undo=right, late_costs=late) if is_needed else None
+    adjustments = tuple(window.list_cost_adjustments())
+    right = Undo(
+        flows.sum_cost_adjustments(adjustments), window.end.value if window.stock.on_hand else window.stock.value
+    )
+    is_needed = right.parts or any(not one.units for one in adjustments)  # a later replay may begin between two of them
+    return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments) if is_needed else None
 
 
 def _book(stock: Stock, operation: Operation) -> StockMovement | None:

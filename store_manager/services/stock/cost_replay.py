@@ -1,4 +1,6 @@
-"""What a product's movements would be worth if each late cost had been known on time (ADR 050). Pure functions.
+"""What a product's movements would be worth if each cost adjustment had been known on time (ADR 050).
+
+These functions read and write nothing.
 
 Invariant: the right parts of a stock's movements lead from its value before them to its right value. So the
 differences that `Window.list_cost_adjustments` returns add up to the difference of the stock's value.
@@ -40,13 +42,13 @@ MAX_PASSES = 50
 
 @dataclass(eq=False)
 class Booked:
-    """A movement, and the stock as it was booked before it. `parts` include the late costs that name the movement."""
+    """A movement, and the stock as it was booked before it. `parts` include the cost adjustments that name it."""
 
     movement: StockMovement | LedgerMovement
     before: Lot
     parts: Parts
     standing: Parts
-    """The parts without what was taken back."""
+    """The parts without what was reversed."""
     right: Parts = field(default_factory=dict)
     moved: Decimal | None = None
     """The right value of its units; None if it is unknown."""
@@ -98,7 +100,7 @@ class _Changes:
         self._recounted, self._by_undo = recounts.Recounts(), dict["UUID", Parts]()
 
     def find_exact(self, one: Booked) -> Parts:
-        """Return the changes of the parts that take back particular movements: as their undo, or as a recount."""
+        """Return the changes of the parts that reverse particular movements: as their undo, or as a recount."""
         if one.movement.flows and flows.is_undo(one.movement):
             unchanged = {flow: Lot(part.units) for flow, part in one.standing.items()}
             return unchanged | self._by_undo.get(one.movement.movement_id, {})

@@ -60,7 +60,7 @@ ALL_MISSING = (*MAY_TURN_UP, Flow.TURNED_UP, Flow.RECOUNTED_LOSSES)
 LOSSES = (Flow.DAMAGED, *ALL_MISSING)
 ALL_SURPLUSES = (Flow.SURPLUSES, Flow.RECOUNTED_SURPLUSES)
 RECOUNTED = (Flow.RECOUNTED_LOSSES, Flow.RECOUNTED_SURPLUSES)
-"""What a count or a correction takes back of those just before it, with either sign. See `recounts`."""
+"""What a count or a correction reverses of those just before it, with either sign. See `recounts`."""
 
 Parts: TypeAlias = dict[Flow, Lot]
 """Units and value by flow. What leaves is negative."""
@@ -111,7 +111,7 @@ def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
 
 
 def is_undo(movement: MovementColumns) -> bool:
-    """Tell whether a movement takes back a batch's line or an arrival. An older row shows that by its flows or note."""
+    """Tell whether a movement reverses a batch's line or an arrival. An older row shows that by its flows or note."""
     if movement.is_undo is not None:
         return movement.is_undo
     if movement.consignment_id:
@@ -125,7 +125,7 @@ def is_undo_of_inflow(movement: MovementColumns) -> bool:
 
 
 def needs_replay(movement: MovementColumns) -> bool:
-    """Tell whether a movement changes what earlier units cost, so that it has to follow them."""
+    """Tell whether a movement changes what earlier units cost, so that the change must be propagated."""
     if movement.reason == ALREADY_SOLD:
         return Flow.REVALUATIONS in split(movement)
     return bool(movement.late_costs and movement.reason != "RECOSTED") or is_undo_of_inflow(movement)
@@ -150,7 +150,7 @@ def split(movement: Movement, transfer_ids: Container[UUID] = ()) -> Parts:
 
 
 def may_be_loss(movement: Movement) -> bool:
-    """Tell whether a movement may add to the losses, or take some back. An undo without `flows` does not say."""
+    """Tell whether a movement may add to the losses, or reverse some. An undo without `flows` does not say."""
     if movement.flows:
         return any(name in LOSSES for name in movement.flows)
     if movement.consignment_id is not None:
@@ -186,9 +186,9 @@ def total(parts: Parts, only: Container[Flow] = frozenset(Flow)) -> Lot:
     return reduce(Lot.plus, (part for flow, part in parts.items() if flow in only), Lot())
 
 
-def sum_cost_adjustments(late_costs: Iterable[tuple[int, str, int, Decimal]]) -> Parts:
+def sum_cost_adjustments(adjustments: Iterable[tuple[int, str, int, Decimal]]) -> Parts:
     """Return the sum of each flow."""
-    return add_parts(*({Flow(flow): Lot(units, value)} for _, flow, units, value in late_costs))
+    return add_parts(*({Flow(flow): Lot(units, value)} for _, flow, units, value in adjustments))
 
 
 def split_since(
@@ -196,7 +196,7 @@ def split_since(
 ) -> Iterator[tuple[MovementT, Parts]]:
     """Yield the movements from a time on (naive UTC) that have parts, newest first, each with its parts.
 
-    An undo by version 1.1.0 does not say which flow it takes back. Only for such an undo are older movements read.
+    An undo by version 1.1.0 does not say which flow it reverses. Only for such an undo are older movements read.
     """
     waiting: list[tuple[MovementT, Parts]] = []
     undos: dict[UUID, Parts] = {}

@@ -1,4 +1,4 @@
-"""Stock writers: one for each stock in this process, which writes all waiting operations as one conditional batch.
+"""Group commit: for each stock, this process writes all waiting operations as one conditional batch.
 
 A conditional write locks its partition for several round trips, so a hot product sells faster when many sales share one
 write. Callers submit their operation and wait; a thread of the pool writes. Each batch is conditioned on the stock's
@@ -95,7 +95,7 @@ class CompletedOperation:
 
 
 class _Plan(NamedTuple):
-    """What a batch will write and answer if the stock still has the balance `before`."""
+    """What a batch will write and return if the stock still has the balance `before`."""
 
     operations: list[Operation]
     completed: list[CompletedOperation]
@@ -113,7 +113,7 @@ class _QueuedOperation:
 
 
 class GroupCommits:
-    """The writers of this process. A product has one while operations wait."""
+    """The group commits of this process. A stock has one while operations wait."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -124,9 +124,9 @@ class GroupCommits:
         self._backoff = Backoff()
 
     def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
-        """Read the balances of these products for writers that will start soon; raises as `dao.stocks.find_many`.
+        """Read the balances of these stocks for group commits that start soon; raises as `stocks.find_many`.
 
-        With `skips_busy`, products that have a writer are left out: it knows their balance.
+        With `skips_busy`, stocks with a running group commit are left out: it knows their balance.
         """
         heads = stocks.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
         with self._lock:
@@ -139,7 +139,7 @@ class GroupCommits:
         return heads
 
     def submit(self, stock_id: StockId, operation: Operation) -> Future[CompletedOperation]:
-        """Queue an operation for its product's writer; wait for the result with `await_completion`."""
+        """Queue an operation for its stock's group commit; wait for the result with `await_completion`."""
         terms = context.current()
         queued = _QueuedOperation(operation, math.inf if terms.end_s is None else terms.end_s, terms.stats)
         with self._lock:
@@ -175,7 +175,7 @@ class GroupCommits:
             log.exception("stock_writer_failed", product_id=str(stock_id))
 
     def _fail_queue(self, stock_id: StockId, cause: BaseException) -> None:
-        """Fail every queued operation of a product; the next one starts a new writer."""
+        """Fail every queued operation of a product; the next one starts a new group commit."""
         with self._lock:
             queue = self._queues.pop(stock_id, deque())
         for queued in queue:
@@ -184,15 +184,15 @@ class GroupCommits:
                 error.__cause__ = cause
                 queued.future.set_exception(error)
 
-    def _regroup(self, stock_id: StockId, answered: int) -> None:
-        """Give the callers that were just answered a moment to submit their next operation for the next batch.
+    def _regroup(self, stock_id: StockId, served: int) -> None:
+        """Give the callers that just got their results a moment to submit their next operation for the next batch.
 
         Otherwise the callers of a hot product split into two groups that take turns forever: each batch contains only
         one group, and each caller also waits for the batch of the other one.
         """
         queue = self._queues.get(stock_id, ())
         waiting = len(queue)
-        everybody = min(waiting + answered, MAX_BATCH_SIZE)
+        everybody = min(waiting + served, MAX_BATCH_SIZE)
         for _ in range(MAX_REGROUP_PAUSES):
             if waiting >= everybody:
                 return
@@ -202,7 +202,7 @@ class GroupCommits:
                 return  # the missing callers have nothing more to submit
 
     def _dequeue(self, stock_id: StockId, now_s: float) -> list[_QueuedOperation]:
-        """Take the next batch from a product's queue; an empty one ends the writer.
+        """Take the next batch from a product's queue; an empty one ends the group commit.
 
         Operations with the same id, such as a reservation and its release by recovery, go into different batches:
         Cassandra refuses a batch that both inserts a row and has a condition on it.
@@ -210,7 +210,7 @@ class GroupCommits:
         batch: list[_QueuedOperation] = []
         operation_ids: set[UUID] = set()
         with self._lock:
-            # The pool may still run a writer whose thread could not be started; by then its queue is gone.
+            # The pool may still run a group commit whose thread could not be started; by then its queue is gone.
             queue = self._queues.get(stock_id, deque())
             while queue and len(batch) < MAX_BATCH_SIZE and queue[0].operation.operation_id not in operation_ids:
                 queued = queue.popleft()
@@ -224,7 +224,7 @@ class GroupCommits:
     def _write_batch(
         self, stock_id: StockId, batch: list[_QueuedOperation], head: Stock | None, end_s: float
     ) -> Stock | None:
-        """Write a batch and answer its callers; return the new balance, None if it is not known."""
+        """Write a batch and give its callers their results; return the new balance, None if it is not known."""
         started_s, is_shared = time.monotonic(), self._backoff.is_shared(stock_id)
         try:
             stats = StatementStats()
@@ -254,7 +254,7 @@ class GroupCommits:
 def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
     """Wait for the result of a submitted operation until the request's deadline.
 
-    Raises `Contended` if the operation was not started by then, `OutcomeUnknown` if it was, and the writer's errors.
+    Raises `Contended` if the operation was not started by then, `OutcomeUnknown` if it was, and the batch's errors.
     """
     try:
         completed = future.result(context.remaining_s())
@@ -262,7 +262,7 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
         if future.cancel():
             raise Contended("Too many requests change the stock of this product; nothing was changed.") from None
         raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
-    if completed.movement is not None:  # the writer's thread has sent the statement, outside the request's context
+    if completed.movement is not None:  # a thread of the pool has sent the statement, outside the request's context
         context.note_change()
     return completed
 
@@ -328,9 +328,9 @@ def _time_movement(head: Stock | None) -> datetime:
     now = clocks.now()
     if head and head.updated_at and head.updated_at > now + clocks.USUAL_SKEW:
         # A smaller leap back is more often a correction, and does little harm to the reports if it is none.
-        doubt = clock_records.find_suspected_error() // clocks.TICK * clocks.TICK
-        if doubt.total_seconds() < -clock_records.LONG_PAUSE_S:
-            return now - doubt
+        clock_error = clock_records.find_suspected_error() // clocks.TICK * clocks.TICK
+        if clock_error.total_seconds() < -clock_records.LONG_PAUSE_S:
+            return now - clock_error
     return now
 
 
@@ -371,7 +371,7 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
 
 
 def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
-    """Return the intent by which recovery lets a late cost follow its goods."""
+    """Return the intent by which recovery propagates a cost adjustment."""
     return Intent(Scope.UNDOING, place.stock_id, movement.created_at, movement.movement_id)
 
 
@@ -448,7 +448,7 @@ def build_change(
     operation = decision.operation
     has_own_movement_id = operation.action not in BY_HAND
     reason = operation.reason or (VOID if decision.state == VOID else operation.action.value)
-    # A reservation and its end have the same operation id, but are two movements; so are hand-overs in parts.
+    # A reservation and its end have the same operation id, but are two movements; so are partial fulfilments.
     name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
     movement = StockMovement(
         product_id=stock_id,
@@ -471,7 +471,7 @@ def build_change(
         late_costs=list(map(tuple, operation.late_costs)),
     )
     if (operation.is_undo or reason == flows.UNDO_REASON) and upgrades.TO_1_3.is_finished():
-        movement.is_undo = operation.is_undo  # a drain by a server of 1.2.0 would lose it
+        movement.is_undo = operation.is_undo  # archiving by a server of 1.2.0 would lose it
     if operation.happened_at and operation.happened_at < at and upgrades.TO_1_3.is_finished():
         movement.happened_at = operation.happened_at
     second = decision.already_sold

@@ -1,4 +1,4 @@
-"""Drains: move old movements from a product's stock partition to the ledger, so that a hot product stays fast.
+"""Archives old movements: moves them from a stock's partition to the ledger, so that a hot product stays fast.
 
 A background thread copies them to the ledger. The next batch that changes the stock also deletes them from the
 partition, so that no caller waits for the copy, and the deletion costs no extra round trip. If several processes sell
@@ -27,16 +27,16 @@ if TYPE_CHECKING:
     from store_manager.models.stocks import Stock, StockId
 
 MIN_MOVEMENTS = 256
-"""A product is drained once its partition has at least this many movements."""
+"""A stock's movements are archived once its partition has at least this many movements."""
 
 ARCHIVE_SIZE = 128
-"""How many movements one drain copies."""
+"""How many movements one archive run copies."""
 
 MIN_VERSIONS_BETWEEN = 64
 """How many versions of a stock lie between two archive runs: half of `ARCHIVE_SIZE`, so that they catch up."""
 
 MIN_AGE = timedelta(seconds=60)
-"""Only movements older than any request are drained, because a request may still look for its own operation."""
+"""Only movements older than any request are archived, because a request may still look for its own operation."""
 
 PAUSE_S = 5.0
 """How long a product is left alone when its movements are not old enough."""
@@ -51,7 +51,7 @@ log = structlog.get_logger(__name__)
 
 @dataclass(frozen=True)
 class _Cooldown:
-    """No drain of a product before it has this version, nor before this time (monotonic)."""
+    """No archive run for a product before it has this version, nor before this time (monotonic)."""
 
     version: int
     end_s: float
@@ -61,7 +61,7 @@ class _Cooldown:
 
 
 class Archiver:
-    """The drains of this process."""
+    """Runs the archiving of this process."""
 
     def __init__(self) -> None:
         self._holder = uuid4()
@@ -71,7 +71,7 @@ class Archiver:
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
 
     def consider(self, head: Stock, *, is_shared: bool = False) -> None:
-        """Start a drain if this stock, which was just changed, has many movements in its partition."""
+        """Start an archive run if this stock, which was just changed, has many movements in its partition."""
         copied = self.copied.value.get(head.stock_id)
         if copied is not None:
             if head.drained != copied.drained:  # they were deleted

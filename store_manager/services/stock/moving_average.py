@@ -50,7 +50,7 @@ class Lot(NamedTuple):
 
 
 def share_of(value: Decimal, units: int, of_units: int) -> Decimal:
-    """Return the value of `units` if `of_units` are worth `value`, rounded half up to the places of `value`."""
+    """Return the value of `units` if `of_units` are worth `value`, rounded half up to the decimals of `value`."""
     step = Decimal(1).scaleb(min(int(value.as_tuple().exponent), 0))
     return round_to_step(Fraction(value) * units / of_units if units else ZERO, step)
 
@@ -102,7 +102,7 @@ def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None
 
 
 def add_freight(value: Decimal | None, on_hand: int, freight: Lot) -> Valuation:
-    """Value a late cost of units that came earlier. The stock keeps the share of as many as are still on hand."""
+    """Value a cost adjustment of units that came earlier. The stock keeps the share of as many as are still on hand."""
     if value is None:
         return Valuation()
     return Valuation(freight.value, max(value + (freight.part(min(on_hand, freight.units)).value or ZERO), value * 0))

@@ -71,8 +71,8 @@ class Finds(StrEnum):
 class Operation:
     """One requested change of a product's stock.
 
-    `quantity` is the number of units to move, the new count, or the signed adjustment. For a change or a hand-over, it
-    is how many units stay reserved.
+    `quantity` is the number of units to move, the new count, or the signed adjustment. For a change or a partial
+    fulfilment, it is how many units stay reserved.
     """
 
     action: Action
@@ -80,7 +80,7 @@ class Operation:
     quantity: int = 0
     place: StockPlace | None = None  # may be left out at the main location
     finds: Finds | None = None  # a reservation that finds units is never short
-    in_one_piece: bool = False  # exactly `quantity` units are reserved and then fulfilled, which saves the writer reads
+    in_one_piece: bool = False  # exactly `quantity` units are reserved and then fulfilled, which saves reads
 
     # What its movement records.
     order_id: UUID | None = None
@@ -93,17 +93,17 @@ class Operation:
 
     # What keeps it from being done twice, or too late.
     expected_version: int | None = None  # the stock must have this version
-    order_version: int | None = None  # the version of the order that asks for a change or a hand-over
+    order_version: int | None = None  # the version of the order that asks for a change or a partial fulfilment
     digest: str | None = None  # of a request with an idempotency key
-    history: History | None = None  # stands in for the operation's row after a drain has deleted it
+    history: History | None = None  # stands in for the operation's row after archiving has deleted it
 
     # What its units are worth.
     value: Decimal | None = None  # of all units that move, if the caller knows it
     unit_cost: Decimal | None = None  # of a delivery or a revaluation; needs the `product`
-    average: Lot | None = None  # values units that come into an empty stock, unless the writer finds an average
+    average: Lot | None = None  # values units that come into an empty stock, unless the group commit finds an average
     product: Product | None = field(default=None, compare=False, repr=False)  # if the caller has just read it
 
-    # What it takes back.
+    # What it reverses.
     is_undo: bool = False  # of a batch's line or of an arrival
     undo: Undo | None = None  # holds only for the `expected_version`
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
@@ -127,7 +127,7 @@ class Balance:
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
     `missing`, `sold_ahead` and what was `found` are those of `Stock`. While servers of 1.1.0 may run, the stock
     `is_plain`: those would neither update these, nor copy the `flows` and the `correction_value` of a movement.
-    While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that take it back.
+    While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that reverse it.
     """
 
     on_hand: int = 0
@@ -188,7 +188,7 @@ class Reservation:
 class History:
     """What the movements of a stock up to the version `read_until` say of an operation: its `last` state, or nothing.
 
-    It stands for a missing row of the operation as long as the stock is not drained beyond `max_drained`.
+    It stands for a missing row of the operation as long as the stock is not archived beyond `max_drained`.
     """
 
     read_until: int

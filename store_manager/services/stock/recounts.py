@@ -1,7 +1,7 @@
-"""What a stock's latest counts and corrections have changed, so that the next one can take it back. Pure functions.
+"""What a stock's latest counts and corrections have changed, so that the next one can reverse it. Pure functions.
 
 Invariant: a recount that is corrected at once leaves the value that the right recount would have left. So a correction
-takes back the newest change first, at the value that it moved. Only its further units follow the usual rules.
+reverses the newest change first, at the value that it moved. Only its further units follow the usual rules.
 """
 
 from __future__ import annotations
@@ -17,29 +17,29 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
 Recounts: TypeAlias = tuple[tuple[Flow, Lot], ...]
-"""The changes, oldest first, each with the flow that takes it back."""
+"""The changes, oldest first, each with the flow that reverses it."""
 
 MAX_CHANGES = 10
 """How many a stock keeps. Every sale writes them with the balance, and a stored position has one digit."""
 
-_TAKEN_BACK_AS = dict.fromkeys((Flow.MISSING, Flow.CORRECTED, Flow.TURNED_UP), Flow.RECOUNTED_LOSSES) | {
+_REVERSED_AS = dict.fromkeys((Flow.MISSING, Flow.CORRECTED, Flow.TURNED_UP), Flow.RECOUNTED_LOSSES) | {
     Flow.SURPLUSES: Flow.RECOUNTED_SURPLUSES
 }
 
 
 def reverse(recounts: Recounts, delta: int) -> Parts:
-    """Return the parts by which a recount of `delta` units takes changes back. They may have fewer units."""
+    """Return the parts by which a recount of `delta` units reverses changes. They may have fewer units."""
     return _sum(_reverse(recounts, delta)[0])
 
 
 def add(recounts: Recounts, parts: Parts) -> Recounts:
     """Return the changes after a movement with these parts, which are in the order in which they were valued.
 
-    What it has taken back is a change too, because that may have been the mistake.
+    What it has reversed is a change too, because that may have been the mistake.
     """
     back = {flow: part for flow, part in parts.items() if flow in flows.RECOUNTED and part.units}
     reversals, left = _reverse(recounts, flows.total(back).units)
-    new = ((_TAKEN_BACK_AS[flow], part) for flow, part in parts.items() if flow in _TAKEN_BACK_AS and part.units)
+    new = ((_REVERSED_AS[flow], part) for flow, part in parts.items() if flow in _REVERSED_AS and part.units)
     # A stock that was worth too little has given the units another value.
     return (*left, *(reversals if _sum(reversals) == back else back.items()), *new)
 

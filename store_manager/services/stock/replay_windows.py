@@ -1,4 +1,4 @@
-"""Reads the movements that a replay takes, each with the late costs that name it, and without what was taken back."""
+"""Reads the movements for a replay, each with the cost adjustments that name it, and without what was reversed."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ if TYPE_CHECKING:
     from store_manager.services.stock.flows import Parts
 
 MAX_MOVEMENTS = 10_000
-"""How many movements of a product a late cost may follow."""
+"""How many movements of a product a cost adjustment may be propagated through."""
 
 
 @dataclass(eq=False)
 class _Search:
-    """The search for the units that a movement takes back: a batch's line, the latest arrivals, or units sold ahead."""
+    """The search for the units that a movement reverses: a batch's line, the latest arrivals, or units sold ahead."""
 
     undo: Booked
     left: Lot
@@ -67,7 +67,7 @@ def reaches_its_sales(
 ) -> bool:
     """Tell whether the units of an `ALREADY_SOLD` were sold within the product's last `MAX_MOVEMENTS` before it.
 
-    The movements of its `own` stock, and of each other one, are newest first. Later ones never change the answer.
+    The movements of its `own` stock, and of each other one, are newest first. Later ones never change the result.
     """
     here = ((one.created_at, one) for one in own if one.sequence <= taken_off.sequence)
     there = [((one.created_at, None) for one in some if one.created_at < taken_off.created_at) for some in elsewhere]
@@ -88,14 +88,14 @@ def read(
     is_transfer: Callable[[UUID], bool],
     is_in_reach: Callable[[StockMovement | LedgerMovement], bool],
 ) -> Window:
-    """Return the movements since a time (naive UTC), and before it as far as these have taken back units.
+    """Return the movements since a time (naive UTC), and before it as far as these have reversed units.
 
     The window also has all that the movements from the version `cause` on have corrected.
-    An `ALREADY_SOLD` takes nothing back unless it `is_in_reach` of its sales.
+    An `ALREADY_SOLD` reverses nothing unless it `is_in_reach` of its sales.
     """
     booked = right = Lot(stock.on_hand, stock.value or ZERO)
     first, is_unknown = cause or stock.version + 1, stock.value is None
-    window, searches, late = list[Booked](), list[_Search](), defaultdict[int, list[CostAdjustment]](list)
+    window, searches, adjustments = list[Booked](), list[_Search](), defaultdict[int, list[CostAdjustment]](list)
     was_forgotten = False
     for movement in newest_first:
         is_possible = right.units >= 0 and (right.value or ZERO) >= 0 and (right.units or not right.value)
@@ -107,12 +107,12 @@ def read(
         was_forgotten |= movement.value_delta is not None and not movement.leaves_known_value
         booked = booked.plus(Lot(movement.delta, movement.value_delta or ZERO).negated())
         for cost in map(CostAdjustment._make, movement.late_costs):
-            late[cost.version].append(cost)
+            adjustments[cost.version].append(cost)
             first = min(first, cost.version) if cause and movement.sequence >= cause else first
         transfer_ids = [key for key in [movement.consignment_id] if key and is_transfer(key)]
         parts = flows.add_parts(
             {flow: Lot(units, value or ZERO) for flow, (units, value) in flows.split(movement, transfer_ids).items()},
-            flows.sum_cost_adjustments(late.pop(movement.sequence, ())),
+            flows.sum_cost_adjustments(adjustments.pop(movement.sequence, ())),
             flows.negate(flows.sum_cost_adjustments(movement.late_costs)),
         )
         before = Lot(booked.units, None if is_unknown else booked.value)
@@ -120,8 +120,8 @@ def read(
         right = right.plus(flows.total(parts).negated())
         unclaimed = dict(one.standing)
         searches = [search for search in searches if _goes_on(search, one, unclaimed)]
-        takes_back = is_in_reach if movement.reason == ALREADY_SOLD else flows.is_undo_of_inflow
-        if flows.total(parts).units < 0 and takes_back(movement):
+        reverses = is_in_reach if movement.reason == ALREADY_SOLD else flows.is_undo_of_inflow
+        if flows.total(parts).units < 0 and reverses(movement):
             value = movement.moved_value if movement.consignment_id else None
             searches.insert(0, _Search(one, Lot(-movement.delta, value)))  # the earlier one had the first choice
     is_unknown = (is_unknown or was_forgotten) and not right.value

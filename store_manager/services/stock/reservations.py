@@ -63,9 +63,9 @@ def return_id_of(order_id: UUID, product_id: UUID, number: int) -> UUID:
 
 
 def prefetch_stocks(demand: Mapping[UUID, int], location: str = MAIN) -> bool:
-    """Read the stocks of these products ahead for their writers; return whether there seems to be enough of each.
+    """Read the stocks of these products ahead for their group commits; return whether each seems to have enough.
 
-    The answer may be outdated when the units are reserved, so no order is refused because of it.
+    The result may be outdated when the units are reserved, so no order is refused because of it.
     """
     wanted = {stock_id_of(product_id, location): quantity for product_id, quantity in demand.items()}
     try:
@@ -86,10 +86,10 @@ def reserve(
 ) -> list[ShortProduct]:
     """Reserve every product of an order; return the short ones. The caller then releases the other reservations.
 
-    `made_by`, here and below, is the name of who gave the order the status that the stock follows. It does not depend
+    `made_by`, here and below, names the caller who gave the order the status that causes the change. It does not depend
     on the process that does it, so the movement of an order that a crash left to recovery has the right name as well.
     `found` are the products if the caller has just read them. `is_sale` says that `take_sold` follows at once.
-    Waits for every outcome. Raises the errors of the writers, an unknown outcome first.
+    Waits for every outcome. Raises the errors of the group commits, an unknown outcome first.
     """
     operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
     if found is not None:
@@ -208,7 +208,7 @@ def take_sold(
 def hand_over(
     order_id: UUID, handover: Handover, remaining: Mapping[UUID, int], location: str = MAIN
 ) -> dict[UUID, Decimal]:
-    """Take the units of a hand-over from the stock on hand, so that of its products these units stay reserved.
+    """Take the units of a partial fulfilment from the stock on hand. The `remaining` units stay reserved.
 
     Returns and raises as `fulfil` does. Idempotent, and so is its result until the order changes again.
     """

@@ -1,8 +1,8 @@
 """An undo leaves the stock, and the cost of later sales, as if the undone movements had never been booked.
 
-It takes its units out, and then follows them like any late cost. Servers of 1.2.0 know no `late_costs`. While they may
-run, the undo's own movement has all that a replay of its stock finds, and its part `cost_of_sales` is what the margins
-change by.
+It takes its units out, and is then propagated like any cost adjustment. Servers of 1.2.0 do not know the column
+`late_costs`. While they may run, the undo's own movement has all that a replay of its stock finds, and its part
+`cost_of_sales` is what the margins change by.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ def plan(stock: Stock, operation: Operation) -> Operation:
 
 
 def plan_reversal(stock: Stock, operation: Operation, original: MovementColumns) -> Operation:
-    """Return an operation that takes back each flow of a recount, so that earlier losses and surpluses hold again."""
+    """Return an operation that reverses each flow of a recount, so that earlier losses and surpluses hold again."""
     if not any(flow in original.flows for flow in (Flow.SURPLUSES, Flow.TURNED_UP, *flows.RECOUNTED)):
         return operation
     after = rules.decide(Balance.of(stock), operation, None).after
@@ -62,7 +62,7 @@ def _cost_of(order: Order, product_id: UUID) -> Decimal:
 
 
 def book(place: StockPlace, operation: Operation) -> None:
-    """Write the undo of a batch's line, and follow it. Raises as `balances.change_units`, and `VersionStale`."""
+    """Write the undo of a batch's line, and propagate it. Raises as `balances.change_units`, and `VersionStale`."""
     balances.change_units(place.product_id, operation, place.location)
     if operation.quantity < 0:
         cost_adjustments.propagate(place, balances.find_last_movement(place, operation.operation_id))

@@ -94,8 +94,8 @@ def _put_back(balance: Balance, operation: Operation, reservation: Reservation |
 def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     """Reserve more units or release some, until `quantity` are reserved.
 
-    As in a hand-over, what an earlier version of the order has said comes too late. A reservation that has ended stays
-    so; one that holds nothing has not.
+    As in a partial fulfilment, a request from an earlier version of the order is ignored. A reservation that has ended
+    stays ended. One that merely holds no units has not ended.
     """
     if reservation is not None and reservation.state != HELD:
         return Decision(operation, balance, Refusal.VOIDED)
@@ -111,8 +111,8 @@ def _change(balance: Balance, operation: Operation, reservation: Reservation | N
 def _hand_over(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     """Take units from the stock on hand until `quantity` stay reserved.
 
-    The reservation remembers the version of its order that has said so. What an earlier one has said comes too late, so
-    a repeated or delayed hand-over changes nothing.
+    The reservation remembers the version of the order that asked for this, and ignores earlier versions. So a
+    repeated or delayed partial fulfilment changes nothing.
     """
     if reservation is None or reservation.state != HELD:
         return Decision(operation, balance, Refusal.NOT_HELD)

@@ -95,7 +95,7 @@ def _finds_units(decision: Decision) -> bool:
 
 
 def _value_recount(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts | None]:
-    """Value units that were found, or are not there. They first take back what the latest recounts have changed."""
+    """Value units that were found, or are not there. They first reverse what the latest recounts have changed."""
     stock, back = before, Parts()
     for flow, (units, value) in sorted(recounts.reverse(before.recounted or (), decision.delta).items()):
         if units > 0:
@@ -194,7 +194,7 @@ def _split(decision: Decision) -> Parts:
 
 
 def _with_recounted(before: Balance, decision: Decision) -> Decision:
-    """Return a decision whose balance has the changes that the next recount may take back."""
+    """Return a decision whose balance has the changes that the next recount may reverse."""
     operation, delta, recounted = decision.operation, decision.delta, before.recounted
     if recounted is None or not (recounted or _is_recount(operation)):
         return decision
@@ -212,7 +212,7 @@ def _with_recounted(before: Balance, decision: Decision) -> Decision:
 
 
 def _is_trade(decision: Decision) -> bool:
-    """Tell whether a decision only reserves, sells, takes back or sends away goods, or writes off damaged ones."""
+    """Tell whether a decision only reserves, sells, restocks or sends away goods, or writes off damaged ones."""
     action, reason = decision.operation.action, decision.operation.reason
     has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != "FOUND"
     return (has_document or reason == "DAMAGED") and not decision.parts

@@ -1,4 +1,4 @@
-"""Brings back a customer who was added at a till. The points follow with the sales, which name the same id.
+"""Brings back a customer who was added at a till. The points come back with the sales, which name the same id.
 
 Invariant: a customer whom the store has erased does not return. The store keeps an erased customer's row, and no
 record overwrites it. A till deletes the records of those who were erased after the backup (`find_erased`).

@@ -84,7 +84,7 @@ def _locate(lost: Order) -> tuple[Order, Order | None]:
 
 
 def _continues(order: Order, earlier: Order) -> bool:
-    """Tell whether an order has all payments, refunds, hand-overs and statuses of another one."""
+    """Tell whether an order has all payments, refunds, handovers and statuses of another one."""
     return (
         order.entries[: len(earlier.entries)] == earlier.entries
         and order.handovers[: len(earlier.handovers)] == earlier.handovers
@@ -133,7 +133,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
 
 
 def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[str]:
-    """Let the stocks follow the order. Units that they lack are booked as found, as for an offline sale.
+    """Apply the order to the stocks. Units that they lack are booked as found, as for an offline sale.
 
     An earlier call may have died after it took units. Only the movements then have their value. If an undo has
     corrected that value since, it corrects the order again.
@@ -144,9 +144,9 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
     for place in places:
         if is_repeat:
             taken += stock_replay.find_taken(place, order, since)
-        followed = stock_replay.apply_orders(place, [order], finds_missing=True)
-        taken += followed.values
-        if followed.has_found:
+        applied = stock_replay.apply_orders(place, [order], finds_missing=True)
+        taken += applied.values
+        if applied.has_found:
             remarks.add(STOCK_FOUND)
     stock_replay.store_values(order, taken)
     for place in places:

@@ -17,7 +17,7 @@ from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 
 KEY = "till_records_key"
-"""The name of the fact."""
+"""The name of the metadata entry."""
 
 NONCE_BYTES = 12
 
