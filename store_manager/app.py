@@ -123,8 +123,8 @@ def create_app(
 
     With a given connection nothing runs in the background, and no access key is needed until `keys.read()`.
 
-    While the database is down, at the start or later, the application answers 503. Raises SettingError if the prices of
-    the store are in another currency. Unless it `connects`, the database counts as down for good.
+    While the database is down, at the start or later, the application responds with 503. Raises SettingError if the
+    prices of the store are in another currency. Unless it `connects`, the database counts as down for good.
     """
     app = _StoreApp(__name__, static_folder=WEB / "static", template_folder=WEB / "templates")
     app.config["MAX_CONTENT_LENGTH"] = settings.max_body_bytes
@@ -154,7 +154,7 @@ def create_app(
 
 
 def _check_data(settings: Settings, keys: AccessKeys) -> None:
-    """Read what every request relies on, before the first one is answered from the database."""
+    """Read what every request relies on, before the first one is served from the database."""
     backup_records.require_finished_restore()
     currency_changes.prepare(settings)
     legacy_search.read_state()
@@ -172,7 +172,7 @@ def roles_of(settings: Settings) -> dict[str, frozenset[str]]:
 def require_schema(settings: Settings) -> None:
     """Raise SchemaBehind if the keyspace lacks a table or column that the store uses.
 
-    Returns normally if the database does not answer, because the service can wait for that.
+    Returns normally if the database does not respond, because the service can wait for that.
     """
     with suppress(DatabaseUnavailable), closing(connect(settings)) as database:
         database.prepare()

@@ -99,7 +99,7 @@ class OperationNotAllowed(StoreError):
 
 
 class TooManyRequests(StoreError):
-    """The caller sends more than one caller may; the next request can be answered after `retry_after_s` seconds."""
+    """The caller sends more than one caller may; the next request can be served after `retry_after_s` seconds."""
 
     code = "TOO_MANY_REQUESTS"
 
@@ -322,7 +322,7 @@ class TooManyUnits(Conflict):
 
 
 class TooLateToCorrect(Conflict):
-    """A product has moved too often since its goods came, so a late cost can't follow them."""
+    """A product has moved too often since its goods came, so a cost adjustment can't be propagated to them."""
 
     code = "TOO_LATE_TO_CORRECT"
 
@@ -382,7 +382,7 @@ class UpgradeUnfinished(Conflict):
 
 
 class WrongStore(Conflict):
-    """The request is meant for another store than the one that answers."""
+    """The request is meant for another store than the one that responds."""
 
     code = "WRONG_STORE"
 
@@ -460,7 +460,7 @@ class VersionStale(StoreError):
 
 
 class DatabaseUnavailable(StoreError):
-    """The database did not answer, and nothing was changed."""
+    """The database did not respond, and nothing was changed."""
 
     code = "DATABASE_UNAVAILABLE"
 

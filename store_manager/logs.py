@@ -26,7 +26,7 @@ WATCH_HEADER = "X-Store-Watch"
 """`run` asks its own server again and again whether it is ready. With this header, that is not logged."""
 
 request_id: ContextVar[str | None] = ContextVar("request_id", default=None)
-"""The id of the request that is being answered: every line has it."""
+"""The id of the request that is being handled: every line has it."""
 
 caller: ContextVar[str | None] = ContextVar("caller", default=None)
 """The name of who sent it, if that is known: every line has it."""

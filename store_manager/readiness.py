@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 MARGIN_S = 2.0
-"""How much longer than `CASSANDRA_PROBE_TIMEOUT_S`, which the service waits for a frozen node, an answer may take."""
+"""How much longer than `CASSANDRA_PROBE_TIMEOUT_S`, which the service waits for a frozen node, a response may take."""
 
 _LOOPBACK_OF = {"0.0.0.0": "127.0.0.1", "[::]": "[::1]"}  # noqa: S104 - to connect to, not to listen on
 
 
 def is_ready(settings: Settings, timeout_s: float | None = None) -> bool:
-    """Tell whether `/readyz` answers with success in time."""
+    """Tell whether `/readyz` responds with success in time."""
     timeout_s = settings.cassandra_probe_timeout_s + MARGIN_S if timeout_s is None else timeout_s
     url = settings.http_url
     for wildcard, loopback in _LOOPBACK_OF.items():

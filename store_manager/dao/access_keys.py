@@ -66,9 +66,9 @@ def revoke(key: AccessKey, at: datetime, ttl_s: int) -> bool:
 
 
 def exchange(key: AccessKey, successor: AccessKey, ttl_s: int) -> bool:
-    """Put another key in the place of one that was not revoked; return whether that is now there.
+    """Replace a key that was not revoked by another one; return whether the new key is now stored.
 
-    Of several successors, one gets the place. All columns are written again, for each expires by itself.
+    Of several successors, only one is stored. All columns are written again, because each expires by itself.
 
     Consistency: LWT on the digest, which never comes back. Safe to send again. Partition: the only one.
     """

@@ -140,7 +140,7 @@ def find(scopes: list[str], *, after: str, before: str, limit: int) -> list[Chan
         return found
     days = sorted({one.day for one in busy}, reverse=True)
     found += _find(sorted({one.scope for one in busy}), days, DAY_SHARDS, after, before, limit)
-    once = {(change.position, change.kind): change for change in found}  # a repeated write may be in both places
+    once = {(change.position, change.kind): change for change in found}  # a repeated write may be in both partitions
     return sorted(once.values(), key=attrgetter("position"), reverse=True)[:limit]
 
 

@@ -1,4 +1,4 @@
-"""The claims of unique values. The services decide who may have which claim."""
+"""The claims (uniqueness locks) of unique values. The services decide who may have which claim."""
 
 from __future__ import annotations
 

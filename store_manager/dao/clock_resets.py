@@ -1,4 +1,4 @@
-"""Whether the store was healed after its clock went back. Its rows may then have dates in the future (ADR 048)."""
+"""Whether derived data was reset after a clock rollback. Rows may then have dates in the future (ADR 048)."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from store_manager.dao.caches import StoreCache
 _MAX_LEAD = timedelta(minutes=5)
 """Some removals are dated ahead on purpose, by less than this."""
 
-_FACT = "clock_set_back_from"
+_METADATA_NAME = "clock_set_back_from"
 _known: StoreCache[str | None] = StoreCache(lambda: None)
 
 
 def find_mark() -> str:
-    """Return the latest time that the clock went back from, or "". Each healing changes it, while no server runs.
+    """Return the latest time that the clock went back from, or "". Each reset changes it, while no server runs.
 
     Consistency: the read level, once a process. Idempotent. Partition: (name).
     """
     if _known.value is None:
-        _known.value = metadata.find(_FACT) or ""
+        _known.value = metadata.find(_METADATA_NAME) or ""
     return _known.value
 
 
@@ -38,9 +38,9 @@ def record(latest: datetime) -> None:
 
     Consistency: the write level. Safe to send again. Partition: (name).
     """
-    former = metadata.find(_FACT)
+    former = metadata.find(_METADATA_NAME)
     _known.value = (max(latest, datetime.fromisoformat(former) + clocks.TICK) if former else latest).isoformat()
-    metadata.record(_FACT, _known.value)
+    metadata.record(_METADATA_NAME, _known.value)
 
 
 def is_left_behind(moment: datetime) -> bool:

@@ -3,7 +3,7 @@
 A conditional write that times out may still be applied later, so reading that it is missing proves nothing. Therefore
 every write here is conditioned on a version or an id that never comes back. The identical statement can be sent again
 until the database says whether it was applied, and once the version has moved on, a late copy can't be applied any
-more. For the same reason it may go to a second node before the first one has answered (`Resends`).
+more. For the same reason it may go to a second node before the first one has responded (`Resends`).
 
 `retry_until_response` is for statements that are idempotent anyway.
 """
@@ -57,7 +57,7 @@ def attempts(*, pause: bool = True) -> Iterator[float]:
 
 
 def retry_until_response(send: Callable[[], T], transient: tuple[type[StoreError], ...] = (DatabaseUnavailable,)) -> T:
-    """Send an idempotent statement until it is answered, for half a minute or until the deadline.
+    """Send an idempotent statement until it gets a response, for half a minute or until the deadline.
 
     `transient` are the errors after which another attempt may succeed.
     """
@@ -73,48 +73,48 @@ def retry_until_response(send: Callable[[], T], transient: tuple[type[StoreError
 def apply(write: Callable[[], bool], was_written: Callable[[], bool]) -> bool:
     """Send a conditional write until its outcome is known; return whether it was applied.
 
-    A second node gets the same write if the first one does not answer. If one of them refuses it, `was_written` tells
+    A second node gets the same write if the first one does not respond. If one of them refuses it, `was_written` tells
     whether the write of the other was applied. Raises `DatabaseUnavailable` if nothing was ever written,
-    `OutcomeUnknown` if the deadline passes without an answer, or too few replicas are up for one.
+    `OutcomeUnknown` if the deadline passes without a response, or too few replicas are up for one.
     """
-    unanswered: OutcomeUnknown | None = None
+    unresolved: OutcomeUnknown | None = None
     resends = Resends()
     for _ in attempts():
         try:
             with statements(resends=resends):
                 if write():
                     return True
-            if unanswered is None:
+            if unresolved is None:
                 return False
             was_refused = True
         except OutcomeUnknown as unknown:
-            unanswered, was_refused = unknown, isinstance(unknown, CopyRefused)
+            unresolved, was_refused = unknown, isinstance(unknown, CopyRefused)
         except DatabaseUnavailable as error:
-            if unanswered is None:
+            if unresolved is None:
                 raise
-            _raise_if_short(error, unanswered)
+            _raise_if_short(error, unresolved)
             was_refused = False
-        _raise_if_short(unanswered, unanswered)
-        outcome = _read_outcome(was_written, unanswered) if was_refused else None
+        _raise_if_short(unresolved, unresolved)
+        outcome = _read_outcome(was_written, unresolved) if was_refused else None
         if outcome is not None:
             return outcome
-    raise unanswered or DatabaseUnavailable("The request timed out before anything was written.")
+    raise unresolved or DatabaseUnavailable("The request timed out before anything was written.")
 
 
-def _read_outcome(was_written: Callable[[], bool], unanswered: OutcomeUnknown) -> bool | None:
+def _read_outcome(was_written: Callable[[], bool], unresolved: OutcomeUnknown) -> bool | None:
     """Return whether another copy of the write was applied; None if that can't be read now."""
     try:
         return was_written()
     except DatabaseUnavailable as error:
-        _raise_if_short(error, unanswered)
+        _raise_if_short(error, unresolved)
         return None
 
 
-def _raise_if_short(error: StoreError, unanswered: OutcomeUnknown) -> None:
+def _raise_if_short(error: StoreError, unresolved: OutcomeUnknown) -> None:
     """Give up if too few replicas are up to find the outcome: it would not help to wait."""
     if is_shortage(error):
-        unanswered.details.update(error.details)
-        raise unanswered
+        unresolved.details.update(error.details)
+        raise unresolved
 
 
 def has_written(row: Any, change_id: UUID, version: int) -> bool:

@@ -18,7 +18,7 @@ def list_for(headers_digest: str) -> list[ConfirmedLayout]:
 
 
 def save(layout: ConfirmedLayout) -> None:
-    """Store a layout, in the place of the earlier one of its kind.
+    """Store a layout, replacing the earlier one of its kind.
 
     Consistency: the write level. Idempotent. Partition: (headers_digest).
     """

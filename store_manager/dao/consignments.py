@@ -1,4 +1,4 @@
-"""The rows of the consignments. The services decide which step may follow which."""
+"""The rows of the consignments (purchase orders and transfers). The services decide which step may follow which."""
 
 from __future__ import annotations
 
@@ -127,7 +127,7 @@ def add_step(consignment: Consignment, step: Step, values: dict[str, Any]) -> Co
 def mark_settled(
     consignment: Consignment, moved: Sequence[ConsignmentRow], *, is_visible: bool = False
 ) -> Consignment | None:
-    """Record that the stock has followed, with the movements of these items; return None if that may not be so.
+    """Record that the last step is applied to the stock, with these items' movements; return None if that is unsure.
 
     The version moves on only if callers can see the difference.
     Consistency: LWT on `version`. Idempotent, because all calls write the same values. Partition: (consignment_id).

@@ -1,4 +1,4 @@
-"""The intents: rows that a call writes before it changes anything, so that recovery finds its work."""
+"""Intents: write-ahead records. A call writes one before it changes anything, so that recovery finds its work."""
 
 from __future__ import annotations
 

@@ -188,7 +188,7 @@ class Entry(NamedTuple):
 
 
 def position_of(key: UUID, created_at: datetime) -> str:
-    """Return the place of a key in time order: the same text for the same key and time (naive UTC), always."""
+    """Return the position of a key in time order: the same text for the same key and time (naive UTC), always."""
     return f"{time_of(created_at)}/{key}"
 
 
@@ -227,7 +227,7 @@ def forget_done_days(scope: str) -> None:
 
 
 def merge_deletions(row: IndexRow) -> None:
-    """Put one deletion in the place of all those around a row, as far as the next entries on both sides.
+    """Replace all deletions around a row by one, as far as the next entries on both sides.
 
     Cassandra reads over each deletion for ten days, and refuses a read that meets 100,000 of them. What was written
     within the last `SETTLED_S` is left alone, because entries may be on their way that no read finds yet.

@@ -52,7 +52,7 @@ def rows_of(product: Product, scopes: Iterable[str]) -> list[IndexRow]:
 def add(rows: list[IndexRow]) -> None:
     """Put a product into lists.
 
-    Consistency: the write level. Where too few of a list's replicas answer for that, one has to do, and the others get
+    Consistency: the write level. Where too few of a list's replicas respond for that, one has to do, and the others get
     a hint: a sale shall not fail for want of a list. Idempotent. Partitions: (scope, shard) of each.
     """
     try:

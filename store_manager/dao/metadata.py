@@ -1,4 +1,4 @@
-"""Facts about the whole store, which the services hold against the settings."""
+"""The store's metadata entries (`StoreFact`): named values that apply to the whole store, such as its currency."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from datetime import datetime
 
 UPGRADE_BEGUN, UPGRADE_FINISHED = "words_copied_until", "words_finished"
-"""While only the first of these facts is recorded, servers of version 0.1.0 may still run."""
+"""While only the first of these entries is recorded, servers of version 0.1.0 may still run."""
 
 _FIND = prepare(StoreFact.objects.filter(name=param()))
 _RECORD = prepare(StoreFact.objects.insert("name", "value"))
@@ -25,16 +25,16 @@ _FIND_FIRST_MIGRATION = Statement("SELECT ended_at FROM {keyspace}.schema_migrat
 
 
 def find(name: str) -> str | None:
-    """Return the value of a fact, or None.
+    """Return the value of a metadata entry, or None.
 
     Consistency: the read level. Idempotent. Partition: (name).
     """
-    fact = _FIND.one(name=name)
-    return None if fact is None else fact.value
+    entry = _FIND.one(name=name)
+    return None if entry is None else entry.value
 
 
 def record(name: str, value: str) -> None:
-    """Record a fact, in the place of what was recorded under its name.
+    """Record a metadata entry, replacing what was recorded under its name.
 
     Consistency: the write level. Idempotent. Partition: (name).
     """
@@ -42,13 +42,13 @@ def record(name: str, value: str) -> None:
 
 
 def record_once(name: str, value: str) -> str:
-    """Record a fact unless it has a value, and return its value. Nothing else may write this fact.
+    """Record a metadata entry unless it has a value, and return its value. Nothing else may write this entry.
 
     Consistency: LWT. Safe to send again. Partition: (name).
     """
     conditional.apply(lambda: _RECORD_ONCE.run(name=name, value=value), lambda: False)
-    fact = _FIND.one(name=name, level=conditional.SERIAL)
-    return record_once(name, value) if fact is None else str(fact.value)
+    entry = _FIND.one(name=name, level=conditional.SERIAL)
+    return record_once(name, value) if entry is None else str(entry.value)
 
 
 def find_creation_time() -> datetime | None:

@@ -212,10 +212,10 @@ def fence(order: Order) -> bool:
 def add_handover(
     order: Order, handover: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
 ) -> Order | None:
-    """Note a handover that makes the next version of an order, if the order still has the version that was read.
+    """Record a `Handover` as the next version of an order, if the order still has the version that was read.
 
-    Returns the new order, else None. It is not settled: the stock has yet to follow. With `fulfils` the handover
-    leaves nothing to hand over.
+    Returns the new order, else None. It is not settled: the stock has yet to be updated. With `fulfils` the
+    handover leaves nothing to hand over.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """

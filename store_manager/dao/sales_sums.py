@@ -35,7 +35,7 @@ ROWS_PER_PAGE = 100
 LARGE_ROWS_PER_PAGE = 4
 
 HEADS_PER_PAGE = 1_000
-"""How many rows are read together without their tallies."""
+"""How many rows are read together without their totals."""
 
 CELL_BYTES = 20
 """About what an element of a set adds to a batch, besides its text."""
@@ -54,7 +54,7 @@ SALE_COLUMNS = (
 )
 """The columns of an order that the sums are made of."""
 
-_PLACE = ("location", "length", "span", "dimension", "start", "until")
+_KEY_COLUMNS = ("location", "length", "span", "dimension", "start", "until")
 
 _SUMS = LocationSum.objects.filter(**params("location", "length", "dimension"), span__in=param("spans")).filter(
     start__gte=param("start"), start__lt=param("end")
@@ -67,7 +67,7 @@ _WALK = prepare(
     ),
     at_start=False,
 )
-_KEEP = prepare(LocationSum.objects.timestamp(param()).insert(*_PLACE, "tally", "summed_at"))
+_KEEP = prepare(LocationSum.objects.timestamp(param()).insert(*_KEY_COLUMNS, "tally", "summed_at"))
 _KEEP_WITH_LOCATIONS = prepare(LocationSum.objects.timestamp(param()).insert())
 _FIND_LARGE = prepare(LargeSalesSum.objects.filter(**params("length", "dimension", "start", "part_group")))
 _KEEP_LARGE = prepare(LargeSalesSum.objects.timestamp(param()).insert())
@@ -123,22 +123,22 @@ class NoteKey(NamedTuple):
     start: datetime
 
 
-def find(places: Sequence[SumKey], *, with_tally: bool = True) -> dict[SumKey, LocationSum]:
-    """Return the stored sums at these places, which are in their order and differ only in their periods.
+def find(keys: Sequence[SumKey], *, with_tally: bool = True) -> dict[SumKey, LocationSum]:
+    """Return the stored sums with these keys, which are sorted and differ only in their periods.
 
     A sum has either its `tally`, from which `read_parts` goes on, or its `locations`.
     Consistency: the read level. Idempotent. Partitions: each (location, length, span).
     """
-    first, query = places[0], _FIND if with_tally else _FIND_HEADS
+    first, query = keys[0], _FIND if with_tally else _FIND_HEADS
     key: dict[str, Any] = {"location": first.location, "length": first.length, "dimension": first.dimension}
     bounds: dict[str, Any] = {
-        "spans": sorted({place.span for place in places}),
+        "spans": sorted({sum_key.span for sum_key in keys}),
         "start": first.start,
-        "end": places[-1].until,
+        "end": keys[-1].until,
     }
     rows = query.rows(**key, **bounds, fetch_size=ROWS_PER_PAGE if with_tally else HEADS_PER_PAGE)
     stored = {(row["start"], row["until"]): row for row in rows}
-    return {place: query.make(row) for place in places if (row := stored.get((place.start, place.until)))}
+    return {sum_key: query.make(row) for sum_key in keys if (row := stored.get((sum_key.start, sum_key.until)))}
 
 
 def walk(
@@ -161,29 +161,29 @@ def list_periods(location: str, length: str, span: date, dimension: str) -> list
     return [(row.start, row.until) for row in _FIND_HEADS.all(**key, start=_FIRST_TIME, end=_LAST_TIME)]
 
 
-def read_parts(place: SumKey, row: LocationSum) -> list[str]:
+def read_parts(sum_key: SumKey, row: LocationSum) -> list[str]:
     """Return the parts of a stored sum; none if it is large and another sum has replaced one of them.
 
     Consistency: the read level. Idempotent. Partitions: each (length, dimension, start, part_group) of a large sum.
     """
-    return _find_large(_large_key(place), row.summed_at) if row.tally == LARGE else [row.tally]
+    return _find_large(_large_key(sum_key), row.summed_at) if row.tally == LARGE else [row.tally]
 
 
-def _large_key(place: SumKey) -> dict[str, Any]:
-    dimension = f"{place.dimension} at {place.location} until {place.until.isoformat()}"
-    return {"length": place.length, "dimension": dimension, "start": place.start}
+def _large_key(sum_key: SumKey) -> dict[str, Any]:
+    dimension = f"{sum_key.dimension} at {sum_key.location} until {sum_key.until.isoformat()}"
+    return {"length": sum_key.length, "dimension": dimension, "start": sum_key.start}
 
 
 def _find_large(key: dict[str, Any], summed_at: datetime) -> list[str]:
-    tallies: list[str] = []
+    parts: list[str] = []
     for group in count():
         for row in _FIND_LARGE.rows(**key, part_group=group, fetch_size=LARGE_ROWS_PER_PAGE):
-            if row["summed_at"] != summed_at or row["part"] != len(tallies):
+            if row["summed_at"] != summed_at or row["part"] != len(parts):
                 return []
-            tallies.append(row["tally"])
-            if len(tallies) == row["parts"]:
-                return tallies
-        if len(tallies) < (group + 1) * PARTS_PER_GROUP:
+            parts.append(row["tally"])
+            if len(parts) == row["parts"]:
+                return parts
+        if len(parts) < (group + 1) * PARTS_PER_GROUP:
             break
     return []
 
@@ -217,14 +217,14 @@ def keep(sums: Iterable[NewSum], *, summed_at: datetime) -> None:
     written_us = microseconds_of(summed_at)
     batch: list[BatchPart] = []
     size = 0
-    for place, parts, locations in sorted(sums, key=attrgetter("place")):
-        row = LocationSum(**place._asdict(), tally=parts[0], summed_at=summed_at, locations=locations)
+    for sum_key, parts, locations in sorted(sums, key=attrgetter("place")):
+        row = LocationSum(**sum_key._asdict(), tally=parts[0], summed_at=summed_at, locations=locations)
         if len(parts) > 1 or len(parts[0].encode()) > MAX_SMALL_BYTES:
             row.tally = LARGE
-            for number, tally in enumerate(parts):
-                values: dict[str, Any] = {"part": number, "parts": len(parts), "tally": tally, "summed_at": summed_at}
+            for number, totals in enumerate(parts):
+                values: dict[str, Any] = {"part": number, "parts": len(parts), "tally": totals, "summed_at": summed_at}
                 group = number // PARTS_PER_GROUP
-                _KEEP_LARGE.run(**_large_key(place), part_group=group, **values, timestamp=written_us)
+                _KEEP_LARGE.run(**_large_key(sum_key), part_group=group, **values, timestamp=written_us)
         row_size = len(row.tally.encode()) + sum(len(code) + CELL_BYTES for code in locations or ())
         if batch and (size + row_size > MAX_BATCH_BYTES or len(batch) == ROWS_PER_BATCH):
             run_batch(batch)
@@ -235,13 +235,13 @@ def keep(sums: Iterable[NewSum], *, summed_at: datetime) -> None:
         run_batch(batch)
 
 
-def note_change(places: Iterable[NoteKey], *, changed_at: datetime) -> None:
+def note_change(keys: Iterable[NoteKey], *, changed_at: datetime) -> None:
     """Note that sales of these periods have changed (naive UTC); the latest time stays.
 
     Consistency: the write level. Idempotent. Partitions: (length, span) of each.
     """
     written_us = microseconds_of(changed_at)
-    run_batch(_NOTE_CHANGE.part(**place._asdict(), changed_at=changed_at, timestamp=written_us) for place in places)
+    run_batch(_NOTE_CHANGE.part(**key._asdict(), changed_at=changed_at, timestamp=written_us) for key in keys)
 
 
 def find_changes(length: str, spans: Iterable[date]) -> dict[datetime, datetime]:

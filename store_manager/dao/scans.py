@@ -1,7 +1,7 @@
 """Scans of whole tables and partitions for the audit, page by page, while other processes write.
 
 A table is scanned in the order of its tokens. A scanned row may have changed since, so the audit reads it again before
-it reports it. A page that was not answered is requested again.
+it reports it. A page without a response is requested again.
 """
 
 from __future__ import annotations
@@ -178,7 +178,7 @@ def _read_pages(query: Query[T], size: int, **values: Any) -> Iterator[tuple[lis
 
 
 def _turn_pages(read_first: Callable[[], Rows]) -> Iterator[Rows]:
-    """Yield the first page and all that follow; request a page again if it was not answered."""
+    """Yield the first page and all that follow; request a page again if no response came."""
     page: Rows | None = conditional.retry_until_response(read_first)
     while page is not None:
         yield page
@@ -238,13 +238,13 @@ def scan_orders() -> Iterator[ScanPage[Order]]:
 
     Consistency: the read level. Idempotent. Partitions: all of the table.
     """
-    cut: list[OrderRow] = []
+    incomplete: list[OrderRow] = []
     for page in scan_table(OrderRow, ORDER_COLUMNS):
-        found = [tuple(lines) for _, lines in groupby([*cut, *page.items], key=attrgetter("order_id"))]
-        cut = list(found.pop())  # its other lines may be on the next page
+        found = [tuple(lines) for _, lines in groupby([*incomplete, *page.items], key=attrgetter("order_id"))]
+        incomplete = list(found.pop())  # its other lines may be on the next page
         yield ScanPage([Order(lines) for lines in found], page.reached)
-    if cut:
-        yield ScanPage([Order(tuple(cut))], 1.0)
+    if incomplete:
+        yield ScanPage([Order(tuple(incomplete))], 1.0)
 
 
 def find_orders(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
@@ -260,7 +260,7 @@ def find_orders(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
 
 
 def scan_heads() -> Iterator[ScanPage[Stock]]:
-    """Yield the place, units, value and version of every stock. One that lacks its balance has no version.
+    """Yield the product, location, units, value and version of every stock. One that lacks its balance has no version.
 
     Consistency: the read level. Idempotent. Partitions: all of the table, the first row only.
     """
@@ -291,8 +291,8 @@ def find_small_stocks(heads: list[Stock]) -> Iterator[tuple[list[StockEntry], li
     id_of = attrgetter("product_id")
     small = [one.stock_id for one in heads if 0 < (one.version or 0) <= VERSIONS_PER_PAGE]
     found = {key: list(rows) for key, rows in groupby(_PARTITIONS.all(ids=small) if small else (), id_of)}
-    drained = [key for key, rows in found.items() if rows[0].drained]
-    ledgers = {key: list(rows) for key, rows in groupby(_FIRST_SPANS.all(ids=drained) if drained else (), id_of)}
+    archived = [key for key, rows in found.items() if rows[0].drained]
+    ledgers = {key: list(rows) for key, rows in groupby(_FIRST_SPANS.all(ids=archived) if archived else (), id_of)}
     return ((rows, ledgers.get(key, [])) for key, rows in found.items())
 
 

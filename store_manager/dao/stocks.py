@@ -248,7 +248,7 @@ def list_unarchived(stock: Stock, *, limit: int) -> list[StockMovement]:
 
     Some may be missing if a replica is behind, or if they were deleted since `stock` was read.
 
-    Consistency: the read level, so that the writers are not slowed down. Idempotent. Partition: (product_id).
+    Consistency: the read level, so that writes are not slowed down. Idempotent. Partition: (product_id).
     """
     newest_first = _LIST_MOVEMENTS.all(
         product_id=stock.product_id, after=stock.drained, before=stock.drained + limit + 1, limit=limit

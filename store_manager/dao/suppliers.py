@@ -43,7 +43,7 @@ def list_matches(supplier_id: UUID) -> list[SupplierMatch]:
 
 
 def save_match(match: SupplierMatch) -> None:
-    """Store a match, in the place of the one with its code.
+    """Store a match, replacing the one with its code.
 
     Consistency: the write level. Idempotent. Partition: (supplier_id).
     """

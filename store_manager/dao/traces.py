@@ -1,7 +1,7 @@
 """The traces that Cassandra keeps of single statements.
 
-Cassandra writes them in the background, partly after it has answered the statement, and deletes them after a day. These
-statements are not prepared at the start, so that the service can run without the permission to read traces.
+Cassandra writes them in the background, partly after it has responded to the statement, and deletes them after a day.
+These statements are not prepared at the start, so that the service can run without the permission to read traces.
 """
 
 from __future__ import annotations

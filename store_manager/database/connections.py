@@ -91,7 +91,7 @@ class Database:
     def require_columns(self, needed: frozenset[str], health: Health) -> None:
         """Raise SchemaBehind if the keyspace lacks one of these `table.column`s.
 
-        It asks a node only after the nodes have agreed on a new schema. Until the node answers, the last result holds.
+        It asks a node only after the nodes have agreed on a new schema. Until the node responds, the last result holds.
         """
         node = next((node for node in health.nodes if node.schema_version), None)
         if node and health.schema_agreed and node.schema_version != self._known_schema[0]:
@@ -250,7 +250,7 @@ class PersistentCluster(Cluster):
         return bool(super().signal_connection_failure(host, connection_exc, is_host_addition))
 
     def _reconnect(self) -> Any:
-        """Return a control connection to a known node or, if none answers, to one at a new address."""
+        """Return a control connection to a known node or, if none responds, to one at a new address."""
         try:
             return self._reconnect_to_known()
         except NoHostAvailable:

@@ -1,4 +1,4 @@
-"""Opens the connection, and retries in the background until the database answers.
+"""Opens the connection, and retries in the background until the database responds.
 
 Once connected, the driver itself reconnects to nodes.
 """

@@ -49,13 +49,13 @@ class StatementContext(NamedTuple):
     read_level: int | None = None
     """The level of plain reads that name none themselves."""
     may_be_stale: bool = False
-    """Whether plain reads accept the answer of any one replica when too few answer."""
+    """Whether plain reads accept the response of any one replica when too few respond."""
     stats: StatementStats | None = None
     """Counts every statement."""
     traced: list[TracedStatement] | None = None
     """Has Cassandra trace every statement, and collects them."""
     resends: Resends | None = None
-    """Allows a conditional write to go to a second node: set by `dao.conditional`, which settles what follows."""
+    """Allows a conditional write to go to a second node: set by `dao.conditional`, which then finds out the outcome."""
     outcome: Outcome | None = None
     """Takes note of each write that was applied, or that got no response."""
 

@@ -51,7 +51,7 @@ _NO_REASON, _INCOMPATIBLE_SCHEMA = 0, 3
 
 
 class ReplicasBehind(DatabaseUnavailable):
-    """Replicas could not answer a read, perhaps because they don't know the latest schema change yet."""
+    """Replicas could not serve a read, perhaps because they don't know the latest schema change yet."""
 
 
 class WriteUnreadable(OutcomeUnknown):
@@ -180,8 +180,8 @@ TOO_FEW_ALIVE, TOO_FEW_RESPONDED, NO_RESPONSE = "TOO_FEW_ALIVE", "TOO_FEW_ANSWER
 class Failure:
     """Why a statement failed: how many replicas the level requires, and how many were found.
 
-    `reason` is `TOO_FEW_ALIVE` if the coordinator did not even ask, `TOO_FEW_RESPONDED` if too few answered it in time,
-    and `NO_RESPONSE` without an answer of any coordinator, in which case both numbers are None.
+    `reason` is `TOO_FEW_ALIVE` if the coordinator did not even ask, `TOO_FEW_RESPONDED` if too few responded in time,
+    and `NO_RESPONSE` without a response from any coordinator, in which case both numbers are None.
     """
 
     reason: str

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from store_manager.database.policies import LastResponses
 
 SINGLE_REPLICA_LEVELS = frozenset({ConsistencyLevel.ONE, ConsistencyLevel.LOCAL_ONE, ConsistencyLevel.ANY})
-"""The levels at which a node can answer without any other one."""
+"""The levels at which a node can respond without any other one."""
 
 
 class FirstResponseFuture(ResponseFuture):
@@ -48,8 +48,8 @@ class FirstResponseFuture(ResponseFuture):
     def _is_late(self, connection: Any, pool: Any) -> bool:
         """Return whether the statement has ended already; then give its connection back.
 
-        Otherwise the driver would retry after a late error, although nobody waits. And a late answer could replace the
-        paging state that belongs to the rows of the first one.
+        Otherwise the driver would retry after a late error, although nobody waits. And a late response could replace
+        the paging state that belongs to the rows of the first one.
         """
         if self._event.is_set() and pool:
             pool.return_connection(connection)

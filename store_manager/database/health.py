@@ -19,7 +19,7 @@ MAX_CLOCK_SKEW_S = 0.5
 
 @dataclass(frozen=True)
 class NodeHealth:
-    """One node; `clock_skew_s` is its clock minus this service's, None if it did not answer."""
+    """One node; `clock_skew_s` is its clock minus this service's, None if it did not respond."""
 
     address: str
     datacenter: str
@@ -36,7 +36,7 @@ class Health:
 
     @property
     def schema_agreed(self) -> bool:
-        """Whether all nodes that answered have the same schema."""
+        """Whether all nodes that responded have the same schema."""
         return len({node.schema_version for node in self.nodes if node.schema_version}) <= 1
 
     @property
@@ -92,7 +92,7 @@ class Availability:
 
 
 def ask_nodes(raw: Any, datacenter: str, timeout_s: float) -> Health:
-    """Ask every node of this data centre that is up, in parallel, and wait for the answers until the timeout."""
+    """Ask every node of this data centre that is up, in parallel, and wait for the responses until the timeout."""
     query = SimpleStatement(
         "SELECT schema_version, toUnixTimestamp(now()) AS clock_ms FROM system.local",
         consistency_level=ConsistencyLevel.ONE,
@@ -104,7 +104,7 @@ def ask_nodes(raw: Any, datacenter: str, timeout_s: float) -> Health:
 
 
 def read_columns(raw: Any, keyspace: str, address: str, timeout_s: float) -> frozenset[str] | None:
-    """Return each `table.column` of a keyspace that one node knows, or None if it does not answer."""
+    """Return each `table.column` of a keyspace that one node knows, or None if it does not respond."""
     query = SimpleStatement(
         f"SELECT table_name, column_name FROM system_schema.columns WHERE keyspace_name = '{keyspace}'",  # noqa: S608
         consistency_level=ConsistencyLevel.ONE,
@@ -115,17 +115,17 @@ def read_columns(raw: Any, keyspace: str, address: str, timeout_s: float) -> fro
 
 
 class NodeQuery:
-    """A query that was sent to one node, with the time of its answer."""
+    """A query that was sent to one node, with the time of its response."""
 
     def __init__(self, raw: Any, query: SimpleStatement, host: Any, timeout_s: float) -> None:
         self.sent_at = clocks.system_time().timestamp()
         self._sent_s = time.perf_counter()
-        self._answered_s: float | None = None
+        self._responded_s: float | None = None
         self._future = raw.execute_async(query, host=host, timeout=timeout_s)
         self._future.add_callback(self._record_time)
 
     def _record_time(self, _rows: Any) -> None:
-        self._answered_s = time.perf_counter()
+        self._responded_s = time.perf_counter()
 
     def answer(self) -> list[dict[str, Any]] | None:
         """Wait for the rows; return None after an error or the timeout."""
@@ -136,9 +136,9 @@ class NodeQuery:
 
     @property
     def took_s(self) -> float:
-        """The time between the request and the answer."""
+        """The time between the request and the response."""
         # The driver returns the rows shortly before it calls `_record_time`.
-        return (self._answered_s or time.perf_counter()) - self._sent_s
+        return (self._responded_s or time.perf_counter()) - self._sent_s
 
 
 def _read_health(host: Any, query: NodeQuery | None) -> NodeHealth:

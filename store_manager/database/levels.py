@@ -1,4 +1,4 @@
-"""Consistency levels: how many replicas must answer, and what a read may miss."""
+"""Consistency levels: how many replicas must respond, and what a read may miss."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _COUNTS = {
 
 
 def required_replicas(level: int, replicas: int) -> int:
-    """Return how many of a row's replicas must answer at this level."""
+    """Return how many of a row's replicas must respond at this level."""
     if level == ConsistencyLevel.ALL:
         return replicas
     return _COUNTS.get(level, replicas // 2 + 1)

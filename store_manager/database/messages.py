@@ -1,6 +1,6 @@
 """The messages of CQL's protocol, without what both sides have known since a statement was prepared.
 
-By itself, the driver has the nodes describe the columns of every answer, and looks up each time how to read each
+By itself, the driver has the nodes describe the columns of every response, and looks up each time how to read each
 column. For a product, that takes longer than reading its row.
 """
 
@@ -17,7 +17,7 @@ from cassandra.policies import ColDesc
 from cassandra.protocol import ExecuteMessage, ProtocolHandler, ResultMessage
 
 SKIP_METADATA = 0x02
-"""The flag that asks for an answer without a description of its columns, unless that has changed."""
+"""The flag that asks for a response without a description of its columns, unless that has changed."""
 
 LAST_FLAGS = 5
 """Where the last byte of the flags is, counted from the consistency level."""
@@ -36,7 +36,7 @@ class Execution(ExecuteMessage):
 
 
 class Columns(NamedTuple):
-    """The columns of an answer, and how their values are read."""
+    """The columns of a response, and how their values are read."""
 
     names: list[str]
     types: list[Any]
@@ -51,7 +51,7 @@ def _describe(metadata: tuple[Any, ...], protocol_version: int) -> Columns:
 
 
 class Result(ResultMessage):
-    """An answer; how its rows are read is found out once for each statement."""
+    """A response; how its rows are read is found out once for each statement."""
 
     def recv_results_rows(
         self, f: Any, protocol_version: int, user_type_map: Any, result_metadata: Any, _encryption: Any

@@ -44,7 +44,7 @@ class UnsafeSetting(NamedTuple):
 
 
 def find_unsafe(raw: Any, addresses: Collection[str], timeout_s: float) -> list[UnsafeSetting]:
-    """Ask these nodes in parallel. A node that does not answer is left out, because its health reports that."""
+    """Ask these nodes in parallel. A node that does not respond is left out, because its health reports that."""
     query = SimpleStatement(_QUERY, consistency_level=ConsistencyLevel.ONE, fetch_size=None)
     hosts = [host for host in raw.cluster.metadata.all_hosts() if str(host.address) in addresses]
     found = []

@@ -25,9 +25,9 @@ if TYPE_CHECKING:
 
 MAX_RETRIES = 2
 RECOVERED_SUSPECT_S = 2.0
-"""How long a suspect stays last after it has answered a probe.
+"""How long a suspect stays last after it has responded to a probe.
 
-A node that is cut off from the other nodes answers probes, too.
+A node that is cut off from the other nodes responds to probes, too.
 """
 
 
@@ -40,7 +40,7 @@ class IdempotentRetryPolicy(RetryPolicy):
         return (self.RETRY_NEXT_HOST if repeatable and retry_num < MAX_RETRIES else self.RETHROW), None
 
     def on_read_timeout(self, query: Any, *_: Any, retry_num: int, **__: Any) -> tuple[int, None]:
-        """Decide after too few replicas answered the coordinator of a read."""
+        """Decide after too few replicas responded to the coordinator of a read."""
         return self._decide(query, retry_num)
 
     def on_write_timeout(self, query: Any, *_: Any, retry_num: int, **__: Any) -> tuple[int, None]:
@@ -57,13 +57,13 @@ class IdempotentRetryPolicy(RetryPolicy):
 
 
 MAX_EXTRA_NODES = 2
-"""How many more nodes may get a statement that the first one does not answer."""
+"""How many more nodes may get a statement if the first one does not respond."""
 
 MAX_MISSED_PROBES = 3
-"""After this many unanswered probes in a row a node counts as unreachable. A node that is only slow would answer."""
+"""After this many missed probes in a row a node counts as unreachable. A node that is only slow would respond."""
 
 HANGING_AFTER_S = 0.25
-"""A node that takes longer to answer a probe may hang."""
+"""A node that takes longer to respond to a probe may hang."""
 
 BUDGET_PER_STATEMENT, MAX_BUDGET = 0.1, 50.0
 """Each statement adds so much to the budget, up to the maximum; each speculative execution costs 1."""
@@ -76,8 +76,8 @@ class BudgetedSpeculation(SpeculativeExecutionPolicy):
     """Speculative execution with a budget: sends an idempotent statement to a second node, then a third.
 
     When every node is slow, this would add load and make them slower, and copies of a conditional write would even
-    block each other. So the policy waits longer for a node that answers other statements, because it is only slow. And
-    it stops once the budget is used up, except for a node that has not answered anything for long.
+    block each other. So the policy waits longer for a node that responds to other statements, because it is only slow.
+    And it stops once the budget is used up, except for a node that has not responded at all for long.
     """
 
     def __init__(self, delay_s: float) -> None:
@@ -127,7 +127,7 @@ class _Plan(SpeculativeExecutionPlan):
         return delay_s if self._asked <= MAX_EXTRA_NODES else -1
 
     def extends_wait(self, silence_s: float) -> bool:
-        """Return whether to wait longer for the current node, which has not answered anything for `silence_s`."""
+        """Return whether to wait longer for the current node, which has not responded at all for `silence_s`."""
         delay_s, waited_s = self._policy.delay_s, time.monotonic() - self._sent_s
         if self._policy.has_budget:
             rest_s = min(delay_s - silence_s, MAX_DELAY_FACTOR * delay_s - waited_s)
@@ -138,7 +138,7 @@ class _Plan(SpeculativeExecutionPlan):
 
 
 class LastResponses:
-    """When each node last answered a statement for which it needed other nodes.
+    """When each node last responded to a statement for which it needed other nodes.
 
     A node that does so is neither down nor cut off, only slow.
     """
@@ -147,19 +147,19 @@ class LastResponses:
         self._last_s: dict[Any, float] = {}
 
     def record(self, host: Any) -> None:
-        """Record that this node answers now."""
+        """Record that this node responds now."""
         self._last_s[host] = time.monotonic()
 
     def silence_s(self, host: Any) -> float:
-        """Return for how many seconds this node has not answered."""
+        """Return for how many seconds this node has not responded."""
         return time.monotonic() - self._last_s.get(host, -math.inf)
 
 
 class Suspects:
-    """The nodes that lately left a statement unanswered: they may be frozen, or cut off from the other nodes.
+    """The nodes that lately failed to respond to a statement: they may be frozen, or cut off from the other nodes.
 
-    Suspects are asked last, and probed (`store_manager.database.probes`). A suspect is *silent* once it has left
-    several probes in a row unanswered. It is only *slow* if it has answered other statements since.
+    Suspects are asked last, and probed (`store_manager.database.probes`). A suspect is *silent* once it has missed
+    several probes in a row. It is only *slow* if it has responded to other statements since.
     """
 
     def __init__(self) -> None:
@@ -167,7 +167,7 @@ class Suspects:
         self._since_s: dict[Any, float] = {}
         self._until_s: dict[Any, float] = {}
         self._probed_since_s: dict[Any, float] = {}
-        self._unanswered: Counter[Any] = Counter()
+        self._missed_probes: Counter[Any] = Counter()
         self._lock = threading.Lock()
 
     def add(self, host: Any) -> bool:
@@ -181,35 +181,35 @@ class Suspects:
             return not is_probed
 
     def record_missed_probe(self, host: Any) -> None:
-        """Count a probe that this node did not answer."""
+        """Count a probe that this node did not respond to."""
         with self._lock:
-            self._unanswered[host] += 1
+            self._missed_probes[host] += 1
 
     def record_probe_response(self, host: Any) -> None:
-        """Suspect this node only for a moment more, because it answered a probe."""
+        """Suspect this node only for a moment more, because it responded to a probe."""
         with self._lock:
-            del self._unanswered[host]
+            del self._missed_probes[host]
             self._until_s[host] = time.monotonic() + RECOVERED_SUSPECT_S
 
     def clear(self, host: Any) -> None:
         """Suspect this node no longer."""
         with self._lock:
-            del self._unanswered[host]
+            del self._missed_probes[host]
             self._until_s.pop(host, None)
 
     def __len__(self) -> int:
         return len(self._until_s)
 
     def is_silent(self, host: Any) -> bool:
-        """Return whether this node does not answer probes either."""
-        return bool(self._unanswered) and self._unanswered[host] >= MAX_MISSED_PROBES
+        """Return whether this node does not respond to probes either."""
+        return bool(self._missed_probes) and self._missed_probes[host] >= MAX_MISSED_PROBES
 
     def may_hang(self, host: Any) -> bool:
-        """Return whether this node is late with the answer to a probe. That is known seconds before `is_silent`."""
+        """Return whether this node is late with the response to a probe. That is known seconds before `is_silent`."""
         return self._until_s.get(host) == math.inf and time.monotonic() - self._probed_since_s[host] > HANGING_AFTER_S
 
     def is_slow(self, host: Any) -> bool:
-        """Return whether this suspect has answered other statements since it became one."""
+        """Return whether this suspect has responded to other statements since it became one."""
         return not self.is_silent(host) and self.answers.silence_s(host) < time.monotonic() - self._since_s[host]
 
     def __contains__(self, host: Any) -> bool:
@@ -219,9 +219,9 @@ class Suspects:
 class ReplicaPolicy(TokenAwarePolicy):
     """Asks the replicas in the local data centre first, then the other nodes, and suspects last.
 
-    With `spread` the replicas are shuffled; otherwise their order is fixed. A slow suspect keeps its place if another
-    replica is suspected or down, too: otherwise the remaining node would get the work of all, and become slower than
-    they.
+    With `spread` the replicas are shuffled; otherwise their order is fixed. A slow suspect keeps its position if
+    another replica is suspected or down, too: otherwise the remaining node would get the work of all, and become the
+    slowest.
     """
 
     def __init__(self, datacenter: str, suspects: Suspects, *, spread: bool) -> None:

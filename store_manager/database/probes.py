@@ -1,4 +1,4 @@
-"""Probes: a node that left a statement unanswered gets a trivial query again and again, until it answers.
+"""Probes: a node that did not respond to a statement gets a trivial query again and again, until it responds.
 
 So no request has to find out whether a frozen node is still frozen, and none waits for a node that was only slow.
 """
@@ -22,7 +22,7 @@ PROBE = "SELECT key FROM system.local"
 
 
 class Prober:
-    """Suspects nodes, and probes each until it answers or the driver considers it down."""
+    """Suspects nodes, and probes each until it responds or the driver considers it down."""
 
     def __init__(self, raw: Any, suspects: Suspects, timeout_s: float) -> None:
         self._raw = raw

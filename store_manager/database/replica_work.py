@@ -20,13 +20,13 @@ _COUNTS = {
     )
     for kind in (Kind.READ, Kind.WRITE)
 }
-"""Nodes answer these only if the service's user has the permission to read system views."""
+"""Nodes run these queries only if the service's user has the permission to read system views."""
 
 
 def count_replica_work(raw: Any, keyspace: str, timeout_s: float) -> Mapping[tuple[str, Kind], int]:
     """Ask each node that is up for the reads and writes of a keyspace since it started, in parallel.
 
-    Returns the counts by address and kind, without the nodes that do not answer within the timeout.
+    Returns the counts by address and kind, without the nodes that do not respond within the timeout.
     """
     queries = {
         (str(host.address), kind): NodeQuery(raw, query, host, timeout_s)
@@ -34,9 +34,9 @@ def count_replica_work(raw: Any, keyspace: str, timeout_s: float) -> Mapping[tup
         if host.is_up
         for kind, query in _COUNTS.items()
     }
-    answers = {key: query.answer() for key, query in queries.items()}
+    responses = {key: query.answer() for key, query in queries.items()}
     return {
         key: sum(row["count"] for row in rows if row["keyspace_name"] == keyspace)
-        for key, rows in answers.items()
+        for key, rows in responses.items()
         if rows is not None
     }

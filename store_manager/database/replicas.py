@@ -1,8 +1,8 @@
 """Which replicas of a row can be reached, as far as this process knows.
 
-It combines what the driver knows (a broken connection, a failed heartbeat) with the unanswered probes. That is faster
-than the failure detection of the nodes, and may be wrong. So it decides only how long to wait for an answer and what an
-error says; `CircuitBreaker` decides whether to ask at all.
+It combines what the driver knows (a broken connection, a failed heartbeat) with the missed probes. That is faster
+than the failure detection of the nodes, and may be wrong. So it decides only how long to wait for a response and what
+an error says; `CircuitBreaker` decides whether to ask at all.
 """
 
 from __future__ import annotations
@@ -46,10 +46,10 @@ class Shortage:
 
 
 class CircuitBreaker:
-    """Refuses statements that too few replicas can answer, once several of them have failed.
+    """Refuses statements that too few replicas can serve, once several of them have failed.
 
-    A statement that can't be answered occupies a thread of its coordinator for seconds, long after the caller has given
-    up, and a coordinator without free threads answers nobody. Statements without a certain shortage always pass.
+    A statement that can't be served occupies a thread of its coordinator for seconds, long after the caller has given
+    up, and a coordinator without free threads serves nobody. Statements without a certain shortage always pass.
     """
 
     def __init__(self) -> None:
@@ -73,7 +73,7 @@ class CircuitBreaker:
             return True
 
     def record_failure(self, shortage: Shortage | None) -> None:
-        """Record that a statement with this shortage was not answered."""
+        """Record that a statement with this shortage got no response."""
         if not _is_certain(shortage):
             return
         with self._lock:
@@ -82,7 +82,7 @@ class CircuitBreaker:
             self._next_trial_s = self._failed_s + TRIAL_INTERVAL_S
 
     def record_success(self, shortage: Shortage | None) -> None:
-        """Record that a statement with this shortage was answered: the shortage is over, or was wrong."""
+        """Record that a statement with this shortage got a response: the shortage is over, or was wrong."""
         if _is_certain(shortage):
             with self._lock:
                 self._failures = 0
@@ -132,7 +132,7 @@ class Replicas:
         return sum(now_s - failed_s < MAX_UNNOTICED_S for failed_s in self._failed_s.values()) > 1
 
     def list_quiet(self, seconds: float) -> list[Any]:
-        """Return the nodes that count as up, but have answered no statement for so long."""
+        """Return the nodes that count as up, but have responded to no statement for so long."""
         hosts = self._local(self._metadata.all_hosts())
         return [host for host in hosts if host.is_up and self._suspects.answers.silence_s(host) >= seconds]
 

@@ -45,14 +45,14 @@ def split(query: Any, metadata: Any, prepare: Callable[[str], Any]) -> list[Any]
     if query.routing_key is not None:
         return [copy.copy(query)]
     prepared, values = query.prepared_statement, list(query.raw_values)
-    places = _find_key_lists(prepared, metadata)
+    positions = _find_key_lists(prepared, metadata)
     if found := _PARTITION_LIMIT.search(prepared.query_string):
         # With several replicas, Cassandra 4.1 fails a serial read that has a PER PARTITION LIMIT. A LIMIT works.
         limit = min(values.pop() if text == "?" else int(text) for text in found.groups() if text)
         prepared = prepare(f"{prepared.query_string[: found.start()]} LIMIT ?")
         values.append(limit)
-    partitions = product(*(sorted(set(values[place])) for place in places))
-    chosen = (dict(zip(places, key, strict=True)) for key in partitions)
+    partitions = product(*(sorted(set(values[position])) for position in positions))
+    chosen = (dict(zip(positions, key, strict=True)) for key in partitions)
     return [prepared.bind([[key[at]] if at in key else value for at, value in enumerate(values)]) for key in chosen]
 
 
@@ -67,7 +67,7 @@ def merge(query: Any, pages: list[list[dict[str, Any]]]) -> list[dict[str, Any]]
 
 
 def _find_key_lists(prepared: Any, metadata: Any) -> list[int]:
-    """Return the places of the values that list parts of the partition key; none unless the whole key is bound."""
+    """Return the positions of the values that list parts of the partition key; none unless the whole key is bound."""
     markers = prepared.column_metadata
     keyspace = metadata.keyspaces.get(markers[0].keyspace_name) if markers else None
     table = keyspace and keyspace.tables.get(markers[0].table_name)

@@ -95,7 +95,7 @@ class OutgoingStatement:
     may_be_stale: bool = False
 
     def accept_one_replica(self) -> None:
-        """Be answered by any one replica from now on, later pages too."""
+        """Accept the response of any one replica from now on, later pages too."""
         self.query.consistency_level = self.level = levels.STALE_READ_LEVEL
         self.may_be_stale = False
 
@@ -246,7 +246,7 @@ class PreparingSession:
         return OutgoingStatement(query, texts, kind, kind, level or profile_level, resends, may_be_stale)
 
     def _send(self, out: OutgoingStatement, paging_state: bytes | None = None) -> Rows:
-        """Send, and send again what a change of the schema has failed, or a read that any one replica may answer."""
+        """Send, and send again what a change of the schema has failed, or a read that any one replica may serve."""
         lag_ends_s, unreadable = time.monotonic() + MAX_SCHEMA_LAG_S, None
         if paging_state is not None:
             out.resends = Resends()  # each page is a request of its own
@@ -310,7 +310,7 @@ class PreparingSession:
         raise AssertionError("unreachable")
 
     def _read_serially(self, out: OutgoingStatement, paging_state: bytes | None) -> Rows:
-        """Answer a quorum read by a serial read of each of its partitions."""
+        """Replace a quorum read by a serial read of each of its partitions."""
         queries = serial_reads.split(out.query, self.cluster.metadata, self._prepare)
         parts = [self._route(query, out.texts, Kind.READ, self._serial_level) for query in queries]
         if out.query.routing_key is not None:
@@ -361,7 +361,7 @@ class PreparingSession:
     def _wait(self, future: Any, out: OutgoingStatement, shortage: Shortage | None, timeout_s: float) -> Any:
         """Return the driver's result; stop waiting once too few replicas can be reached, if there were enough before.
 
-        A replica that died does not answer, and the coordinator would wait for it. The driver ends a statement itself
+        A replica that died does not respond, and the coordinator would wait for it. The driver ends a statement itself
         after `timeout_s`, but by the wall clock, which may be set back.
         """
         end_s = time.monotonic() + timeout_s + MAX_DRIVER_DELAY_S
@@ -387,7 +387,7 @@ class PreparingSession:
         return self._replicas.find_shortage(out.query.keyspace, out.query.routing_key, out.level)
 
     def _choose_timeout_s(self, out: OutgoingStatement, shortage: Shortage | None) -> float:
-        """Return the profile's timeout or what is left of the deadline; briefly, where no answer is expected."""
+        """Return the profile's timeout or what is left of the deadline; briefly, where no response is expected."""
         timeout_s: float = self._profiles[out.profile].request_timeout
         if shortage is not None:
             timeout_s = min(timeout_s, self._shortage_timeout_s)
@@ -396,24 +396,24 @@ class PreparingSession:
     def _record(
         self, out: OutgoingStatement, future: Any | None, took_s: float, result: Any, error: Exception | None
     ) -> None:
-        """Log and count a statement that was sent, and suspect each node that has left it unanswered."""
+        """Log and count a statement that was sent, and suspect each node that did not respond to it."""
         terms = context.current()
-        answered = None
+        described = None
         if future is not None:
             out.resends.asked += _count_asked(future)
             if result is not None:
-                answered = self._describe(out, future.coordinator_host)
+                described = self._describe(out, future.coordinator_host)
             if error is not None or len(future.attempted_hosts) > 1:
                 self._suspect_silent(future)
             if terms.traced is not None:
                 terms.traced.append(tracing.describe(future, took_s, error))
         if terms.stats is not None:
-            terms.stats.add(took_s, answered, attempts=out.resends.asked)
+            terms.stats.add(took_s, described, attempts=out.resends.asked)
         if log.is_enabled_for(logging.DEBUG):
             log.debug(
                 "statement",
                 cql="; ".join(out.texts).replace("{keyspace}", self.keyspace),
-                coordinator=answered and answered.coordinator,
+                coordinator=described and described.coordinator,
                 consistency=ConsistencyLevel.value_to_name[out.level],
                 duration_ms=round(took_s * 1000, 3),
                 rows=None if result is None else len(result.current_rows),
@@ -428,7 +428,7 @@ class PreparingSession:
         return StatementResult(str(coordinator.address), out.kind, ConsistencyLevel.value_to_name[out.level], may_miss)
 
     def _suspect_silent(self, future: Any) -> None:
-        """Suspect each node that did not answer, or that was overtaken by one that was asked after it."""
+        """Suspect each node that did not respond, or that was overtaken by one that was asked after it."""
         silent = [host for host in future.attempted_hosts if host not in future._errors]
         if future.coordinator_host in silent:
             silent = silent[: silent.index(future.coordinator_host)]

@@ -83,7 +83,7 @@ class Rows:
             page = None if page.paging_state is None else page.read_next()
 
     def read_next(self) -> Rows | None:
-        """Ask for the page that follows, None at the end; it may be asked for again when no answer came."""
+        """Ask for the next page, None at the end; it may be asked for again when no response came."""
         if self.paging_state is None or self._fetch is None:
             return None
         return self._fetch(self.paging_state)

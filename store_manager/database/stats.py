@@ -1,4 +1,4 @@
-"""Statistics of the statements that a request sent: their number, their time, and who answered at which level.
+"""Statistics of the statements that a request sent: their number, their time, and who responded at which level.
 
 Nothing here sends or logs. `store_manager.database.context` says which statistics count a statement.
 """
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class StatementResult(NamedTuple):
-    """How one statement was answered: by which node, at which level; whether it may have missed a write."""
+    """How one statement was served: by which node, at which level; whether it may have missed a write."""
 
     coordinator: str
     kind: Kind
@@ -25,7 +25,7 @@ class StatementResult(NamedTuple):
 class StatementStats:
     """The number of statements sent, and the seconds that were spent waiting for them, over all threads.
 
-    `answers` counts the statements of each kind that each node answered; `levels` are those in use, in their order;
+    `answers` counts the statements of each kind that each node served; `levels` are those in use, in their order;
     `attempts` is how often one statement was sent at most, to whatever nodes; `may_miss` says whether a read may have
     missed a write.
     """
@@ -41,11 +41,11 @@ class StatementStats:
 
     @property
     def coordinators(self) -> list[str]:
-        """The nodes that answered, in the order in which they first did."""
+        """The nodes that responded, in the order in which they first did."""
         return list(dict.fromkeys(coordinator for coordinator, _ in self.answers))
 
     def add(self, seconds: float, result: StatementResult | None = None, *, attempts: int = 0) -> None:
-        """Count one statement that took `seconds` and was sent `attempts` times, and how it was answered, if it was."""
+        """Count one statement that took `seconds` and was sent `attempts` times, and its result, if it has one."""
         with self._lock:
             self.statements += 1
             self.seconds += seconds
@@ -62,6 +62,6 @@ class StatementStats:
             self.seconds += other.seconds
             self.attempts = max(self.attempts, other.attempts)
             self.may_miss |= other.may_miss
-            for answered, number in other.answers.items():
-                self.answers[answered] += number
+            for key, number in other.answers.items():
+                self.answers[key] += number
             self.levels |= other.levels

@@ -1,4 +1,4 @@
-"""Which nodes a traced statement was sent to, which one answered, and the id of Cassandra's trace.
+"""Which nodes a traced statement was sent to, which one responded, and the id of Cassandra's trace.
 
 Tracing is expensive, so it is only for single statements that somebody wants to see. `store_manager.dao.traces` reads
 the traces.
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 class TracedStatement:
     """A statement that was sent to the coordinators `asked`, in this order.
 
-    `coordinator` is the one that answered, `trace_id` the id of its trace; both are None without an answer.
+    `coordinator` is the one that responded, `trace_id` the id of its trace; both are None without a response.
     """
 
     asked: tuple[str, ...]
@@ -37,7 +37,7 @@ def describe(future: Any, took_s: float, error: Exception | None) -> TracedState
     return TracedStatement(
         asked=tuple(dict.fromkeys(str(host.address) for host in future.attempted_hosts)),
         coordinator=str(coordinator.address) if coordinator is not None else None,
-        # The last answer is the one that counts: what came before it was sent again.
+        # The last response is the one that counts: what came before it was sent again.
         trace_id=future._query_traces[-1].trace_id if future._query_traces else None,
         took_s=took_s,
         failure=None if error is None else explain(error),

@@ -64,7 +64,7 @@ def admit(
     Raises AccessKeyNeeded, OperationNotAllowed, TooManyRequests, and DatabaseUnavailable while no key can be checked.
 
     Returns false if that can't be decided yet: this process has never read the keys, and on this machine they may not
-    be needed. What asks the database then has to ask again once that answers, with `is_final`. Everything else may go
+    be needed. What asks the database then has to ask again once that responds, with `is_final`. Everything else may go
     on: a process that never reached the database has nothing of the store to tell.
     """
     if needed == NO_KEY:
@@ -75,7 +75,7 @@ def admit(
             return False
         if outage := alarms.find_outage(context.settings):
             raise DatabaseUnavailable(outage.message, alarm=outage.code)
-        # The connector's own reason names the nodes, and a caller without a key gets this answer, too.
+        # The connector's own reason names the nodes, and a caller without a key gets this response, too.
         raise DatabaseUnavailable("The database has not responded yet, so no access key can be checked.")
     if not keys.are_needed:
         return True

@@ -76,7 +76,7 @@ class StoreApi(Api):
         return {**document, "basePath": base_path, "x-tagGroups": groups.group(document["tags"])}
 
     def render_root(self) -> Response:
-        """Answer `/` with the start page. Programs find the Swagger document by its `Link` header."""
+        """Serve the start page at `/`. Programs find the Swagger document by its `Link` header."""
         page = START.answer()
         page.headers["Link"] = f'<{url_for("specs")}>; rel="service-desc", <{url_for("doc")}>; rel="service-doc"'
         return page

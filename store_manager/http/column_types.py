@@ -77,7 +77,7 @@ class AddressField(_ParsedField):
 
 
 class LargeWholeField(_ParsedField):
-    """A whole number of any size. It is answered as text, because many readers of JSON would round it."""
+    """A whole number of any size. It is returned as text, because many readers of JSON would round it."""
 
     __schema_example__ = "12345678901234567890"
     expects = "a whole number, in quotes if it has more than 18 digits"
@@ -164,7 +164,7 @@ class TimeIdField(fields.IdField):
 
 
 class DoubleField(ColumnField):
-    """A floating-point number. JSON has no infinity and no NaN, so these are answered as null."""
+    """A floating-point number. JSON has no infinity and no NaN, so these are returned as null."""
 
     __schema_type__ = "number"
     __schema_format__ = "double"
@@ -215,11 +215,11 @@ def _write(field: ColumnField, value: Any) -> Any:
     return None if value is None else field.format(value)
 
 
-def _read(field: ColumnField, given: Any, place: str) -> Any:
+def _read(field: ColumnField, given: Any, path: str) -> Any:
     try:
         return field.read(given)
     except ValueError as error:
-        raise ValueError(f"{place}: {error}") from None
+        raise ValueError(f"{path}: {error}") from None
 
 
 def _require_few(given: list[Any] | dict[str, Any]) -> None:
@@ -320,11 +320,11 @@ class MapField(_CompositeField):
             raise ValueError("has two keys that mean the same")
         return entries
 
-    def _read_key(self, key: Any, place: str) -> Any:
+    def _read_key(self, key: Any, path: str) -> Any:
         if self.parts[0].__schema_type__ != "string":
             with suppress(ValueError, ArithmeticError, RecursionError):  # then the field says what it expects
                 key = json.loads(key, parse_float=Decimal)
-        return _read(self.parts[0], key, place)
+        return _read(self.parts[0], key, path)
 
 
 def _write_key(key: Any) -> str:

@@ -46,7 +46,7 @@ def is_wanted() -> bool:
 
 
 class Table(Response):
-    """An answer in CSV, and the cursor of the next page if there is one."""
+    """A response in CSV, and the cursor of the next page if there is one."""
 
     next_cursor: str | None = None
 
@@ -76,7 +76,7 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
 
 
 def answer(representation: Representation, content: dict[str, Any]) -> Table:
-    """Return the answer that shows the serialised content as a table, and names the next page in its `Link`."""
+    """Return the response that shows the serialised content as a table, and names the next page in its `Link`."""
     text = io.StringIO()
     names = _name_columns(representation.model, representation.rows)
     last = representation.last_columns

@@ -1,4 +1,4 @@
-"""Flask-RESTX fields made from cqlengine columns: how one value is documented, answered, checked and read.
+"""Flask-RESTX fields made from cqlengine columns: how one value is documented, returned, checked and read.
 
 `store_manager.http.column_types` has the other types, and chooses the field of a column.
 Which columns a representation has is said in `store_manager.http.representations`.
@@ -52,7 +52,7 @@ MAX_ADDED = 1_000
 _AT_MOST = {2: "at most two", 3: "at most three", 4: "at most four"}
 
 _UNWRITABLE = re.compile("[\x00\ud800-\udfff]")
-"""Characters that Cassandra or an answer can't hold."""
+"""Characters that Cassandra or a response can't hold."""
 
 _LIMITS: dict[str, tuple[Callable[[Any, Any], Any], Callable[[Any], str]]] = {
     "minLength": (
@@ -75,7 +75,7 @@ _LIMITS: dict[str, tuple[Callable[[Any, Any], Any], Callable[[Any], str]]] = {
 
 
 class ColumnField(fields.Raw):
-    """A field with `limits` as in JSON Schema; `nullable` says that null may be answered, or given."""
+    """A field with `limits` as in JSON Schema; `nullable` says that null may be returned, or given."""
 
     to_response: ClassVar[Convert | None] = None
     """Turns a value that is not None into what orjson writes; None where orjson writes the value itself."""
@@ -133,7 +133,7 @@ def read_whole(given: Any) -> int | None:
 
 
 def make_printable(text: str, length: int) -> str:
-    """Return a text of the caller's, shortened and such that it can be written in an answer."""
+    """Return a text of the caller's, shortened and such that it can be written in a response."""
     return _UNWRITABLE.sub("\N{REPLACEMENT CHARACTER}", text[:length])
 
 
@@ -322,7 +322,7 @@ def _write_money(value: Decimal) -> str:
 
 
 class MoneyField(ColumnField):
-    """An amount in the store's currency: answered as a string, given as a string or as a number of JSON."""
+    """An amount in the store's currency: returned as a string, given as a string or as a number of JSON."""
 
     __schema_format__ = "decimal"
     __schema_example__ = "29.99"
@@ -384,7 +384,7 @@ def _show_unit_cost(cost: Decimal) -> str | None:
 
 
 class UnitCostField(CostField):
-    """A cost of 0 or more with up to four decimal places. Zeros beyond the currency's places are not answered."""
+    """A cost of 0 or more with up to four decimal places. Zeros beyond the currency's places are not returned."""
 
     to_response = _show_unit_cost
 

@@ -1,7 +1,7 @@
 """Refuses requests whose `Host` is none of the service's, and those that come past the proxy in front.
 
 On a machine of its own, a store without access keys asks nobody who they are. A web page can't call an API of another
-origin and read the answer, but it can let its own name point to 127.0.0.1 (DNS rebinding). Then the browser calls the
+origin and read the response, but it can let its own name point to 127.0.0.1 (DNS rebinding). Then the browser calls the
 store, with the name of the page as `Host`.
 """
 
@@ -59,7 +59,7 @@ def install(app: Flask, settings: Settings) -> None:
 
 
 def is_allowed(header: str, settings: Settings) -> bool:
-    """Tell whether a request with this `Host` header is answered; browsers always send one.
+    """Tell whether a request with this `Host` header is served; browsers always send one.
 
     A service that other machines reach is called, and probed, by any of its addresses.
     """

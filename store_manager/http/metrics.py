@@ -53,15 +53,15 @@ def count_request(
     duration_s: float,
     statements: int,
     statements_s: float,
-    answers: Mapping[tuple[str, Kind], int],
+    responses: Mapping[tuple[str, Kind], int],
 ) -> None:
-    """Count one answered request, the statements that it sent, and by coordinator and kind those that were answered."""
+    """Count one request, the statements that it sent, and their responses by coordinator and kind."""
     _labelled(_REQUESTS, method, route, str(status)).observe(duration_s)
     if statements:
         _labelled(_STATEMENTS, method, route).inc(statements)
         _labelled(_STATEMENT_SECONDS, method, route).inc(statements_s)
-    for (coordinator, kind), answered in answers.items():
-        _labelled(_COORDINATED, coordinator, kind).inc(answered)
+    for (coordinator, kind), number in responses.items():
+        _labelled(_COORDINATED, coordinator, kind).inc(number)
 
 
 def count_refusal(status: int) -> None:

@@ -50,7 +50,7 @@ _DEFAULT_HEADERS = (
     ("X-Content-Type-Options", "nosniff"),
     ("X-Frame-Options", "DENY"),
 )
-"""Headers of every answer that does not set them itself."""
+"""Headers of every response that does not set them itself."""
 
 _VARY = ("Vary", f"Accept, {masks.HEADER}")
 
@@ -65,10 +65,10 @@ def install(app: Flask, settings: Settings) -> None:
         find_currency=partial(regions.currency_of, settings),
         allowed_origins=frozenset(settings.http_allowed_origins),
     )
-    answer: WSGIApplication = partial(_isolate, app.wsgi_app, surroundings)
+    application: WSGIApplication = partial(_isolate, app.wsgi_app, surroundings)
     if settings.http_trusted_proxies:
-        answer = proxies.behind(settings.http_trusted_proxies, answer)
-    app.wsgi_app = answer  # type: ignore[assignment, method-assign]
+        application = proxies.behind(settings.http_trusted_proxies, application)
+    app.wsgi_app = application  # type: ignore[assignment, method-assign]
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,7 @@ def _isolate(*arguments: Any) -> Iterable[bytes]:
 
 
 def _surround(
-    answer: Callable[..., Iterable[bytes]],
+    application: Callable[..., Iterable[bytes]],
     same: _Surroundings,
     environ: dict[str, Any],
     start_response: Any,
@@ -100,7 +100,7 @@ def _surround(
     DECIMAL_PLACES.set(decimal_places(same.find_currency()))
 
     def start(status: str, headers: Headers, *failed: Any) -> Any:
-        """Begin the answer: Flask's context is still there, and every statement has ended."""
+        """Begin the response: Flask's context is still there, and every statement has ended."""
         names = {name for name, _ in headers}
         headers += [header for header in _DEFAULT_HEADERS if header[0] not in names]
         headers += [(REQUEST_ID, request_id), *_describe_statements(stats)]
@@ -117,11 +117,11 @@ def _surround(
 
     logs.request_id.set(request_id)
     with context.statements(end_s=end_s, stats=stats):
-        return answer(environ, start)
+        return application(environ, start)
 
 
 def _describe_statements(stats: StatementStats) -> Headers:
-    """Name the nodes and the levels of all statements of the request, in the order in which they first answered."""
+    """Name the nodes and the levels of all statements of the request, in the order in which they first responded."""
     headers = [(STALE, "true")] if stats.may_miss else []
     if stats.answers:
         headers += [
@@ -152,5 +152,5 @@ def _log_and_count(request: Request, status: int, duration_s: float, stats: Stat
         duration_s=duration_s,
         statements=stats.statements,
         statements_s=stats.seconds,
-        answers=stats.answers,
+        responses=stats.answers,
     )

@@ -1,4 +1,4 @@
-"""One declaration for each operation: what Swagger documents is what is read, checked and answered.
+"""One declaration for each operation: what Swagger documents is what is read, checked and returned.
 
 `operation` puts the contract on a resource's method and reads the request by the same contract; `answer` writes a
 representation. What an operation does is in the resources, one module for each noun.
@@ -75,18 +75,18 @@ KEY = "store_manager.idempotency_key"
 REPLAYED = "Idempotency-Replayed"
 
 COORDINATOR, ATTEMPTS, STALE = "Coordinator-Node", "Coordinator-Attempts", "Possibly-Stale"
-"""Headers that say who answered; the level is answered in the header that asks for one."""
+"""Headers that say who responded; the level is returned in the header that asks for one."""
 
 
 class StoreResource(Resource):
-    """A resource whose methods are operations; one object answers all requests, because it holds nothing of them."""
+    """A resource whose methods are operations; one object handles all requests, because it holds nothing of them."""
 
     init_every_request = False
 
 
 @dataclass(frozen=True)
 class Answer:
-    """An answer of success: what it is, what it shows, and whether `Location` says where that is found."""
+    """A successful response: what it is, what it shows, and whether `Location` says where that is found."""
 
     description: str
     shows: Representation | None = None
@@ -116,12 +116,11 @@ READS_OTHER = Reads("cassandra_read_consistency")
 
 @dataclass(frozen=True)
 class Contract:
-    """What one operation reads, answers, needs and refuses.
+    """What one operation reads, returns, needs and refuses.
 
     An operation with `max_file_bytes` takes a file as its body. `needs` is the least role that may use it; by default
-    only owners may. One that does not ask the database answers
-    without it; a GET of what is stored says how it `reads`. `if_match` and `if_none_match` are the preconditions that
-    it heeds: one that `writes` refuses all others.
+    only owners may. One that does not ask the database responds without it; a GET of what is stored says how it
+    `reads`. `if_match` and `if_none_match` are the preconditions that it heeds: one that `writes` refuses all others.
     """
 
     name: str
@@ -199,7 +198,7 @@ class Contract:
         return self.writes and self.needs not in (OWNER, EVERY_ROLE, NO_KEY) and not self.max_file_bytes
 
     def refusals(self) -> Iterator[Refusal]:
-        """Give every kind of problem that the operation may answer, those of all operations included."""
+        """Give every kind of problem that the operation may return, those of all operations included."""
         yield RequestInvalid
         if self.needs != NO_KEY:
             yield from (AccessKeyNeeded, OperationNotAllowed, TooManyRequests)
@@ -287,7 +286,7 @@ class _CompleteResponse(Response):
 
 
 def answer(representation: Representation, thing: Any, *, status: int = 200, location: str | None = None) -> Response:
-    """Return the answer that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
+    """Return the response that shows this thing, with its ETag if it has versions; a list or report also as CSV."""
     if isinstance(thing, Order):
         till_notes.add(thing)
     shown, mask = _negotiate(representation), request.environ.get(masks.ENVIRON_KEY)
@@ -311,9 +310,9 @@ def _negotiate(representation: Representation) -> Representation:
 
 
 def _revalidate(environ: dict[str, Any], response: Response) -> Response:
-    """Answer 304 without a body to a caller that has this very answer; give a list or a report an ETag, too.
+    """Return 304 without a body to a caller that has this very response; give a list or a report an ETag, too.
 
-    That of a list is a plain hash, which takes microseconds and differs in each process: another one answers in full.
+    That of a list is a plain hash, which takes microseconds and differs in each process: another one responds in full.
     """
     if response.headers.get("ETag") is None:
         response.headers["ETag"] = f'W/"{hash(response.data):x}"'
@@ -323,7 +322,7 @@ def _revalidate(environ: dict[str, Any], response: Response) -> Response:
 
 
 def nothing() -> Response:
-    """Return the answer that says that it was done and that there is nothing to show."""
+    """Return the response that says that it was done and that there is nothing to show."""
     response = Response(status=204)
     del response.headers["Content-Type"]
     return response

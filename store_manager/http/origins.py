@@ -1,6 +1,6 @@
-"""Lets web pages of named origins call the API and read its answers (CORS).
+"""Lets web pages of named origins call the API and read its responses (CORS).
 
-Browsers let no page do that unless the answer names its origin. Such pages send an access key in a header, never a
+Browsers let no page do that unless the response names its origin. Such pages send an access key in a header, never a
 cookie, so credentials are not allowed.
 """
 
@@ -41,7 +41,7 @@ _PREFLIGHT = [
 
 
 def headers_for(environ: dict[str, Any], allowed: Collection[str]) -> list[tuple[str, str]]:
-    """Return the headers by which an answer lets the page that asked for it read it, if its origin is allowed."""
+    """Return the headers by which a response lets the page that asked for it read it, if its origin is allowed."""
     if not allowed:
         return []
     headers = [("Vary", "Origin")]

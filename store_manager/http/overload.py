@@ -1,6 +1,6 @@
 """Refuses requests while more is asked of the service than it can do.
 
-The application is not called for that: its part of an answer would cost as much as a small request.
+The application is not called for that: its part of a response would cost as much as a small request.
 """
 
 from __future__ import annotations

@@ -24,10 +24,10 @@ def limit_field(entries: str = "entries on a page; a page can have fewer without
     }
 
 
-def search_field(places: str) -> TextField:
-    """Return the parameter of a search in these places."""
+def search_field(searched: str) -> TextField:
+    """Return the parameter of a search in these fields."""
     description = (
-        f"Beginnings of words in the {places}, in any order; capitals, accents and punctuation make no difference"
+        f"Beginnings of words in the {searched}, in any order; capitals, accents and punctuation make no difference"
     )
     return TextField(description=description, limits={"minLength": 1, "maxLength": 100})
 

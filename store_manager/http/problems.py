@@ -1,4 +1,4 @@
-"""Answers errors as `application/problem+json` (RFC 9457), each with a stable code.
+"""Turns errors into responses in `application/problem+json` (RFC 9457), each with a stable code.
 
 Only this module assigns HTTP statuses to the store's errors.
 """
@@ -331,14 +331,14 @@ def handle(error: Exception) -> Response | HTTPException:
     if isinstance(error, AccessKeyNeeded):
         error = rates.count_failure(error)
     if isinstance(error, StoreError):
-        return _answer_store_error(error)
+        return _respond_to_store_error(error)
     if isinstance(error, HTTPException):
-        return _answer_http_exception(error)
+        return _respond_to_http_exception(error)
     log.error("request_failed", exc_info=error)
-    return _answer("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
+    return _respond("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
 
 
-def _answer_store_error(error: StoreError) -> Response:
+def _respond_to_store_error(error: StoreError) -> Response:
     extra = dict(error.details)
     if isinstance(error, RequestInvalid | ReferenceInvalid):
         extra["errors"] = [_field(field) for field in error.fields]
@@ -346,7 +346,7 @@ def _answer_store_error(error: StoreError) -> Response:
         extra["location"] = path
     if "location" in extra:
         extra["location"] = locate(extra["location"])
-    response = _answer(error.code, error.message, extra)
+    response = _respond(error.code, error.message, extra)
     if isinstance(error, OutcomeUnknown) and "location" in extra:
         response.headers["Location"] = extra["location"]
     if isinstance(error, TooManyRequests):
@@ -366,15 +366,15 @@ def _field(error: FieldError) -> dict[str, str]:
     return {"param": error.param, "message": error.message}
 
 
-def _answer_http_exception(error: HTTPException) -> Response | HTTPException:
+def _respond_to_http_exception(error: HTTPException) -> Response | HTTPException:
     if error.code is None or error.code < HTTPStatus.BAD_REQUEST:
         return error
     if error.code >= HTTPStatus.INTERNAL_SERVER_ERROR:
         log.error("request_failed", exc_info=error)
-        return _answer("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
+        return _respond("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
     code = _CODE_OF_STATUS.get(error.code, HttpError.code)
     detail = error.description if code == HttpError.code else f"{PROBLEM_TYPES[code].title}."
-    response = _answer(code, detail or error.name, status=error.code)
+    response = _respond(code, detail or error.name, status=error.code)
     for name, value in error.get_headers():
         if name in ("Allow", "Retry-After"):
             response.headers[name] = value
@@ -396,7 +396,7 @@ def describe(
     return body | {name: value for name, value in (extra or {}).items() if name not in body}
 
 
-def _answer(code: str, detail: str, extra: dict[str, Any] | None = None, *, status: int | None = None) -> Response:
+def _respond(code: str, detail: str, extra: dict[str, Any] | None = None, *, status: int | None = None) -> Response:
     problem_type, body = PROBLEM_TYPES[code], describe(code, detail, extra, status=status)
     body["request_id"] = request.environ.get(REQUEST_ID)
     response = Response(orjson.dumps(body, default=str), status=body["status"], mimetype=MEDIA_TYPE)

@@ -3,7 +3,7 @@
 Each worker process counts in its own memory. Callers on this machine are not limited, nor is a service that only this
 machine reaches.
 
-Wrong keys, and requests without a key, are counted by address. When there were too many, the answer is 429 instead of
+Wrong keys, and requests without a key, are counted by address. When there were too many, the status is 429 instead of
 401, but a valid key is let in all the same: nobody can guess 128 random bits, and everybody in a shop may have the same
 address.
 

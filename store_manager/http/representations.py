@@ -1,9 +1,9 @@
 """Representations and inputs of the API: Flask-RESTX models, derived from the cqlengine Models and their marks.
 
-Three words: a *Model* is a table (`store_manager.models`), a *representation* is what is answered for it, an *input*
+Three words: a *Model* is a table (`store_manager.models`), a *representation* is what is returned for it, an *input*
 is what callers may give. Both hold a Flask-RESTX model, which is the contract that Swagger documents. A representation
 is marshalled (`store_manager.http.marshalling`); an input is read by its fields, in one pass. No request is read here
-and no answer is made.
+and no response is made.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ if TYPE_CHECKING:
 Fields = dict[str, restx.Raw]
 
 MAX_ERRORS = 100
-"""How many wrong fields one answer names."""
+"""How many wrong fields one response names."""
 
 MAX_NAME_LENGTH = 64
-"""How many characters of an unknown name are repeated in an answer."""
+"""How many characters of an unknown name are repeated in a response."""
 
 
 class Representation:
-    """What is answered for one kind of thing; `version` reads what its ETag is made of.
+    """What is returned for one kind of thing; `version` reads what its ETag is made of.
 
     A list or a report has `rows`, for its form as a table: the name of the list whose entries they are, and if each
     entry gives several, that of the list inside it.
@@ -49,7 +49,7 @@ class Representation:
         self.table = self
         """The representation that is used for CSV."""
         self.last_columns: tuple[str, ...] = ()
-        """The columns that a table ends with, so that the released ones keep their places."""
+        """The columns that a table ends with, so that the released ones keep their positions."""
 
 
 class _InputModel(RestxModel):
@@ -87,7 +87,7 @@ class Input:
         values = _read_object(self.model, given, "", found)
         if isinstance(given, dict) and len(given) < self._min_fields:
             found.setdefault("", "must name at least one field")
-        errors += [FieldError(place or self.whole, message) for place, message in islice(found.items(), MAX_ERRORS)]
+        errors += [FieldError(path or self.whole, message) for path, message in islice(found.items(), MAX_ERRORS)]
         return values
 
 
@@ -105,12 +105,12 @@ class Query(Input):
         return self._absent | super().read(given, errors)
 
 
-def _read_object(fields: Fields, given: Any, place: str, errors: dict[str, str]) -> dict[str, Any]:
-    """Return an object's values by attribute; note the first fault of each place in `errors`."""
+def _read_object(fields: Fields, given: Any, path: str, errors: dict[str, str]) -> dict[str, Any]:
+    """Return an object's values by attribute; note the first fault of each field in `errors`."""
     if not isinstance(given, dict):
-        errors.setdefault(place, "must be an object")
+        errors.setdefault(path, "must be an object")
         return {}
-    inside = f"{place}." if place else ""
+    inside = f"{path}." if path else ""
     values: dict[str, Any] = {}
     for key, value in given.items():
         if key in fields:
@@ -124,9 +124,9 @@ def _read_object(fields: Fields, given: Any, place: str, errors: dict[str, str])
     return values
 
 
-def _read_value(field: restx.Raw, value: Any, place: str, errors: dict[str, str]) -> Any:
+def _read_value(field: restx.Raw, value: Any, path: str, errors: dict[str, str]) -> Any:
     if isinstance(field, restx.Nested):
-        return _read_object(field.model, value, place, errors)
+        return _read_object(field.model, value, path, errors)
     try:
         if not isinstance(field, restx.List):
             return field.read(value)
@@ -134,9 +134,9 @@ def _read_value(field: restx.Raw, value: Any, place: str, errors: dict[str, str]
             return None
         _check_list(field, value)
     except ValueError as error:
-        errors.setdefault(place, str(error))
+        errors.setdefault(path, str(error))
         return None
-    return [_read_value(field.container, one, f"{place}[{number}]", errors) for number, one in enumerate(value)]
+    return [_read_value(field.container, one, f"{path}[{number}]", errors) for number, one in enumerate(value)]
 
 
 def _check_list(field: restx.List, value: Any) -> None:

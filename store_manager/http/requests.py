@@ -232,7 +232,7 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     """Return the version that a resource must have to be changed, or `EXISTING` or `ABSENT`; None for any.
 
     A precondition that the operation does not heed is refused, because it must never get lost. A tag that is none of
-    ours is answered as `UNKNOWN_VERSION`.
+    ours is returned as `UNKNOWN_VERSION`.
     """
     environ = request.environ
     given = [name for key, name in PRECONDITIONS.items() if key in environ]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from flask import after_this_request
 
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, WrongStore
-from store_manager.services.system import store_id as identity
+from store_manager.services.system import store_id as store_ids
 
 if TYPE_CHECKING:
     from flask import Response
@@ -28,7 +28,7 @@ def check(context: StoreContext, wanted: str) -> None:
         if wanted == ANY:
             return
         raise
-    store_id = identity.get_id()
+    store_id = store_ids.get_id()
 
     @after_this_request
     def name_store(response: Response) -> Response:

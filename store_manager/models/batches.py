@@ -21,7 +21,7 @@ MAX_LINES = 100
 
 
 class BatchLine(StoreModel):
-    """A line of a batch; the static columns belong to the whole batch. Serves: read a batch, take it back.
+    """A line of a batch; the static columns belong to the whole batch. Serves: read a batch, undo it.
 
     Owned by LWT on `change_id`. Expires by itself, as the list of changes does.
 

@@ -47,10 +47,12 @@ class Change(Listing):
     """Changes, newest first. Serves: `GET /changes`, `GET /batches`. Expires by itself. Plain, idempotent writes.
 
     Scopes: the kind of thing; the kind and the name of who did it; the id of what was changed. Batches have scopes of
-    their own: all of them, and those with one reference. The row of a batch, and that of an order's status, hand-over
+    their own: all of them, and those with one reference. The row of a batch, and that of an order's status, fulfilment
     or return, has only its key, because the order or the batch tells the rest. The row of a placed order also has its
-    amounts, because its items may change. `day` is the first one of the month: so few partitions need no directory,
-    and even a name that did little is found by a few statements. Only a `BusyDay` has partitions of its own.
+    amounts, because its items may change.
+
+    `day` is the first day of the month, so each scope has few partitions and needs no directory of them. A few
+    statements read them all, even for a person with rare changes. Only a `BusyDay` has partitions of its own.
 
     Partition size: 1/8 of a busy day's rows. A month has 1,000 rows for each process and day, in 4 partitions.
     """

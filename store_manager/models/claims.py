@@ -1,4 +1,4 @@
-"""Claims: who holds a value that must be unique in the store."""
+"""Claims are uniqueness locks: each says who holds a value that must be unique in the store."""
 
 from __future__ import annotations
 

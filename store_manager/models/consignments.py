@@ -38,7 +38,7 @@ DISPATCH, ARRIVAL, RECALL, RETURN, CLOSING = "DISPATCH", "ARRIVAL", "RECALL", "R
 """The actions of steps. A recall is an arrival at the source, and a return goes to the supplier."""
 
 CORRECTION, FREIGHT = "CORRECTION", "FREIGHT"
-"""A correction takes back units that were booked but never came. Freight that is billed later adds only value."""
+"""A correction reverses units that were booked but never came. Freight that is billed later adds only value."""
 
 COST = "COST"
 """Corrects the cost or the freight of earlier steps. Its items have what it adds to the value of the kept goods."""
@@ -46,7 +46,7 @@ COST = "COST"
 OUTFLOWS = (DISPATCH, RETURN, CORRECTION)
 
 UNDONE, WITHDRAWN = "undone", "withdrawn"
-"""How the key of a step ends that undoes an import: it takes back units, or the whole order."""
+"""The endings of the key of a step that undoes an import: it reverses units, or the whole order."""
 
 _TURNED_UP, _REPLACED = "turned up", "replaced"
 
@@ -207,7 +207,7 @@ class Line:
     lacking: int = 0
     """The ordered units that have not arrived, even if the order is closed."""
     waiting_freight: Decimal = ZERO
-    """Late freight of units that were all taken back. The next arrival brings it."""
+    """Late freight of units that were all reversed. The next arrival brings it."""
 
     @property
     def packs(self) -> int | None:
@@ -318,7 +318,7 @@ class Consignment:
         return {item.product_id: item.stock_version for item in items if item.stock_version}
 
     def list_arrivals(self, product_id: UUID) -> list[tuple[ConsignmentRow, int]]:
-        """Return a product's items of arrivals, oldest first, each with its units that were not taken back, if any."""
+        """Return a product's items of arrivals, oldest first, each with its units that were not reversed, if any."""
         came: list[tuple[ConsignmentRow, int]] = []
         for step, item in self.list_items(product_id):
             if step.row.action == ARRIVAL and item.quantity:

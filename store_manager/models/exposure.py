@@ -100,5 +100,5 @@ def staff_name(column: ColumnT, description: str) -> ColumnT:
 
 
 def hidden(column: ColumnT) -> ColumnT:
-    """Keep this column out of every answer."""
+    """Keep this column out of every response."""
     return _marked(column, ApiExposure(hidden=True))

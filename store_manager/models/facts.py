@@ -1,4 +1,4 @@
-"""What is decided once for the whole store."""
+"""The store's metadata: named values that apply to the whole store. A `StoreFact` is one entry."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from cassandra.cqlengine import columns
 from store_manager.models.base import StoreModel
 
 CURRENCY = "currency"
-"""The name of the fact that says in which currency all prices are."""
+"""The name of the metadata entry that says in which currency all prices are."""
 
 
 class StoreFact(StoreModel):
-    """A fact about the store. Serves: checking that the settings still fit the data.
+    """A metadata entry of the store. Serves: checking that the settings still fit the data.
 
     Plain, idempotent writes. Only the key of the tills' records is written once, by LWT, and never changed.
 

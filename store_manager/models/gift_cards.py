@@ -125,7 +125,7 @@ class PointsBalance(Card):
 
     @property
     def missing(self) -> Decimal:
-        """The value of the points that a refund took back after they were spent."""
+        """The value of the points that a refund reversed after they were spent."""
         return ZERO - (self.held or ZERO)
 
     def find_added(self, amount: Decimal) -> Decimal:

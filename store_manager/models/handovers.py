@@ -1,4 +1,4 @@
-"""Handovers: units of an order that left the shop before the others, or came back. Its row keeps each one as JSON."""
+"""A `Handover` is a partial fulfilment or a return of an order's units. The order's row keeps each one as JSON."""
 
 from __future__ import annotations
 
@@ -41,9 +41,9 @@ class HandoverItem:
 
 @dataclass(frozen=True)
 class Handover:
-    """One hand-over or return; `number` counts those of the order from 1.
+    """One partial fulfilment or return; `number` counts those of the order from 1.
 
-    `version` is that of the order which the handover made: the order is settled when the stock has followed. `at` is
+    `version` is that of the order which the handover made: the order is settled when the stock is updated. `at` is
     naive UTC, `by` the name of the caller, `step_key` the idempotency key of the request with its digest, or "".
     `location` is where the units left or came back. Only a return can have another one than its order.
     """

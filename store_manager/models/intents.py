@@ -1,4 +1,7 @@
-"""The scopes of the intents. `store_manager.services.recovery.intent_kinds` says what each one means to its readers."""
+"""The scopes of the intents. An intent is a write-ahead record: a call writes it before it changes anything.
+
+`store_manager.services.recovery.intent_kinds` says what each scope means to its readers.
+"""
 
 from enum import StrEnum
 
@@ -23,9 +26,9 @@ class Scope(StrEnum):
     ERASING = "erasing"
     """Erase a customer."""
     UNDOING = "undoing"
-    """Book a late cost or undo a delivery in a stock, and let that follow the goods."""
+    """Book a cost adjustment or undo a delivery in a stock, and propagate that to where the goods went."""
     RECOSTING = "recosting"
-    """Correct the value of a stock after a late cost, or that of others after a late cost in this one."""
+    """Correct the value of a stock after a cost adjustment, or that of other stocks after an adjustment in this one."""
     LISTING = "listing"
     """Make a change that has to appear in the list of changes."""
     PRODUCT = "PRODUCT"

@@ -129,7 +129,7 @@ class Invoice(StoreModel):
 
     @property
     def slot(self) -> int:
-        """Its place among the documents of its order, under which it is pinned and marked."""
+        """Its position among the documents of its order, under which it is pinned and marked."""
         return slot_of(self.entry, self.revision)
 
     @property

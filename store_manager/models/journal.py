@@ -40,7 +40,7 @@ class Figure(StrEnum):
     CARDS_SOLD = auto()
     DEPOSITS = auto()
     ROUNDING = auto()
-    # The value of the points that sales have earned, less those that refunds have taken back.
+    # The value of the points that sales have earned, less those that refunds have reversed.
     POINTS_EARNED = auto()
     # Of the drawer of a till.
     FLOAT = auto()

@@ -1,7 +1,7 @@
 """What the goods of an order were worth: the value that left the stock, and each return's share of it.
 
-A return takes its share of the earlier hand-overs, and of the fulfilment only once those do not cover it. So what
-leaves the stock later never changes what a return has brought back.
+A return takes its share of the earlier partial fulfilments, and of the final one only once those do not cover it.
+So what leaves the stock later never changes what a return has brought back.
 """
 
 from __future__ import annotations

@@ -125,17 +125,17 @@ class OrderRow(VersionedModel):
     """For each status, the name of the caller who set it, if that is known."""
     version = hidden(columns.BigInt(static=True))
     change_id = hidden(columns.UUID(static=True))
-    """The write that made this version: after a lost answer, it tells whose write was applied."""
+    """The write that made this version: after a lost response, it tells whose write was applied."""
     edit_id = hidden(columns.UUID(static=True))
     """The `PlannedChange` of the last edit of the note, the pick-up time or the items."""
     settled = hidden(columns.Boolean(static=True))
     request_digest = hidden(columns.Text(static=True))
     short_lines = hidden(columns.Text(static=True))
-    """The lines of a rejected order that were short, as JSON, to answer a repeated call. `[]`: a card was short."""
+    """The lines of a rejected order that were short, as JSON, to respond to a repeated call. `[]`: a card was short."""
     step_keys = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the idempotency key and digest of the request that set it."""
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
-    """The hand-overs in parts and the returns by their numbers, as JSON (`store_manager.models.handovers`)."""
+    """The partial fulfilments and the returns by their numbers, as JSON (`store_manager.models.handovers`)."""
     terms = hidden(columns.Text(static=True))
     """The tax rates and discounts, as JSON (`store_manager.models.order_money.Terms`)."""
     entries = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
@@ -143,7 +143,7 @@ class OrderRow(VersionedModel):
     card_debits = hidden(columns.Map(columns.Text(), columns.UUID(), static=True))
     """The gift card of each debit that was attempted, by operation. Settling undoes those that no entry names."""
     stock_values = hidden(columns.Map(columns.BigInt(), columns.Map(columns.UUID(), columns.Decimal()), static=True))
-    """The value that has left the stock, if it is known: by the version of a hand-over or `FULFILMENT`, and product."""
+    """The value that has left the stock, if known: by the version of a `Handover` or `FULFILMENT`, and by product."""
 
     product_id = shown(columns.UUID(), "The ordered product")
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7")
@@ -282,12 +282,12 @@ class Order:
 
     @cached_property
     def handovers(self) -> tuple[Handover, ...]:
-        """The hand-overs in parts and the returns, in their order."""
+        """The partial fulfilments and the returns, in their order."""
         return tuple(Handover.decode(number, text) for number, text in sorted(self.head.transfers.items()))
 
     @property
     def unsettled_handover(self) -> Handover | None:
-        """The handover that made this version of the order, if the stock may not have followed yet."""
+        """The handover that made this version of the order, if the stock may not be updated yet."""
         last = self.handovers[-1] if self.handovers and not self.head.settled else None
         return last if last and last.version == self.head.version else None
 

@@ -194,7 +194,7 @@ class Product(UniqueModel):
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())
     change_id = hidden(columns.UUID())
-    """The write that made this version: after a lost answer, it tells whose write was applied."""
+    """The write that made this version: after a lost response, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
     details_json = hidden(columns.Text())
     copied_json = hidden(columns.Text())
@@ -283,8 +283,8 @@ class LowStock(StoreModel):
 class CategoryListing(Listing):
     """The products of one category, newest first. Serves: `GET /products?category=`.
 
-    Scope: the identity of the category, and the category as it is written, which is where servers of the previous
-    release look.
+    Scope: the normalized form of the category, and the category as it is written, which is where servers of the
+    previous release look.
 
     Partition size: 1/8 of a day's new products in the category, one row each.
     """

@@ -34,7 +34,7 @@ class LocationSum(StoreModel):
     until = columns.DateTime(primary_key=True)
     """The end of the period. The months of two time zones may differ only in this."""
     tally = columns.Text()
-    """Columns of a table as JSON: keys, numbers of orders, units, amounts, and labels. Or else `LARGE`."""
+    """The totals, as JSON columns of a table: keys, numbers of orders, units, amounts, and labels. Or else `LARGE`."""
     summed_at = columns.DateTime()
     locations = columns.Set(columns.Text)
     """In a quarter-hour of `all`: the locations that have a row, itself included. The others sold nothing."""

@@ -104,8 +104,8 @@ class StockPartition(StoreModel):
 class Stock(StockPartition):
     """The balance of one product at one location. Serves: read and change a stock. Owned by LWT on `version`.
 
-    Partition size: 1 row for the balance, and 1 for each open or recent operation. The movements after `drained` add
-    about 256 rows, or the last minute's if there are more.
+    Partition size: 1 row for the balance, and 1 for each open or recent operation. The movements that are not yet
+    archived (those after `drained`) add about 256 rows, or the last minute's if there are more.
     """
 
     __table_name__ = "stocks"
@@ -224,11 +224,11 @@ class MovementColumns(StoreModel):
     late_costs: columns.List[tuple[int, str, int, Decimal]] = hidden(
         FrozenList(columns.Tuple(columns.BigInt(), columns.Text(), columns.BigInt(), columns.Decimal()))
     )
-    """What it adds to earlier movements, as `services.stock.flows.CostAdjustment`. It also follows `value_delta`."""
+    """What it adds to earlier movements, as `services.stock.flows.CostAdjustment`. Declared after `value_delta`."""
     happened_at = hidden(columns.DateTime())
-    """When an offline sale or a count took place, if that was before `created_at`. It also follows `value_delta`."""
+    """When an offline sale or a count happened, if before `created_at`. Declared after `value_delta`."""
     batch_id = hidden(columns.UUID())
-    """The batch that wrote it: after a lost answer, it tells whose batch was applied."""
+    """The batch that wrote it: after a lost response, it tells whose batch was applied."""
 
     @property
     def dated_at(self) -> datetime:
@@ -244,7 +244,7 @@ class MovementColumns(StoreModel):
 
     @property
     def leaves_known_value(self) -> bool:
-        """Whether the stock had a value afterwards. An undo that takes back the opening value leaves none."""
+        """Whether the stock had a value afterwards. An undo that reverses the opening value leaves none."""
         opening = self.opening_value
         return self.value_delta is not None and bool(opening is None or (self.delta >= 0 and opening >= 0))
 

@@ -73,7 +73,7 @@ class User(UniqueModel):
     state = hidden(columns.Text())
     version = hidden(columns.BigInt())
     change_id = hidden(columns.UUID())
-    """The write that made this version: after a lost answer, it tells whose write was applied."""
+    """The write that made this version: after a lost response, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
 
 

@@ -1,4 +1,4 @@
-"""The present schema: whether all nodes answer and agree on it, and which tables it has.
+"""The present schema: whether all nodes respond and agree on it, and which tables it has.
 
 Each node is asked itself, because the others would only repeat what a frozen node said before. Nothing here changes the
 schema.
@@ -35,18 +35,18 @@ _DROPPED_COLUMNS = "SELECT * FROM system_schema.dropped_columns WHERE keyspace_n
 
 
 def require_nodes(database: Database, without: Collection[str] = ()) -> None:
-    """Return once every node answers, except those `without`; raises NodeAway, which names the others, after a while.
+    """Return once every node responds, except those `without`; raises NodeAway, which names the others, after a while.
 
-    The driver, too, gives up those that are left out and do not answer. Otherwise it would wait for each of them after
+    The driver, too, gives up those that are left out and do not respond. Otherwise it would wait for each of them after
     each statement.
     """
-    _require_answers(database, without)
+    _require_responses(database, without)
     gone = [node.address for node in database.health().nodes if not node.schema_version and node.address in without]
     if gone:
         database.mark_down(gone)
 
 
-def _require_answers(database: Database, without: Collection[str]) -> None:
+def _require_responses(database: Database, without: Collection[str]) -> None:
     end_s = time.monotonic() + SILENCE_S
     while silent := [node.address for node in _ask_nodes(database, without) if not node.schema_version]:
         if time.monotonic() > end_s:
@@ -60,9 +60,9 @@ def _require_answers(database: Database, without: Collection[str]) -> None:
 
 
 def require_agreement(database: Database, without: Collection[str] = ()) -> None:
-    """Return once every node, except those `without`, answers that it has the same schema as the others.
+    """Return once every node, except those `without`, reports that it has the same schema as the others.
 
-    Raises SchemaDisagreement, with the answer of each node, if they don't agree within `SCHEMA_AGREEMENT_S`.
+    Raises SchemaDisagreement, with the response of each node, if they don't agree within `SCHEMA_AGREEMENT_S`.
     """
     end_s = time.monotonic() + database.cluster.max_schema_agreement_wait
     while not _agree(nodes := _ask_nodes(database, without)):
@@ -86,12 +86,12 @@ def refresh_schema(database: Database) -> None:
 
 
 def _disagreement_error(nodes: Collection[NodeHealth]) -> SchemaDisagreement:
-    answers = ", ".join(
+    responses = ", ".join(
         f"{node.address} {f'has {node.schema_version}' if node.schema_version else 'does not respond'}"
         for node in nodes
     )
     return SchemaDisagreement(
-        f"The nodes do not agree on one schema ({answers}), so nothing more was run: wait until they do, or "
+        f"The nodes do not agree on one schema ({responses}), so nothing more was run: wait until they do, or "
         "restart the one that differs, then run the sync again; it continues from there",
     )
 
@@ -137,7 +137,7 @@ class ClusterState:
 def read_cluster_state(database: Database, keyspace: str) -> ClusterState:
     """Return the present state of the cluster and of a keyspace, once all nodes that are up agree on the schema.
 
-    Raises SchemaDisagreement if they don't, DatabaseUnavailable if they don't answer.
+    Raises SchemaDisagreement if they don't, DatabaseUnavailable if they don't respond.
     """
     refresh_schema(database)
     metadata = database.cluster.metadata

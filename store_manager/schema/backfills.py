@@ -1,7 +1,7 @@
 """Back-fills: a migration's function is given every row of a table, and says what to write for it.
 
-The ring is cut into parts. Each finished part leaves a checkpoint, so that an interrupted back-fill continues with the
-next one. A part that was interrupted is read again from its start, because every write may be sent twice.
+The ring is split into parts. Each finished part leaves a checkpoint, so that an interrupted back-fill continues with
+the next one. A part that was interrupted is read again from its start, because every write may be sent twice.
 
 Only here, and in `Migrating.read`, is CQL written for tables that no Model has to declare: with values as `%(name)s`.
 """
@@ -36,11 +36,11 @@ PAGE_ROWS = 500
 MAX_BATCH_ROWS = 60
 
 PARTS = 1024
-"""Into how many equal parts the ring is cut."""
+"""Into how many equal parts the ring is split."""
 
 SMALL_TABLE_PARTS = 16
 SMALL_TABLE_ROWS = 10 * PAGE_ROWS
-"""A table with fewer rows is cut into fewer parts: more checkpoints would take longer than its rows."""
+"""A table with fewer rows is split into fewer parts: more checkpoints would take longer than its rows."""
 
 WRITERS = 4
 REPORT_EVERY_S = 1.0
@@ -125,7 +125,7 @@ def execute(
 
 
 def execute_until_response(database: Database, cql: str, values: Mapping[str, Any], **options: Any) -> Rows:
-    """Send an idempotent statement until it is answered, for half a minute or until the deadline."""
+    """Send an idempotent statement until it gets a response, for half a minute or until the deadline."""
     return conditional.retry_until_response(partial(execute, database, cql, values, **options), TRANSIENT_ERRORS)
 
 
@@ -133,7 +133,7 @@ def execute_until_response(database: Database, cql: str, values: Mapping[str, An
 class Backfill:
     """One back-fill: `columns` are selected in addition to the table's key, `decide` returns what to write for a row.
 
-    `parts` is the number of parts into which the ring is cut; 0: as many as suit the size of the table.
+    `parts` is the number of parts into which the ring is split; 0: as many as suit the size of the table.
     """
 
     runner: StepRunner

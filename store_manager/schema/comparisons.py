@@ -62,7 +62,7 @@ def plan(database: Database, settings: Settings, models: tuple[type[StoreModel],
 
     What the Models add or change comes first, what they no longer declare last. Raises SchemaRefused if the Models
     contradict each other, SchemaDisagreement if the nodes have different schemas, DatabaseUnavailable if they don't
-    answer.
+    respond.
     """
     return compare(settings, declared_tables(models), read_cluster_state(database, settings.cassandra_keyspace))
 

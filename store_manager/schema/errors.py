@@ -4,7 +4,7 @@ StoreError
 ├── SchemaRefused          the Models ask for a change that no statement can make
 ├── ServersMustStop        a new column can damage a node while the store is in use
 ├── SchemaDisagreement     the nodes have different schemas
-├── NodeAway               a node does not answer
+├── NodeAway               a node does not respond
 ├── SchemaStepFailed       a step failed, or its outcome is unknown
 │   └── StepRefused        Cassandra refused the step, so it changed nothing
 ├── LockHeld               another process holds the schema lock
@@ -20,7 +20,7 @@ from __future__ import annotations
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind, StoreError
 
 TRANSIENT_ERRORS = (DatabaseUnavailable, OutcomeUnknown, SchemaBehind)
-"""Errors that may be over at the next attempt: no answer, or a node that does not know a new table yet."""
+"""Errors that may be over at the next attempt: no response, or a node that does not know a new table yet."""
 
 
 class SchemaRefused(StoreError):
@@ -42,7 +42,7 @@ class SchemaDisagreement(StoreError):
 
 
 class NodeAway(StoreError):
-    """A node does not answer and was not left out by `--without`; no further step was run."""
+    """A node does not respond and was not left out by `--without`; no further step was run."""
 
     code = "SCHEMA_NODE_AWAY"
 

@@ -39,7 +39,7 @@ _ONE_CELL = re.compile(
 
 
 def find_position(name: str, shape: Shape) -> int:
-    """Return the place of a column that is not in the key, from 1: by name, with collections last.
+    """Return the position of a column that is not in the key, from 1: by name, with collections last.
 
     Static and regular columns count apart.
     """
@@ -69,25 +69,25 @@ def adds_column(step: Step) -> bool:
 def mark(steps: Iterable[Step], tables: Mapping[str, Any], hosts: Collection[Any]) -> list[Step]:
     """Return the steps, in which those that add a late column say so; `tables` is the driver's metadata, by name.
 
-    A column counts at the place that it has when it is added: among the table's columns and those of earlier steps.
+    A column counts at the position that it has when it is added: among the table's columns and those of earlier steps.
     """
     shapes: dict[str, Shape] = {}
     marked = []
     for step in steps:
         added = _ADDITION.fullmatch(step.cql)
-        place = 0
+        position = 0
         if added and added["table"] in tables:
             shape = shapes.setdefault(added["table"], shape_of_table(tables[added["table"]]))
             name = added["column"] if f'"{added["column"]}"' in step.cql else added["column"].lower()
             if name not in shape:
                 shape[name] = Column(added["type"], "static" if added["static"] else "plain")
-                place = find_position(name, shape)
-        marked.append(_mark_as_late(step, place, hosts) if place > MAX_SAFE_POSITION else step)
+                position = find_position(name, shape)
+        marked.append(_mark_as_late(step, position, hosts) if position > MAX_SAFE_POSITION else step)
     return marked
 
 
-def _mark_as_late(step: Step, place: int, hosts: Collection[Any]) -> Step:
-    why = f"{step.why}; it sorts to place {place}, so a read meanwhile can damage"
+def _mark_as_late(step: Step, position: int, hosts: Collection[Any]) -> Step:
+    why = f"{step.why}; it sorts to place {position}, so a read meanwhile can damage"
     if list_nodes_at_risk(hosts):
         return replace(step, why=f"{why} a node of this cluster (CASSANDRA-21216)", safety=Safety.STOPPED)
     return replace(step, why=f"{why} a cluster of several nodes without the fix of CASSANDRA-21216, but not this one")

@@ -79,7 +79,7 @@ class Lease:
         self._database = database
         self._lock = lock
         self._renewed_at_s = renewed_at_s
-        """When the last renewal was sent, not answered: the lease is over for this process first."""
+        """When the last renewal was sent, not acknowledged: the lease is over for this process first."""
         self._lost: str | None = None
         self._renewing = threading.Lock()
         self._ending = threading.Event()
@@ -107,7 +107,7 @@ class Lease:
             )
 
     def stop(self) -> None:
-        """Stop renewing, and free the lock; if the database does not answer, others wait until the lease is over."""
+        """Stop renewing, and free the lock; if the database does not respond, others wait until the lease is over."""
         self._ending.set()
         self._thread.join()
         if self._lost is None:
@@ -120,7 +120,7 @@ class Lease:
             found = own_tables.find_lock(self._database, serial=True)
             if found is None or found.holder_id != lock.holder_id:
                 return
-            lock = found  # a renewal without an answer has applied
+            lock = found  # a renewal without a response has applied
 
     def _left_s(self) -> float:
         return float(self._renewed_at_s + self._lock.lease_s - _now_s())
@@ -148,7 +148,7 @@ class Lease:
                 return True
             found = own_tables.find_lock(self._database, serial=True)
         if found is not None and found.holder_id == self._lock.holder_id:
-            self._lock = found  # an earlier renewal without an answer has applied
+            self._lock = found  # an earlier renewal without a response has applied
         else:
             self._lost = describe_lock(found) if found else "its row is gone"
         return False
@@ -179,7 +179,7 @@ def _wait(
 ) -> Lease:
     watch = _Watch(uuid4())
     while True:
-        # A node that does not know the lock's table yet, or does not answer, may do so next time.
+        # A node that does not know the lock's table yet, or does not respond, may do so next time.
         failed: Exception | None = None
         try:
             seen = own_tables.find_lock(database)
@@ -233,7 +233,7 @@ class _Watch:
     def may_take(self, seen: SchemaLock | None) -> bool:
         """Note how the lock is now; tell whether no other process can hold it any more."""
         before, self.seen, self.has_new_holder = self.seen, seen, False
-        # It has our id if an earlier attempt to take it applied without an answer.
+        # It has our id if an earlier attempt to take it applied without a response.
         if seen is None or seen.holder_id in {None, self.holder_id}:
             return True
         self.has_new_holder = before is None or before.holder_id != seen.holder_id

@@ -176,7 +176,7 @@ class Migrating:
             self.backfill(f"{table} of {indexed.name}", table=indexed.model.__table_name__, columns=(), write=write)
 
     def record_fact(self, name: str, value: str) -> None:
-        """Record a fact for the servers to read. A migration that is resumed keeps the first value."""
+        """Record a metadata entry for the servers to read. A migration that is resumed keeps the first value."""
         if not self.checkpoints.is_done(step := f"fact {name}"):
             conditional.retry_until_response(partial(metadata.record, name, value), TRANSIENT_ERRORS)
             self.checkpoints.add(step)

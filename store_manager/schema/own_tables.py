@@ -298,7 +298,7 @@ class Checkpoints:
     holder: str = ""
 
     def find_parts(self, step: str, parts: int) -> dict[int, int]:
-        """Return the finished parts of a step, each with its number of rows; none if it was cut into another number.
+        """Return the finished parts of a step, each with its number of rows; none if it was split into another number.
 
         Consistency: the read level. Idempotent. Partition: (migration, checksum).
         """

@@ -154,7 +154,7 @@ def _refuse_data_centre(keyspace: str, settings: Settings, topology: ClusterTopo
 
 
 def refuse_factor(keyspace: str, present: int, settings: Settings, topology: ClusterTopology) -> Step:
-    """Return the step for a number of copies of which the nodes can't answer for a majority."""
+    """Return the step that refuses a replication factor whose quorum the nodes can't reach."""
     wanted, nodes = settings.cassandra_replication_factor, topology.nodes[settings.cassandra_datacenter]
     return Step(
         f"keep {wanted} replicas of keyspace {keyspace} in {settings.cassandra_datacenter}",

@@ -35,7 +35,7 @@ def add_table_id(cql: str, keyspace: str, table: str) -> str:
 
 @dataclass(frozen=True)
 class Column:
-    """A column: its CQL type, and its role, which is its place and order in the key, or `static` or `plain`."""
+    """A column: its CQL type, and its role, which is its position and order in the key, or `static` or `plain`."""
 
     type: str
     role: str
@@ -47,7 +47,7 @@ class Column:
 
     @property
     def place(self) -> str:
-        """Its place in the key without its order, or `no key`."""
+        """Its position in the key without its order, or `no key`."""
         return self.role.partition(",")[0] if self.is_key else "no key"
 
     @property

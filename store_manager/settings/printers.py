@@ -31,10 +31,10 @@ class PrinterAddress(NamedTuple):
 def parse_printers(text: str) -> dict[str, PrinterAddress]:
     """Return each printer by its name. Raises ValueError with a sentence that names the wrong item.
 
-    An address without a name is called after its place in the list, such as `printer-1`.
+    An address without a name is called after its position in the list, such as `printer-1`.
     """
     printers: dict[str, PrinterAddress] = {}
-    for place, item in enumerate(filter(None, (part.strip() for part in text.lower().split(","))), start=1):
+    for position, item in enumerate(filter(None, (part.strip() for part in text.lower().split(","))), start=1):
         found = _ITEM.fullmatch(item)
         if not found or not (found["name"] or re.search("[.:]", item)):  # a single word may be a name alone
             raise ValueError(f"{item!r} must be an address such as 192.168.1.50, or a name, = and an address")
@@ -43,7 +43,7 @@ def parse_printers(text: str) -> dict[str, PrinterAddress]:
             ipaddress.ip_address(address.host)  # the resolver would read 192.168.1 or 192.168.1.050 as another address
         if address.port not in range(1, 65536):
             raise ValueError(f"{item!r} must have a port from 1 to 65535")
-        if (name := found["name"] or f"printer-{place}") in printers:
+        if (name := found["name"] or f"printer-{position}") in printers:
             raise ValueError(f"There are two printers with the name {name}")
         printers[name] = address
     return printers

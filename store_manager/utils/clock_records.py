@@ -1,4 +1,4 @@
-"""What `run` remembers of the machine's clock, and when it doubts that clock (ADR 048). Times count from 1970."""
+"""What `run` remembers of the machine's clock, and when it suspects a clock error (ADR 048). Times count from 1970."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class ClockRecord:
     leaps: list[tuple[float, float, bool]] = field(default_factory=list)
     """For each recent leap: where it ended, its size, and whether the store was off meanwhile."""
     doubted_s: float = 0
-    """How far the clock is ahead of the time that it would show without its doubted leaps."""
+    """How far the clock is ahead of the time that it would show without its suspect leaps."""
     doubt_left_s: float = 0
     wrong_spans: list[tuple[float, float]] = field(default_factory=list)
     """The sales of these times have yet to be flagged."""
@@ -105,7 +105,7 @@ class ClockRecord:
 
 
 def find_suspected_error() -> timedelta:
-    """Return how far the clock may be ahead, or behind if negative. It is zero without a doubt, and outside `run`."""
+    """Return how far the clock may be ahead (negative: behind). Zero if no error is suspected, and outside `run`."""
     path = os.environ.get(VARIABLE)
     if not path or not (record := ClockRecord.read(Path(path))):
         return timedelta(0)

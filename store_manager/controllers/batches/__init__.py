@@ -1,1 +1,1 @@
-"""The endpoints for batches and spreadsheets."""
+"""The endpoints for batches."""

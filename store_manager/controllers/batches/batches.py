@@ -108,7 +108,7 @@ def _describe_problem(problem: Problem) -> dict[str, Any]:
 
 
 class ProblemField(ObjectField):
-    """The problem that the single call would answer."""
+    """The problem that the single call would return."""
 
     to_response: ClassVar[Convert | None] = _describe_problem
 
@@ -434,7 +434,7 @@ def contract_of(name: str, body: Input, needs: str, *refuses: type[StoreError]) 
 def run_batch(
     kind: str, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None, currency: str = ""
 ) -> Response:
-    """Do or preview the lines of a request, and answer with the batch."""
+    """Do or preview the lines of a request, and return the batch."""
     batch = runs.run(
         kind,
         body["lines"],
@@ -444,10 +444,10 @@ def run_batch(
         preview=query["preview"],
         currency=currency,
     )
-    return _answer(batch)
+    return _respond(batch)
 
 
-def _answer(batch: runs.Batch) -> Response:
+def _respond(batch: runs.Batch) -> Response:
     if batch.head.batch_id is None:
         return answer(BATCH, batch)
     return answer(BATCH, batch, status=207, location=f"/batches/{batch.head.batch_id}")
@@ -510,7 +510,7 @@ class PriceBatches(StoreResource):
             raise RequestInvalid("Give either lines, or a category.", [FieldError(name, message) for name in wrong])
         if "lines" in body:
             return run_batch(PRICES, body, query, key)
-        return _answer(runs.reprice(**{"key": key, **query, **body}))
+        return _respond(runs.reprice(**{"key": key, **query, **body}))
 
 
 @ns.route("/adjustments")

@@ -1,1 +1,1 @@
-"""The endpoints by which other systems follow the store."""
+"""The endpoints that tell other systems what has changed: the event feed and webhooks."""

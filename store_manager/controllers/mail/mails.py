@@ -100,11 +100,11 @@ _REFUSALS = (MailNotSetUp, TooManyMails, MailNotFound)
 _requesting = partial(Contract, answers=_ACCEPTED, body_is_optional=True, writes=True, keyed=True)
 
 
-def _answer_accepted(mail: Mail) -> Response:
+def _respond_accepted(mail: Mail) -> Response:
     return answer(MAIL, mail, status=202, location=f"/mails/{mail.mail_id}")
 
 
-def _answer_sending() -> Response:
+def _respond_with_sending_state() -> Response:
     missing = outbox.list_missing_settings(store().settings)
     return answer(SENDING, SimpleNamespace(missing_settings=missing, paused=outbox.is_paused()))
 
@@ -129,7 +129,7 @@ class ReceiptMails(StoreResource):
         An accepted mail is sent at least once, or its `status` becomes FAILED.
         """
         compose = partial(documents.compose_receipt, order_id, **body)
-        return _answer_accepted(outbox.accept(compose, store().settings, key))
+        return _respond_accepted(outbox.accept(compose, store().settings, key))
 
 
 @ns.route("/purchase-orders/<purchase_order_id>/mails")
@@ -150,7 +150,7 @@ class PurchaseOrderMails(StoreResource):
         """
         require_operation(SEES_COST)
         compose = partial(documents.compose_purchase_order, purchase_order_id, **body)
-        return _answer_accepted(outbox.accept(compose, store().settings, key))
+        return _respond_accepted(outbox.accept(compose, store().settings, key))
 
 
 @ns.route("/invoices/<number>/mails")
@@ -162,7 +162,7 @@ class InvoiceMails(StoreResource):
     def post(self, number: str, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Send an invoice or a credit note by e-mail, with its XML attached if it has any."""
         compose = partial(documents.compose_invoice, number, **body)
-        return _answer_accepted(outbox.accept(compose, store().settings, key))
+        return _respond_accepted(outbox.accept(compose, store().settings, key))
 
 
 @ns.route("/orders/quote/mails")
@@ -182,7 +182,7 @@ class QuoteMails(StoreResource):
     def post(self, body: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Send a basket with today's prices by e-mail. This reserves nothing."""
         compose = partial(documents.compose_quote, read_basket(body), body.get("to"), body.get("lang"))
-        return _answer_accepted(outbox.accept(compose, store().settings, key))
+        return _respond_accepted(outbox.accept(compose, store().settings, key))
 
 
 @ns.route("/mails")
@@ -227,7 +227,7 @@ class MailRetry(StoreResource):
     )
     def post(self, mail_id: UUID) -> Response:
         """Send a failed mail again, with the same address and content."""
-        return _answer_accepted(outbox.retry(mail_id, store().settings))
+        return _respond_accepted(outbox.retry(mail_id, store().settings))
 
 
 @ns.route("/mail-sending")
@@ -237,7 +237,7 @@ class MailSending(StoreResource):
     @operation(ns, Contract("get_mail_sending", {200: Answer("The state", SENDING)}, needs=CLERK, reads=READS_OTHER))
     def get(self) -> Response:
         """Read whether mail lacks a setting, or is paused."""
-        return _answer_sending()
+        return _respond_with_sending_state()
 
 
 @ns.route("/mail-sending/resumption")
@@ -252,4 +252,4 @@ class MailResumption(StoreResource):
         """
         locations.require_allowed(ALL)
         outbox.resume()
-        return _answer_sending()
+        return _respond_with_sending_state()

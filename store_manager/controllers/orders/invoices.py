@@ -101,11 +101,11 @@ NUMBER = {
 _reading = partial(Contract, needs=CLERK, refuses=(NotFound,), reads=READS_OTHER)
 
 
-def _answer_issued(invoice: Invoice, is_new: bool) -> Response:  # noqa: FBT001 - as the use cases return them
+def _respond_issued(invoice: Invoice, is_new: bool) -> Response:  # noqa: FBT001 - as the use cases return them
     return answer(INVOICE, invoice, status=201 if is_new else 200, location=f"/invoices/{invoice.number}")
 
 
-def _answer_page(invoice: Invoice, language: str | None, paper: str | None) -> Response:
+def _respond_with_page(invoice: Invoice, language: str | None, paper: str | None) -> Response:
     language = language or invoice.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
     return Response(invoice_documents.render_page(invoice, language, paper), headers=headers, mimetype="text/html")
@@ -144,7 +144,7 @@ class OrderInvoices(StoreResource):
         It books nothing, and never changes. Each sale or refund has only one until that is cancelled, so
         the request is safe to repeat.
         """
-        return _answer_issued(*invoices.issue(order_id, store().timezone, **body))
+        return _respond_issued(*invoices.issue(order_id, store().timezone, **body))
 
 
 @ns.route("/invoices/<number>/cancellation")
@@ -171,7 +171,7 @@ class InvoiceCancellation(StoreResource):
         It moves neither money nor stock, and is safe to repeat. Afterwards, the sale or refund can get a new document.
         The credit notes of an invoice have to be cancelled before it.
         """
-        return _answer_issued(*invoices.cancel(number, store().timezone))
+        return _respond_issued(*invoices.cancel(number, store().timezone))
 
 
 @ns.route("/invoices")
@@ -205,7 +205,7 @@ class PrintedInvoice(StoreResource):
     @operation(ns, _reading("print_invoice", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
     def get(self, number: str, query: dict[str, Any]) -> Response:
         """Show an invoice or a credit note as a page to print."""
-        return _answer_page(invoices.get(number), query["lang"], query["paper"])
+        return _respond_with_page(invoices.get(number), query["lang"], query["paper"])
 
 
 @ns.route("/invoices/<number>.xml")
@@ -243,4 +243,4 @@ class PrintedQuote(StoreResource):
     )
     def post(self, body: dict[str, Any]) -> Response:
         """Show a basket with today's prices as a page to print. This stores and reserves nothing."""
-        return _answer_page(invoices.quote(read_basket(body)), body.get("lang"), body.get("paper"))
+        return _respond_with_page(invoices.quote(read_basket(body)), body.get("lang"), body.get("paper"))

@@ -262,17 +262,17 @@ def _read_promotions(body: dict[str, Any], *, is_offline: bool) -> Asked | None:
 _METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_credit": methods.STORE_CREDIT}
 
 
-def read_tender(given: dict[str, Any], place: str = "", *, is_offline: bool = False) -> Tender:
+def read_tender(given: dict[str, Any], prefix: str = "", *, is_offline: bool = False) -> Tender:
     """Return a payment of a request. Raises `RequestInvalid` if its fields contradict each other."""
     method, sources = given.get("payment_method"), {name: given[name] for name in _METHOD_OF if name in given}
     if not sources and methods.card_method(method) in PERSONAL:
         method = methods.card_method(method)
     elif not sources and not is_offline:
-        require_plain_method(method, f"{place}method", "name the card in `gift_card` or `store_credit`")
+        require_plain_method(method, f"{prefix}method", "name the card in `gift_card` or `store_credit`")
     for name in sources:
         method = methods.card_method(method) or method or _METHOD_OF[name]
         if methods.key(method) != _METHOD_OF[name]:
-            raise field_error(place + name, f"goes only with the method {_METHOD_OF[name]}")
+            raise field_error(prefix + name, f"goes only with the method {_METHOD_OF[name]}")
     return Tender(
         method,
         given.get("payment_reference"),

@@ -1,7 +1,7 @@
-"""`/cluster`: the nodes, their token ranges and their state; and which nodes answered for one product.
+"""`/cluster`: the nodes, their token ranges and their state; and which nodes responded for one product.
 
-The page `/ring` (`store_manager.controllers.ring.ring_page`) draws these answers. The state of the nodes comes from
-`store_manager.services.ring.node_status`, the answers for a product from `store_manager.services.ring.traces`.
+The page `/ring` (`store_manager.controllers.ring.ring_page`) draws these responses. The state of the nodes comes from
+`store_manager.services.ring.node_status`, the responses for a product from `store_manager.services.ring.traces`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """`/ring`: the page that shows people their data on the ring, in French or English.
 
-The browser draws it from the answers of the API.
+The browser draws it from the responses of the API.
 """
 
 from __future__ import annotations

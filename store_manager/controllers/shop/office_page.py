@@ -1,4 +1,4 @@
-"""`/office`: the back office, in French or English. The browser makes it of the answers of the API."""
+"""`/office`: the back office, in French or English. The browser builds it from the API's responses."""
 
 from __future__ import annotations
 

@@ -158,7 +158,7 @@ LOW_STOCK_QUERY = page_query(
 
 @contextmanager
 def _product_of_the_path() -> Iterator[None]:
-    """Answer 404 instead of 422: here the path names the product."""
+    """Respond with 404 instead of 422: here the path names the product."""
     try:
         yield
     except ReferenceInvalid as error:
@@ -182,7 +182,7 @@ def _reading(query: dict[str, Any]) -> Iterator[dict[str, Any]]:
         COST_IS_SHOWN.reset(token)
 
 
-def _answer_count(stock: Stock, is_first: bool) -> Response:  # noqa: FBT001 - as `stocks.count` returns it
+def _respond_to_count(stock: Stock, is_first: bool) -> Response:  # noqa: FBT001 - as `stocks.count` returns it
     if is_first:
         return answer(STOCK, stock, status=201, location=balances.path_of(stock.place))
     return answer(STOCK, stock)
@@ -218,7 +218,7 @@ class Stocks(StoreResource):
         The same as `PUT /stocks/{product_id}`, with the product in the body.
         """
         location = locations.resolve_allowed(query["location"])
-        return _answer_count(*balances.count(body["product_id"], body["on_hand"], version, key, location))
+        return _respond_to_count(*balances.count(body["product_id"], body["on_hand"], version, key, location))
 
     @operation(
         ns,
@@ -281,7 +281,7 @@ class OneStock(StoreResource):
         """
         location = locations.resolve_allowed(query["location"])
         with _product_of_the_path():
-            return _answer_count(*balances.count(product_id, body["on_hand"], version, None, location))
+            return _respond_to_count(*balances.count(product_id, body["on_hand"], version, None, location))
 
 
 @ns.route("/<product_id>/locations")

@@ -82,7 +82,7 @@ class Condition:
 
     @property
     def schema_agreed(self) -> bool | None:
-        """Whether all nodes that answered have the same schema; None without a connection."""
+        """Whether all nodes that responded have the same schema; None without a connection."""
         return None if self.health is None else self.health.schema_agreed
 
     @property
@@ -234,18 +234,18 @@ def _examine() -> Condition:
     return Condition(DEGRADED if reasons else READY, reasons, health, availability)
 
 
-def _examine_with_upkeep() -> Condition:
+def _examine_with_maintenance() -> Condition:
     """Return the condition with the nodes' settings, the repairs and the backup. Probes come too often for these."""
     condition, context = _examine(), store()
     room = disks.measure(context.settings.disk_alarm_path, context.settings.disk_alarm_mb)
     own, machines = alarms.list_open(context.settings), machine_states.find(context.settings)
     told = {code: alarms.Alarm(code, detail) for code, detail in (machines.alarms if machines else {}).items()}
     told |= {alarm.code: alarm for alarm in own}
-    answering = sum(node.clock_skew_s is not None for node in condition.nodes)
+    responding = sum(node.clock_skew_s is not None for node in condition.nodes)
     condition = replace(
         condition,
         alarms=tuple(told[code] for code in alarms.list_codes() if code in told),
-        machines=machines and replace(machines, answering_nodes=answering),
+        machines=machines and replace(machines, answering_nodes=responding),
     )
     reasons = [f"{alarm.message} {alarm.detail}".strip() for alarm in condition.alarms]
     reasons += [*condition.reasons, *filter(None, [room.warning])]
@@ -298,7 +298,7 @@ def _replica_work() -> Mapping[tuple[str, Kind], int]:
         return {}
 
 
-def _answer_condition(representation: Representation, condition: Condition) -> Response:
+def _respond_with_condition(representation: Representation, condition: Condition) -> Response:
     return answer(representation, condition, status=503 if condition.status == UNAVAILABLE else 200)
 
 
@@ -334,30 +334,32 @@ class Ready(StoreResource):
         On a store with access keys, only `/health` tells the reasons: they name the nodes.
         """
         condition = _examine()
-        return _answer_condition(READINESS, replace(condition, reasons=[]) if store().keys.are_needed else condition)
+        return _respond_with_condition(
+            READINESS, replace(condition, reasons=[]) if store().keys.are_needed else condition
+        )
 
 
-_SUMMARY_ANSWERS = {200: Answer("The state", SUMMARY), 503: Answer("No request can be served", SUMMARY)}
+_SUMMARY_RESPONSES = {200: Answer("The state", SUMMARY), 503: Answer("No request can be served", SUMMARY)}
 
 
 @ns.route("/health")
 class Summary(StoreResource):
     """The state of the service, for people."""
 
-    @operation(ns, Contract("get_health", _SUMMARY_ANSWERS, needs=MONITOR, asks_database=False))
+    @operation(ns, Contract("get_health", _SUMMARY_RESPONSES, needs=MONITOR, asks_database=False))
     def get(self) -> Response:
         """Show the state of the service and of each node, with its clock and schema."""
-        return _answer_condition(SUMMARY, _examine_with_upkeep())
+        return _respond_with_condition(SUMMARY, _examine_with_maintenance())
 
 
 @ns.route("/health-check")
 class OldSummary(StoreResource):
     """The same under the old name."""
 
-    @operation(ns, Contract("get_health_check", _SUMMARY_ANSWERS, needs=MONITOR, asks_database=False))
+    @operation(ns, Contract("get_health_check", _SUMMARY_RESPONSES, needs=MONITOR, asks_database=False))
     def get(self) -> Response:
         """Show the same as `/health`; kept for existing callers."""
-        return _answer_condition(SUMMARY, _examine_with_upkeep())
+        return _respond_with_condition(SUMMARY, _examine_with_maintenance())
 
 
 @ns.route("/metrics")
@@ -376,5 +378,5 @@ class Metrics(StoreResource):
     )
     def get(self) -> Response:
         """Show the number and duration of requests and statements, and the work of each node."""
-        text, media_type = metrics.render(_replica_work(), _gauges_of(_examine_with_upkeep()))
+        text, media_type = metrics.render(_replica_work(), _gauges_of(_examine_with_maintenance()))
         return Response(text, content_type=media_type)

@@ -34,7 +34,7 @@ RETRY_S = 5
 
 
 def set_up(settings: Settings, superuser_password: str, on_wait: Callable[[str], None]) -> None:
-    """Return when the nodes are set up; `on_wait` gets the reason of each delay. Raises UpkeepFailed after an hour."""
+    """Wait until the nodes are set up; `on_wait` gets each delay's reason. Raises MaintenanceFailed after an hour."""
     superuser = replace(settings, cassandra_username=SUPERUSER, cassandra_password=superuser_password)
     deadline_s = time.monotonic() + MAX_WAIT_S
     while time.monotonic() < deadline_s:
@@ -53,8 +53,8 @@ def set_up(settings: Settings, superuser_password: str, on_wait: Callable[[str],
 
 
 def _create_all(database: Database, settings: Settings, superuser_password: str) -> None:
-    answering = {node.address for node in database.health().nodes if node.schema_version}
-    if missing := sorted(set(settings.cassandra_hosts) - answering):
+    responding = {node.address for node in database.health().nodes if node.schema_version}
+    if missing := sorted(set(settings.cassandra_hosts) - responding):
         raise MaintenanceFailed(
             f"The first start needs every machine, and there is no response from {', '.join(missing)}"
         )

@@ -1,4 +1,4 @@
-"""The experiments on a local cluster: nodes fail, join and are replaced, and the network is cut."""
+"""The experiments on a local cluster: nodes fail, join and are replaced, and the network is partitioned."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Cluster(LocalCluster):
 
     @property
     def cut_sides(self) -> str | None:
-        """How the network is cut (`1,2/3`); None if it is not, or if this process is not root and can't tell."""
+        """The sides of the network partition (`1,2/3`); None without one, or if this process is not root."""
         return network_partitions.find(self.network)
 
     def status(self) -> list[NodeStatus]:
@@ -131,7 +131,7 @@ class Cluster(LocalCluster):
         lifecycle.kill(node, process)
 
     def freeze(self, number: int) -> None:
-        """Suspend a node (SIGSTOP): its connections stay open, and it does not answer."""
+        """Suspend a node (SIGSTOP): its connections stay open, and it does not respond."""
         self._require_process(self.node(number)).suspend()
 
     def thaw(self, number: int) -> None:
@@ -139,7 +139,7 @@ class Cluster(LocalCluster):
         self._require_process(self.node(number)).resume()
 
     def cut(self, sides: str) -> None:
-        """Cut the network between two sides, such as `3` (from all others) or `1,2/3`; an earlier cut ends.
+        """Partition the network into two sides, such as `3` (and all others) or `1,2/3`; an earlier partition ends.
 
         Clients still reach every node. Raises NodeError if this process may not, or if the nodes were not started by
         root.
@@ -160,7 +160,7 @@ class Cluster(LocalCluster):
             )
 
     def heal(self, on_progress: Callable[[str], None] = ignore_progress) -> bool:
-        """End a cut, and return when all running nodes see each other again; return False if there was no cut."""
+        """End a network partition, and wait until all running nodes see each other; return False if there was none."""
         with self._exclusive():
             if not network_partitions.remove(self.network):
                 return False
@@ -183,11 +183,11 @@ class Cluster(LocalCluster):
         network_partitions.remove(self.network)
 
     def _require_startable(self, node: Node) -> None:
-        self._require_no_cut()
+        self._require_no_partition()
         if node.stream_from:
             self._require_others_running("be replaced", node)
 
-    def _require_no_cut(self) -> None:
+    def _require_no_partition(self) -> None:
         if sides := self.cut_sides:
             raise NodeError(f"The cluster is cut in two ({sides}), so the nodes can't see each other: heal it first.")
 
@@ -204,7 +204,7 @@ class Cluster(LocalCluster):
 
     def _require_others_running(self, operation: str, node: Node | None = None) -> None:
         """Raise NodeError unless all nodes but this one are running and see each other: it streams from them."""
-        self._require_no_cut()
+        self._require_no_partition()
         responsive = lifecycle.responsive_addresses(self.nodes)
         missing = {*self.addresses}.difference(responsive, [node.address] if node else [])
         if missing:

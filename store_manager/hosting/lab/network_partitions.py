@@ -1,8 +1,8 @@
-"""Network partitions: cuts a cluster of this machine in two by rules of the packet filter (iptables). Needs root.
+"""Network partitions: splits a cluster of this machine in two by rules of the packet filter (iptables). Needs root.
 
 All nodes of a machine connect to each other from 127.0.0.1, so a rule tells the sending node by the group id of its
 process, and drops what it sends to the Cassandra ports of a node on the other side. Clients keep their connections,
-because answers to them go to other ports. Every rule has a comment with the cluster's network, by which any later
+because responses to them go to other ports. Every rule has a comment with the cluster's network, by which any later
 command finds and removes it.
 """
 
@@ -40,7 +40,7 @@ def missing_requirement() -> str | None:
 
 
 def parse_sides(text: str, numbers: Iterable[int]) -> tuple[tuple[int, ...], tuple[int, ...]]:
-    """Return the two sides of a cut, as node numbers: `1,2/3` names both, `3` cuts node 3 off from all others.
+    """Return the two sides of a network partition, as node numbers: `1,2/3` names both, `3` isolates node 3.
 
     Raises NodeError unless each node is on one side, and no side is empty.
     """
@@ -56,13 +56,13 @@ def parse_sides(text: str, numbers: Iterable[int]) -> tuple[tuple[int, ...], tup
 
 
 def find(network: str) -> str | None:
-    """Return how the cluster of this network is cut (`1,2/3`); None if it is not, or if this process can't tell."""
+    """Return the sides of this network's partition (`1,2/3`); None without one, or if this process can't tell."""
     rules = _list_rules(network)
     return _comment_of(rules[0]).rpartition(" ")[2] if rules else None
 
 
 def create(network: str, side: list[Node], other_side: list[Node]) -> None:
-    """Drop everything that the two sides send to each other; in the same step, end an earlier cut.
+    """Drop everything that the two sides send to each other; in the same step, end an earlier partition.
 
     Raises NodeError if this process can't change the packet filter.
     """

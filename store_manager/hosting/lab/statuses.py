@@ -29,8 +29,8 @@ class NodeStatus:
     """The status of one node.
 
     `process` is running, frozen or stopped. `gossip` is its state for the other nodes, in nodetool's letters (UN, DN,
-    UJ ...): several if they disagree, `?` if none answers. `owns` is its part of the ring, between 0 and 1. `reads` and
-    `writes` count what it has done as a replica since it started.
+    UJ ...): several if they disagree, `?` if none responds. `owns` is its part of the ring, between 0 and 1. `reads`
+    and `writes` count what it has done as a replica since it started.
     """
 
     number: int

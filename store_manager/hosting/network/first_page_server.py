@@ -90,7 +90,7 @@ class BoundedServer(ThreadingMixIn, WSGIServer):
         return self._free.acquire(blocking=False)
 
     def finish_request(self, request: Any, client_address: Any) -> None:
-        """Answer, and free the room."""
+        """Handle the request, then make room for another connection."""
         try:
             super().finish_request(request, client_address)
         except OSError:  # the client was silent, or has left

@@ -107,8 +107,8 @@ class Responders(ABC):
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Follow the machine's networks in the background."""
-        thread = threading.Thread(target=self._follow, name="multicast-dns", daemon=True)
+        """Watch the machine's networks in the background."""
+        thread = threading.Thread(target=self._watch, name="multicast-dns", daemon=True)
         thread.start()
         try:
             yield
@@ -116,7 +116,7 @@ class Responders(ABC):
             self.stopping.set()
             thread.join(CHECK_EVERY_S)
 
-    def _follow(self) -> None:
+    def _watch(self) -> None:
         while not self.stopping.is_set():
             try:
                 self._update(list_networks(self.settings) if self.is_wanted() else [])

@@ -1,4 +1,4 @@
-"""What `run` does for a shop that `setup` has prepared: it renews the certificate, and lets devices find the store."""
+"""What `run` does for a managed installation: it renews the certificate, and lets devices find the store."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def _renewing(settings: Settings) -> Iterator[None]:
     """Renew the certificate's file when it is due. The server notices that, and replaces its workers."""
     stopping = threading.Event()
 
-    def follow() -> None:
+    def renew_when_due() -> None:
         reason = None
         while not stopping.wait(CHECK_EVERY_S):
             try:
@@ -86,7 +86,7 @@ def _renewing(settings: Settings) -> Iterator[None]:
                     click.echo(f"Warning: the certificate can't be renewed. {error.message}", err=True)
                 reason = error.message
 
-    threading.Thread(target=follow, name="certificate", daemon=True).start()
+    threading.Thread(target=renew_when_due, name="certificate", daemon=True).start()
     try:
         yield
     finally:
@@ -110,14 +110,14 @@ def find_host(settings: Settings) -> str:
 
 
 def find_writes(settings: Settings) -> str | None:
-    """Return which part of the rows this machine's server can write, or None if it does not answer."""
+    """Return which part of the rows this machine's server can write, or None if it does not respond."""
     with suppress(ValueError, TypeError):
         return str(json.loads(_get(settings, "/readyz")[1]).get("writes"))
     return None
 
 
 def responds(settings: Settings, path: str) -> bool:
-    """Tell whether this machine's server answers a GET with success."""
+    """Tell whether this machine's server responds to a GET with success."""
     return _get(settings, path)[0] == http.client.OK
 
 

@@ -108,13 +108,13 @@ def is_clock_behind(root: Identity) -> bool:
 def renew(settings: Settings) -> bool:
     """Write a new certificate for the server unless the present one is good; return whether it did.
 
-    A clock that is surely wrong, as after a boot without a battery, costs no certificate. While the clock is doubtful,
-    the certificate also fits the time before its leap, which devices may still have. Raises DeploymentInvalid.
+    A clock that is surely wrong, as after a boot without a battery, renews nothing. During a suspected clock error,
+    the certificate also fits the time before the leap, which devices may still have. Raises DeploymentInvalid.
     """
     root = read_root(settings)
     present = _read_certificate(server_file_of(settings), root)
-    now, doubt = clocks.system_time(), clock_records.find_suspected_error()
-    first, last = sorted((now - doubt, now if abs(doubt) <= MAX_CLOCK_ERROR else now - doubt))
+    now, clock_error = clocks.system_time(), clock_records.find_suspected_error()
+    first, last = sorted((now - clock_error, now if abs(clock_error) <= MAX_CLOCK_ERROR else now - clock_error))
     if present and (
         is_clock_behind(root)
         or present.not_valid_before_utc <= first <= last < present.not_valid_after_utc - RENEWAL_MARGIN

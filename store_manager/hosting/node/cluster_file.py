@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class ClusterRecord:
-    """The recorded facts about a cluster.
+    """The metadata of a cluster.
 
     `nodes` counts those that it was created with, `joined` holds the tokens of those that joined later, and `replacing`
     the number of the node that is being replaced, if any. The nodes end with the process `owner_pid`, if there is one.

@@ -27,7 +27,7 @@ JOIN_TIMEOUT_S = 600.0
 KILL_TIMEOUT_S = 10.0
 POLL_S = 0.2
 POLL_UNDER_LOAD_S = 0.5
-"""How often nodes are polled that may be answering requests meanwhile."""
+"""How often nodes are polled that may be serving requests meanwhile."""
 
 
 def find_process(node: Node) -> psutil.Process | None:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 RESPONSE_TIMEOUT_S = 2.0
 PROTOCOL_VERSION = 5
 
-Answer = TypeVar("Answer")
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -72,14 +72,14 @@ class NodeClient:
         self._session: Session | None = None
 
     def read_view(self) -> ClusterView | None:
-        """Return how the node sees its cluster now, None if it does not answer."""
+        """Return how the node sees its cluster now, None if it does not respond."""
         return self._ask(self._read_view)
 
     def count_operations(self) -> OperationCounts | None:
-        """Return the node's counts, None if it does not answer; it computes them over all tables, so ask rarely."""
+        """Return the node's counts, None if it does not respond; it computes them over all tables, so ask rarely."""
         return self._ask(lambda session: OperationCounts(self._sum(session, "read"), self._sum(session, "write")))
 
-    def _ask(self, question: Callable[[Session], Answer]) -> Answer | None:
+    def _ask(self, question: Callable[[Session], T]) -> T | None:
         try:
             return question(self._session or self._connect())
         except (NoHostAvailable, OperationTimedOut, ConnectionException, DriverException, ErrorMessage, OSError):
@@ -154,12 +154,12 @@ class ClusterMonitor:
                     self._alive.add(seen)
 
     def count_operations(self) -> dict[str, OperationCounts | None]:
-        """Ask every node that answered the last poll for its counts."""
+        """Ask every node that responded to the last poll for its counts."""
         return {client.address: client.count_operations() for client in self._clients if self.views.get(client.address)}
 
     @property
     def responsive(self) -> set[str]:
-        """The addresses that answered the last poll."""
+        """The addresses that responded to the last poll."""
         return {address for address, view in self.views.items() if view}
 
     @property
@@ -168,7 +168,7 @@ class ClusterMonitor:
         return max((view.tokens for view in self.views.values() if view), key=len, default={})
 
     def state(self, observer: str, address: str) -> str | None:
-        """Return how `observer` sees a node, in nodetool's letters (UN, DN, UJ ...); None if it did not answer."""
+        """Return how `observer` sees a node, in nodetool's letters (UN, DN, UJ ...); None if it did not respond."""
         view = self.views.get(observer)
         if view is None:
             return None

@@ -58,7 +58,7 @@ class NodeConfig:
 
 @dataclass(frozen=True)
 class MemberNode(Node):
-    """A node at its place."""
+    """A node on the shop's network, as its `NodeConfig` describes it."""
 
     config: NodeConfig = field(kw_only=True)
 
@@ -127,7 +127,7 @@ class MemberNode(Node):
 
 @dataclass
 class MemberCluster(LocalCluster):
-    """The folder of a shop of one node, whose node has this place."""
+    """The folder of a shop of one node, whose node has this configuration."""
 
     config: NodeConfig = field(kw_only=True)
 
@@ -138,7 +138,7 @@ class MemberCluster(LocalCluster):
 
     @property
     def member_node(self) -> MemberNode:
-        """The node at its place. A seed does not stream, so a new node is none."""
+        """The node with its configuration. A seed does not stream data, so a new node is not among its own seeds."""
         config = self.config
         seeds = config.others if config.is_new else (f"{config.address}:{config.port}", *config.others)
         changed = {"seeds": seeds, "initial_token": config.token, "joining": config.is_new, "config": config}
@@ -171,7 +171,7 @@ class MemberClient(NodeClient):
             self.close()
 
     def read_ring(self, keyspace: str) -> Ring | None:
-        """Return the ring, or None if the node does not answer, or lacks the keyspace."""
+        """Return the ring, or None if the node does not respond, or lacks the keyspace."""
 
         def read(session: Session) -> Ring | None:
             query = "SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = %s"

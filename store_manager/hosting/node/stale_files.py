@@ -4,7 +4,7 @@ After a compaction, Cassandra 4.1 commits a transaction log, then deletes the fi
 the log last. Killed in between, it finds old files that no longer match the log, assumes that somebody restored them
 from a backup, and refuses to start ("Unexpected files detected for sstable").
 
-The log has absolute paths. In a folder that was moved or copied, Cassandra would clean up the former place instead.
+The log has absolute paths. In a folder that was moved or copied, Cassandra would clean up the former location instead.
 """
 
 from __future__ import annotations

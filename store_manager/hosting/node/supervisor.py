@@ -58,7 +58,7 @@ class Supervisor:
         self._stopping.set()
         while self._thread.is_alive():
             if (node := self._starting) and (process := self._cluster.process(node)):
-                processes.kill(process)  # a start holds the cluster's lock until the node answers or ends
+                processes.kill(process)  # a start holds the cluster's lock until the node responds or ends
             self._thread.join(0.1)
         if self._failure:
             raise self._failure

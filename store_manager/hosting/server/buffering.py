@@ -4,7 +4,7 @@ granian gives a request to a thread as soon as its headers have arrived, and has
 are as many threads as connections, of which only `HTTP_THREADS` work at the same time: those that wait for a body are
 not among them. A client that begins a request and then sends nothing for a while is cut off.
 
-When more is asked than can be done, a part is refused at once, so that the rest is answered as fast as ever.
+When more is asked than can be done, a part is refused at once, so that the rest is served as fast as ever.
 Requests that finish an order go first: its units are held, and its customer is waiting at the till.
 """
 
@@ -51,14 +51,14 @@ LATE_S = 0.002
 
 
 class Turns:
-    """Lets `count` requests be answered at once, and fewer in an overload. Others wait in a queue that stays short.
+    """Lets `count` requests be served at once, and fewer in an overload. Others wait in a queue that stays short.
 
-    As many more may wait as are answered, for `BURST_S` at most: so a burst passes, and so does a moment in which the
+    As many more may wait as are served, for `BURST_S` at most: so a burst passes, and so does a moment in which the
     database is slow. But when no turn has been free for that long, or a request was refused just now, more is asked
-    than can be done, and a queue only makes every answer late. Then an eighth as many may wait, which is enough to keep
-    every turn in use, and for `OVERLOAD_WAIT_S` only.
+    than can be done, and a queue only makes every response late. Then an eighth as many may wait, which is enough to
+    keep every turn in use, and for `OVERLOAD_WAIT_S` only.
 
-    If the threads of this process are short of processor time then, fewer are answered at once: they get as much done,
+    If the threads of this process are short of processor time then, fewer are served at once: they get as much done,
     and each of them is quick. Where they only wait for the database, there are as many as ever.
 
     Urgent requests have a queue of their own, for `count` of them. It gets every turn before the other queue does.
@@ -66,7 +66,7 @@ class Turns:
 
     def __init__(self, count: int) -> None:
         self._count = self._fewer = count
-        """How many are answered at once, and how many in an overload."""
+        """How many are served at once, and how many in an overload."""
         self._busy = 0
         self._full_s = 0.0
         """When the last free turn was taken."""
@@ -137,7 +137,7 @@ class Turns:
         return self._fewer if self._is_overloaded(now_s) else self._count
 
     def _adapt(self, late_s: float) -> None:
-        """Let fewer or more be answered in an overload, by how late a thread goes on after it was given a turn."""
+        """Let fewer or more be served in an overload, by how late a thread goes on after it was given a turn."""
         change = -1 if late_s > LATE_S else 1
         self._fewer = min(max(self._fewer + change, MIN_TURNS), self._count)
 
@@ -155,8 +155,8 @@ class _RefusedBody:
 def _read_chunked(environ: dict[str, Any], limit: int, *, is_file: bool) -> io.BytesIO | _RefusedBody:
     """Read a body without a length, up to one byte past its limit: that byte makes the application refuse it.
 
-    granian reports a normal end of the body also when the connection has ended. A cut JSON object is invalid by itself,
-    but a cut file or an empty body may look complete.
+    granian reports a normal end of the body also when the connection has ended. A truncated JSON object is invalid by
+    itself, but a truncated file or an empty body may look complete.
     """
     body = environ["wsgi.input"].read(limit + 1)
     if is_file or not body.strip():
@@ -177,12 +177,12 @@ def take_turns(
 ) -> App:
     """Return a WSGI application that reads each body first, then calls `app`, at most `turns` times at once.
 
-    When more is asked, `refuse` answers. Probes have turns of their own. `max_file_bytes` returns the limit of a
+    When more is asked, `refuse` responds. Probes have turns of their own. `max_file_bytes` returns the limit of a
     request that takes a file, else 0.
     """
     requests, probes = Turns(turns), Turns(PROBE_TURNS)
 
-    def answer(environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
+    def respond(environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         is_chunked = "HTTP_TRANSFER_ENCODING" in environ
         length = int(environ.get("CONTENT_LENGTH") or 0)
         file_limit = max_file_bytes(environ) if is_chunked or length > max_body_bytes else 0
@@ -195,7 +195,7 @@ def take_turns(
         queue = probes if path in PROBES else requests
         if not queue.take(is_urgent=bool(FINISHES_ORDER.fullmatch(f"{environ.get('REQUEST_METHOD')} {path}"))):
             return refuse(environ, start_response)  # type: ignore[no-any-return]
-        sockets.answering[threading.get_ident()] = environ.get("REMOTE_ADDR", ""), time.monotonic()
+        sockets.in_progress[threading.get_ident()] = environ.get("REMOTE_ADDR", ""), time.monotonic()
         try:
             body = app(environ, start_response)
             if isinstance(body, list) or IS_STREAMED in environ:
@@ -203,7 +203,7 @@ def take_turns(
             with closing(body):
                 return list(body)  # granian sends a list in one piece, which costs less than an iterator
         finally:
-            del sockets.answering[threading.get_ident()]
+            del sockets.in_progress[threading.get_ident()]
             queue.give_back()
 
-    return answer
+    return respond

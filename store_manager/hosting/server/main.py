@@ -1,4 +1,4 @@
-"""Serves the application over HTTP(S) with granian: a main process receives signals, and workers answer requests.
+"""Serves the application over HTTP(S) with granian: a main process receives signals, and workers handle requests.
 
 Each worker is a spawned process with a database connection of its own. It is not forked, because threads and
 connections do not survive a fork. The main process does not import the application, which it never runs.
@@ -69,7 +69,7 @@ def serve(settings: Settings, *, has_database: bool = True, has_jobs: bool = Tru
     Raises AddressError, SchemaBehind if the settings demand a complete schema, and SettingError for an invalid
     certificate, for another currency than that of the prices, and if other machines reach the service but there is no
     access key. If this process is killed, its workers end, too. SIGHUP has no effect if it was ignored before.
-    Without `has_database`, it serves the pages, and never connects. Without `has_jobs`, it only answers requests.
+    Without `has_database`, it serves the pages, and never connects. Without `has_jobs`, it only handles requests.
     """
     if settings.store_address and not settings.http_tls_cert:
         raise SettingError("A shop with STORE_ADDRESS starts with `store-manager run`", setting="STORE_ADDRESS")

@@ -31,8 +31,8 @@ _SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT = 44, 52, 152, 156
 _LISTEN = "0A"
 """The state of a listening socket in `/proc/net/tcp`."""
 
-answering: dict[int, tuple[str, float]] = {}
-"""By thread: the address of the client whose complete request it is answering, and since when."""
+in_progress: dict[int, tuple[str, float]] = {}
+"""By thread: the address of the client whose complete request it is handling, and since when."""
 
 
 def cut_off_silent_clients(port: int, timeout_s: float) -> None:
@@ -50,7 +50,7 @@ def _watch(port: int, timeout_s: float) -> None:
     waiting: set[str] = set()
     while True:
         time.sleep(CHECK_S)
-        slow = {client for client, since_s in answering.copy().values() if time.monotonic() - since_s > timeout_s / 2}
+        slow = {client for client, since_s in in_progress.copy().values() if time.monotonic() - since_s > timeout_s / 2}
         spared, waiting = waiting | slow, slow  # a response that is just ready may not be sent yet
         for number in _list_sockets():
             with suppress(OSError):  # closed meanwhile, or no connection
@@ -64,12 +64,12 @@ def cut_off_if_silent(number: int, port: int, timeout_s: float, spared: Containe
             return
         info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256)
         sent_ms, received_ms, received, sent = (
-            struct.unpack_from("I", info, place)[0]
-            for place in (_SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT)
+            struct.unpack_from("I", info, offset)[0]
+            for offset in (_SENT_MS, _RECEIVED_MS, _SEGMENTS_RECEIVED, _SEGMENTS_SENT)
         )
         is_in_request = received and (not sent or received_ms < sent_ms)
         if is_in_request and received_ms > timeout_s * 1000:
-            # The thread that waits for the body reads its end, and can still answer.
+            # The thread that waits for the body reads its end, and can still respond.
             connection.shutdown(socket.SHUT_RD)
 
 

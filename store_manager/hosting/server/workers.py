@@ -53,7 +53,7 @@ class _Wakeup:
 def heed_only_first_signal() -> None:
     """Let only the first signal reach the handler that granian installs in a worker, after the application is loaded.
 
-    That handler writes into a queue of one place, which is read once. When the queue is full, it freezes the worker.
+    That handler writes into a queue of size one, which is read once. When the queue is full, it freezes the worker.
     """
     install: Callable[..., None] = _signals.set_main_signals
     first = threading.Lock()
@@ -86,7 +86,7 @@ class PersistentServer(MPServer):
     def watch_certificate(self, path: Path) -> None:
         """Replace the workers whenever this file changes: a worker reads its certificate only when it starts."""
 
-        def follow(served: bytes) -> None:
+        def watch(served: bytes) -> None:
             while not self.interrupt_signal:
                 time.sleep(CERTIFICATE_CHECK_S)
                 with suppress(OSError):
@@ -94,7 +94,7 @@ class PersistentServer(MPServer):
                         served = present
                         self.signal_handler_reload()  # type: ignore[no-untyped-call]
 
-        threading.Thread(target=follow, args=(path.read_bytes(),), name="certificate-file", daemon=True).start()
+        threading.Thread(target=watch, args=(path.read_bytes(),), name="certificate-file", daemon=True).start()
 
     def _reload(self, spawn_target: Any, target_loader: Any) -> None:
         """Replace one worker after the other. granian would not wait until the new one listens."""

@@ -1,4 +1,4 @@
-"""Follows the machine's clock while `run` lasts, keeps its record on the disk, and tells the owner of a doubt."""
+"""Watches the machine's clock while `run` lasts, keeps its record on disk, and reports a suspected clock error."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class Watch:
             record.observe(*read_clocks(), was_off=True)
         self._judge()
         stopping = threading.Event()
-        thread = threading.Thread(target=self._follow, args=(stopping,), name="clock", daemon=True)
+        thread = threading.Thread(target=self._watch, args=(stopping,), name="clock", daemon=True)
         thread.start()
         os.environ[clock_records.VARIABLE] = str(self._path)
         try:
@@ -90,7 +90,7 @@ class Watch:
             self.peak_s = max(self.peak_s, self.record.seen_s)
             return self.record.written_s - self.record.seen_s
 
-    def _follow(self, stopping: threading.Event) -> None:
+    def _watch(self, stopping: threading.Event) -> None:
         saved_s = self.record.seen_s
         while not stopping.wait(POLL_S):
             if self.measure_lag_s() > HARMLESS_S and self.is_armed:

@@ -171,7 +171,7 @@ def _checksum_of(text: str) -> str:
 
 
 def _has_ended(key: AccessKey) -> bool:
-    """Tell whether a key has ended. A doubtful clock ends no key of a program, which can't sign in again."""
+    """Tell whether a key has ended. A suspected clock error ends no program's key: it can't sign in again."""
     now = clocks.now()
     return key.ends_at <= now and (key.kind != KEY or key.ends_at <= now - clock_records.find_lead())
 
@@ -223,7 +223,7 @@ class AccessKeys:
             self._read()
 
     def read_if_possible(self) -> None:
-        """Read all keys now, after one was changed; if the database does not answer, the next regular read will do."""
+        """Read all keys now, after one was changed; if the database does not respond, the next regular read will do."""
         with suppress(DatabaseUnavailable):
             self.read()
 
@@ -246,7 +246,7 @@ class AccessKeys:
     def identify(self, secret: str, kind: str) -> Caller:
         """Return whom a key of this kind lets in.
 
-        Raises AccessKeyNeeded, always the same, if it lets nobody in: an answer that told an ended key from an unknown
+        Raises AccessKeyNeeded, always the same, if it lets nobody in: a response that told an ended key from an unknown
         one would confirm to a thief what he has. The log has the reason. Raises DatabaseUnavailable for a key that may
         be so new that this process does not know it, while the keys can't be read.
         """

@@ -60,9 +60,9 @@ class NewKey(NamedTuple):
 
 def create(name: str, role: str, days: int = DEFAULT_DAYS, locations: Collection[str] = ()) -> NewKey:
     """Make a key. Raises AccessKeyLimit if the name has two already that have not ended, RequestInvalid for ours."""
-    now, identity = clocks.now(), normalization.normalize_code(name)
+    now, normalized = clocks.now(), normalization.normalize_code(name)
     alive = [key for key in list_all() if key.kind == KEY and key.revoked_at is None and key.ends_at > now]
-    if sum(normalization.normalize_code(key.name) == identity for key in alive) >= MAX_KEYS_OF_NAME:
+    if sum(normalization.normalize_code(key.name) == normalized for key in alive) >= MAX_KEYS_OF_NAME:
         raise AccessKeyLimit(f"{name} has {MAX_KEYS_OF_NAME} keys already; revoke the one that is no longer used.")
     return insert(KEY, name, role, now + timedelta(days=days), locations)
 
@@ -183,13 +183,13 @@ def end_session(key: AccessKey) -> None:
 
 
 def end_former_session(key_id: UUID) -> None:
-    """End the session of a browser that has just got another one; without an answer, it ends by itself."""
+    """End the session of a browser that has just got another one; without a response, it ends by itself."""
     with suppress(AccessKeyNotFound, DatabaseUnavailable, OutcomeUnknown):
         end_session(get(key_id))
 
 
 def revoke_if_possible(key_id: UUID) -> None:
-    """Revoke a key whose only holder has just got another one, if the database answers."""
+    """Revoke a key whose only holder has just got another one, if the database responds."""
     with suppress(AccessKeyNotFound, DatabaseUnavailable, OutcomeUnknown):
         revoke(get(key_id))
 

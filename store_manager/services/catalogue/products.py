@@ -59,7 +59,7 @@ def _name_variant(product: Product) -> list[str]:
 
 
 _UNIQUE_DETAILS = (
-    UniqueColumn("barcodes", BARCODE, _BARCODE.identity, "barcode", BarcodeTaken, read=lambda one: one.barcodes or []),
+    UniqueColumn("barcodes", BARCODE, _BARCODE.normalize, "barcode", BarcodeTaken, read=lambda one: one.barcodes or []),
     UniqueColumn("scale_code", SCALE_CODE, str, "scale code", BarcodeTaken),
     UniqueColumn("options", VARIANT, normalization.normalize_code, "variant", Conflict, read=_name_variant),
 )
@@ -143,7 +143,7 @@ PRODUCTS = _Products()
 
 
 def category_scopes(category: str | None) -> list[str]:
-    """Return where the products of a category are listed: first under its identity, which is where readers look.
+    """Return where the products of a category are listed: first under its normalized form, which is where readers look.
 
     They are also listed under the text itself, where servers of version 0.1.0 look.
     """
@@ -230,11 +230,11 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
 
 def _read_scan(text: str) -> list[str]:
     """Return the meanings of a scan that a product can have as its barcode."""
-    return [identity for identity in barcodes.list_codes_of_scan(text) if barcodes.FORM.fullmatch(identity)]
+    return [code for code in barcodes.list_codes_of_scan(text) if barcodes.FORM.fullmatch(code)]
 
 
 def _claims_of_scan(text: str) -> list[ClaimKey]:
-    return [ClaimKey(BARCODE, identity) for identity in _read_scan(text)]
+    return [ClaimKey(BARCODE, code) for code in _read_scan(text)]
 
 
 def _claims_of_sku(sku: str) -> list[ClaimKey]:

@@ -41,7 +41,7 @@ def forget(supplier: str, code: str) -> None:
 
 
 def recall(supplier: str) -> dict[str, SupplierMatch]:
-    """Return all matches of a supplier by the identity of their code, in its order."""
+    """Return all matches of a supplier by the normalized form of their code, in its order."""
     return {match.identity: match for match in rows.list_matches(_id_of(supplier))}
 
 
@@ -54,11 +54,11 @@ def find_page(supplier: str, *, limit: int, cursor: str | None) -> Page[tuple[Su
     return Page(items, encode_cursor(str(start + limit)) if len(matches) > start + limit else None)
 
 
-def find_by_supplier_skus(identities: Container[str]) -> list[Product]:
+def find_by_supplier_skus(normalized_skus: Container[str]) -> list[Product]:
     """Return the SKU, the supplier and its code of each product with one of these codes. It reads the catalogue."""
     pages = scans.scan_table(Product, ("product_id", "state", "sku", "supplier", "supplier_sku"))
     coded = (product for page in pages for product in page.items if product.supplier_sku)
-    return [one for one in coded if products.is_on_sale(one) and normalize_code(one.supplier_sku) in identities]
+    return [one for one in coded if products.is_on_sale(one) and normalize_code(one.supplier_sku) in normalized_skus]
 
 
 def _id_of(name: str) -> UUID:

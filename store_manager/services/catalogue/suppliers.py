@@ -41,7 +41,7 @@ _NAMESPACE = UUID("0b6f5c1e-3a52-4d0e-8f47-6c2d9e1b7a35")
 """The ids of suppliers are derived in this space; a new one would part every product from its supplier."""
 
 RENAMED_AT = "supplier renamed"
-"""The name of the fact that says when a supplier was last renamed."""
+"""The name of the metadata entry that says when a supplier was last renamed."""
 
 _CURSOR = re.compile("[0-9a-f]{32}")
 

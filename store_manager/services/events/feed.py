@@ -1,4 +1,4 @@
-"""The event feed: the intents up to the watermark, as events (ADR 040).
+"""The event feed: the intents (write-ahead records) up to the watermark, as events (ADR 040).
 
 Invariant: every committed change is followed by an event that names its resource, and a read after the event shows the
 change. Each change writes an intent first, and the `watermark` passes an intent only when its call can change no more.
@@ -45,7 +45,7 @@ DRAFT_VERSION = 1
 _CURSOR = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z(/[0-9a-f-]{36})?\|[0-9T:.-]*")
 
 _remembered: StoreCache[dict[str, list[Event]]] = StoreCache(dict)
-"""The events of intents by position, so that several followers share one read of each order."""
+"""The events of intents by position, so that several consumers share one read of each order."""
 
 
 class Page(NamedTuple):
@@ -90,7 +90,7 @@ def has_expired(position: str) -> bool:
 
 
 def find_start() -> str:
-    """Return the position for a new follower. It is the watermark: a later intent's call may still be running."""
+    """Return the position for a new consumer. It is the watermark: a later intent's call may still be running."""
     return max(watermark.find(), listings.time_of(clocks.now() - MAX_AGE / 2))
 
 

@@ -41,7 +41,7 @@ MAX_PER_DOCUMENT, MAX_RECEIPTS_PER_ADDRESS = 10, 20
 LIMIT_PERIOD = timedelta(days=1)
 
 RESUMED = "mail_resumed_after"
-"""The name of the fact with the time of the last restore after which an owner has resumed mail."""
+"""The name of the metadata entry with the time of the last restore after which an owner has resumed mail."""
 
 _PERSONAL = ("address", "recipient_name", "reason", "request_digest", *mails.BODIES)
 

@@ -1,6 +1,6 @@
 """The job that sends the outbox. It has its own thread, so a slow mail server holds up nothing else.
 
-A mail is marked only after the mail server has answered. So a crash may send it twice, with the same `Message-ID`, and
+A mail is marked only after the mail server has responded. So a crash may send it twice, with the same `Message-ID`, and
 never loses it.
 """
 

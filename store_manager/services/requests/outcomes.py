@@ -1,4 +1,4 @@
-"""Decides what a caller is told if the database stops answering: nothing was changed, or the outcome is unknown.
+"""Decides what a caller is told if the database stops responding: nothing was changed, or the outcome is unknown.
 
 The session notes every write that may have been applied, so a service does not choose the error. It only says where to
 look, and which of its writes are mere preparation.

@@ -46,7 +46,7 @@ class Heartbeats:
     def judge(self, reported: Mapping[str, Mapping[str, Heartbeat]]) -> dict[str, dict[str, bool | None]]:
         """Return for each node which others it considers up; None if that is not known yet.
 
-        `reported` has, for each node that answered, the heartbeats of all nodes that it knows, including its own.
+        `reported` has, for each node that responded, the heartbeats of all nodes that it knows, including its own.
         """
         with self._looking:
             now = self._clock()

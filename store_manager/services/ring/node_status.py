@@ -1,4 +1,4 @@
-"""The present state of the nodes: which ones answer, what each reports of itself, and which others it considers up.
+"""The present state of the nodes: which ones respond, what each reports of itself, and which others it considers up.
 
 Each node that is up is asked. `store_manager.services.ring.topology` has what the driver knows without asking.
 """
@@ -27,11 +27,11 @@ _OTHERS = SimpleStatement(
     "SELECT address, generation, heartbeat, load FROM system_views.gossip_info",
     consistency_level=ConsistencyLevel.ONE,
 )
-"""Nodes answer this only if the service's user has the permission to read system views."""
+"""Nodes run this query only if the service's user has the permission to read system views."""
 
 
 class NodeState(StrEnum):
-    """The state of a node: it answers, it is connected but silent, or it is not connected.
+    """The state of a node: it responds, it is connected but silent, or it is not connected.
 
     The driver does not connect to other data centres. Their nodes have the state that the others report, or UNKNOWN.
     """
@@ -52,7 +52,7 @@ class PeerView:
 
 @dataclass(frozen=True)
 class NodeSurvey:
-    """One node. `answer_s` is the duration of its answer; without one, it is None, like everything that it reports."""
+    """One node. `answer_s` is its response time; without a response, it is None, like all that the node reports."""
 
     member: Member
     state: NodeState
@@ -73,12 +73,12 @@ class Survey:
 
     @property
     def schema_agreed(self) -> bool:
-        """Whether all nodes that answered have the same schema."""
+        """Whether all nodes that responded have the same schema."""
         return len({node.schema_version for node in self.nodes if node.schema_version}) <= 1
 
 
 def survey(raw: Any, keyspace: str, heartbeats: Heartbeats, timeout_s: float) -> Survey:
-    """Ask every node that is up, in parallel, and return what they answered within the timeout."""
+    """Ask every node that is up, in parallel, and return what they reported within the timeout."""
     ring = read_ring(raw, keyspace)
     queries = {
         str(host.address): (NodeQuery(raw, _SELF, host, timeout_s), NodeQuery(raw, _OTHERS, host, timeout_s))

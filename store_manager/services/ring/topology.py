@@ -91,10 +91,10 @@ def read_ring(raw: Any, keyspace: str) -> Ring:
         _build_member(host, tokens.get(str(host.address), []), owned.get(str(host.address), 0.0))
         for host in metadata.all_hosts()
     ]
-    return Ring(keyspace, tuple(sorted(members, key=_by_place)), tuple(_find_ranges(metadata, owners, keyspace)))
+    return Ring(keyspace, tuple(sorted(members, key=_by_location)), tuple(_find_ranges(metadata, owners, keyspace)))
 
 
-def _by_place(member: Member) -> tuple[Any, ...]:
+def _by_location(member: Member) -> tuple[Any, ...]:
     return member.datacenter, member.rack, member.tokens[:1], member.address
 
 

@@ -1,7 +1,7 @@
-"""Traces a read or write of a product: which nodes were asked, which answered, and what each one did.
+"""Traces a read or write of a product: which nodes were asked, which responded, and what each one did.
 
 Cassandra's traces are sentences for people. Only this module knows which sentences mean that a replica was asked or has
-answered.
+responded.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from store_manager.services.ring.topology import KeyLocation, Ring
 
 MAX_WAIT_S = 2.0
-"""How long to wait for the nodes to write their traces, after the statement was answered."""
+"""How long to wait for the nodes to write their traces, after the response to the statement."""
 
 PAUSE_S = 0.03
 
@@ -77,7 +77,7 @@ class NodeEvent:
 class ReplicaTrace:
     """What one replica did.
 
-    `answered_ms` is the time from the start of the coordinator to the last answer of this replica.
+    `answered_ms` is the time from the start of the coordinator to the last response of this replica.
     """
 
     address: str
@@ -88,7 +88,7 @@ class ReplicaTrace:
 
 @dataclass(frozen=True)
 class TraceRecord:
-    """What Cassandra recorded of a statement; `complete` once every node that answered has recorded its work."""
+    """What Cassandra recorded of a statement; `complete` once every node that responded has recorded its work."""
 
     duration_ms: float | None
     complete: bool
@@ -220,7 +220,7 @@ def _event(row: TraceEvent, ring: Ring) -> NodeEvent:
 
 _PEER = r"[^/ ]*/(?:(?P<v4>[\d.]+)|\[(?P<v6>[\da-fA-F.:]+)\]):\d+"
 _ASKED = re.compile(rf"Sending \w+_REQ message to {_PEER}")
-_ANSWERED = re.compile(rf"(?:\w+_RSP message received|Processing response) from {_PEER}")
+_RESPONDED = re.compile(rf"(?:\w+_RSP message received|Processing response) from {_PEER}")
 _OWN_WORK = re.compile(
     r"Executing single-partition query|Read \d+ live|Promising |Permitting |Accepting proposal|Committing proposal"
 )
@@ -232,18 +232,18 @@ def trace_replicas(
 ) -> tuple[ReplicaTrace, ...]:
     """Return what each replica did, in the order of the replicas."""
     asked: set[str] = set()
-    answered: dict[str, float] = {}
+    responded: dict[str, float] = {}
     of_coordinator = [event for event in events if event.node == coordinator]
     began_ms = min((event.clock_ms - event.elapsed_ms for event in of_coordinator), default=0.0)
     for event in of_coordinator:
         own = event.node if _OWN_WORK.match(event.activity) else ""
         if one := own or _peer(_ASKED, event, ring):
             asked.add(one)
-        if one := own or _peer(_ANSWERED, event, ring):
-            answered[one] = _since(began_ms, event)
+        if one := own or _peer(_RESPONDED, event, ring):
+            responded[one] = _since(began_ms, event)
     up = {member.address: member.up for member in ring.members}
     return tuple(
-        ReplicaTrace(address, up.get(address, False), address in asked | set(answered), answered.get(address))
+        ReplicaTrace(address, up.get(address, False), address in asked | set(responded), responded.get(address))
         for address in location.replicas
     )
 
@@ -255,10 +255,10 @@ def _since(began_ms: float, event: NodeEvent) -> float:
 
 
 def find_silent(events: Iterable[NodeEvent], coordinator: str | None, ring: Ring) -> set[str]:
-    """Return the nodes that have answered the coordinator but have not recorded their work yet."""
+    """Return the nodes that have responded to the coordinator but have not recorded their work yet."""
     events = list(events)
-    answered = {peer for event in events if event.node == coordinator and (peer := _peer(_ANSWERED, event, ring))}
-    return answered - {event.node for event in events}
+    responded = {peer for event in events if event.node == coordinator and (peer := _peer(_RESPONDED, event, ring))}
+    return responded - {event.node for event in events}
 
 
 def _peer(sentence: re.Pattern[str], event: NodeEvent, ring: Ring) -> str:

@@ -165,5 +165,5 @@ def _values(sku: str, name: str, price: str, cost: str | None) -> dict[str, Any]
 def _barcode(number: int) -> str:
     """Return an EAN-13 with its check digit."""
     digits = f"{EXAMPLE_PREFIX}{number:09}"
-    weighted = sum(int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(digits))
+    weighted = sum(int(digit) * (3 if position % 2 else 1) for position, digit in enumerate(digits))
     return f"{digits}{-weighted % 10}"

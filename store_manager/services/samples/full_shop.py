@@ -158,19 +158,19 @@ def plan_branch_sales(at_main: list[PlannedSale]) -> list[PlannedSale]:
     """Return the sales of the other shops. Each repeats a different share of those of the main one."""
     repeated = [
         sale._replace(location=location)
-        for place, location in enumerate(supply.BRANCHES)
-        for sale in at_main[::-1][place :: 4 + 2 * place]
+        for index, location in enumerate(supply.BRANCHES)
+        for sale in at_main[::-1][index :: 4 + 2 * index]
     ]
-    return [sale._replace(number=len(at_main) + place) for place, sale in enumerate(repeated)]
+    return [sale._replace(number=len(at_main) + index) for index, sale in enumerate(repeated)]
 
 
 def _plan_branch_stocks(articles: list[Article], planned: list[PlannedSale]) -> dict[str, dict[str, int]]:
     """Return the first counts by location and SKU. After its sales, a shop has a part of the main one's stock."""
     counts = {}
-    for place, location in enumerate(supply.BRANCHES):
+    for index, location in enumerate(supply.BRANCHES):
         sold = sum((Counter(sale.units) for sale in planned if sale.location == location), Counter[str]())
         left = {str(values["sku"]): stock for values, stock in articles if stock is not None}
-        counts[location] = {sku: stock // (2 + place) + 8 + sold[sku] for sku, stock in left.items()}
+        counts[location] = {sku: stock // (2 + index) + 8 + sold[sku] for sku, stock in left.items()}
     return counts
 
 

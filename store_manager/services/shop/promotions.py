@@ -53,7 +53,7 @@ _FORMS = {
 
 
 class Listed(NamedTuple):
-    """A promotion, and its place in the order in which promotions apply."""
+    """A promotion, and its position in the order in which promotions apply."""
 
     promotion: Promotion
     position: int
@@ -243,8 +243,8 @@ def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, po
 
 
 def _products_of(promotion: Promotion) -> dict[str, UUID]:
-    places = {"": promotion, **{f"parts[{number}].": part for number, part in enumerate(promotion.parts)}}
-    return {f"{place}products[{at}]": key for place, one in places.items() for at, key in enumerate(one.products)}
+    by_prefix = {"": promotion, **{f"parts[{number}].": part for number, part in enumerate(promotion.parts)}}
+    return {f"{prefix}products[{at}]": key for prefix, one in by_prefix.items() for at, key in enumerate(one.products)}
 
 
 def _count_bytes(promotions: Sequence[Promotion]) -> int:

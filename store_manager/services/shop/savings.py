@@ -143,14 +143,14 @@ def _apply_best_rivals(lines: Mapping[int, Line], offers: Sequence[Offer], curre
     for at, one in enumerate(offers):
         groups.setdefault(at if one.exclusion_group is None else one.exclusion_group, []).append(at)
 
-    def apply(places: set[int]) -> list[Saving]:
-        return _apply(lines, [offers[at] for at in sorted(places)], currency)
+    def apply(indexes: set[int]) -> list[Saving]:
+        return _apply(lines, [offers[at] for at in sorted(indexes)], currency)
 
     mixes = [{rivals[0] for rivals in groups.values() if len(rivals) == 1}]
     for rivals in groups.values():
         if len(rivals) > 1:
             wider = [mix | {at} for mix in mixes for at in rivals]
-            mixes = sorted(wider, key=lambda places: -_sum_of(apply(places)))[:MAX_MIXES]
+            mixes = sorted(wider, key=lambda indexes: -_sum_of(apply(indexes)))[:MAX_MIXES]
     return apply(mixes[0])
 
 

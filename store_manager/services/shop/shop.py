@@ -440,12 +440,12 @@ def find_class_errors(shop: Shop, location: Location) -> Iterator[FieldError]:
     """Yield an error for each class or tax that a location repeats, or that the chain lacks."""
     seen = set()
     for index, one in enumerate(location.tax_classes):
-        param, identity = f"tax_classes[{index}]", normalization.normalize_category(one.name)
+        param, normalized = f"tax_classes[{index}]", normalization.normalize_category(one.name)
         yield from (replace(error, param=f"{param}.name") for error in shop.unknown_names([one.name]))
         yield from (replace(error, param=f"{param}.taxes") for error in shop.unknown_names((), taxes=one.taxes))
-        if identity in seen or len(set(one.taxes)) < len(one.taxes):
+        if normalized in seen or len(set(one.taxes)) < len(one.taxes):
             yield FieldError(param, "repeats a class or a tax")
-        seen.add(identity)
+        seen.add(normalized)
 
 
 def _find_repeats(shop: Shop) -> Iterator[FieldError]:

@@ -4,7 +4,7 @@ The code that finds a fault calls `begin`, and calls `end` once the cause is gon
 `web/texts/areas/alarms.*.json`, which says what is wrong and the one thing to do.
 
 An open alarm is a file that has the alarm's code as its name. So all processes of the machine share it, it needs no
-database, and a full disk loses only its detail. Only a shop of `setup` has these files.
+database, and a full disk loses only its detail. Only a managed installation has these files.
 """
 
 from __future__ import annotations

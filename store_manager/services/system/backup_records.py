@@ -9,7 +9,7 @@ from store_manager.dao import metadata
 from store_manager.errors import DatabaseUnavailable
 
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
-"""The names of two facts. `RESTORING` is empty once the restore has finished."""
+"""The names of two metadata entries. `RESTORING` is empty once the restore has finished."""
 
 LAST_FILE, FAILURE = "last_backup_file", "backup_failure"
 """Two more: where the last good backup is, and why a scheduled one has failed since."""

@@ -1,4 +1,4 @@
-"""The backups that are never deleted, because a shop of `setup` may need them after a failed audit.
+"""The backups that are never deleted, because a managed installation may need them after a failed audit.
 
 The machine keeps their names beside its alarms, so a damaged or restored database does not forget them.
 """

@@ -12,7 +12,7 @@ from store_manager import clocks
 from store_manager.dao import metadata
 
 RESTORED, BACKED_UP = "restored_at", "restored_backup_at"
-"""The names of the facts."""
+"""The names of the metadata entries."""
 
 
 def find_time() -> datetime | None:
@@ -28,6 +28,6 @@ def find_backup_time() -> datetime | None:
 
 
 def record(backup_began_at: datetime | None = None) -> None:
-    """Record that a restore ends now. No server may have answered from the restored data yet."""
+    """Record that a restore ends now. No server may have served requests from the restored data yet."""
     metadata.record(BACKED_UP, backup_began_at.isoformat() if backup_began_at else "")
     metadata.record(RESTORED, clocks.now().isoformat())

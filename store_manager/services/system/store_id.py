@@ -1,4 +1,4 @@
-"""What tells this store from another one that answers at the same address, such as an empty one before a restore.
+"""What tells this store from another one that responds at the same address, such as an empty one before a restore.
 
 Invariant: a store and every restore of it have the same id. The id is derived from the time of the store's first
 migration, which the backups of all releases have. So a backup from before the id was recorded gives it again.
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
 STORE_ID = "store_id"
-"""The name of the fact."""
+"""The name of the metadata entry."""
 
 _store_id = StoreCache[str | None](lambda: None)
 

@@ -10,7 +10,7 @@ These shims let older servers run beside this one. The release that removes a sh
 not finished, and its restore must finish the upgrade. Code that only reads what a release has stored is never removed.
 
 servers of  removed in  shim
-0.1.0       2.0.0       the former search index, with two facts as its own gate: `services/indexes/legacy_search.py`,
+0.1.0       2.0.0       the former search index, gated by two metadata entries: `services/indexes/legacy_search.py`,
                         `dao/words.py`, `models/words.py`, `services/indexes/busy_days.py`
 0.1.0       2.0.0       SKUs and categories are also stored as typed: `services/catalogue/products.py`
 0.1.0       2.0.0       payments and items keep their former form: `dao/orders.py`, `models/handovers.py`
@@ -23,7 +23,7 @@ servers of  removed in  shim
                         `web/static/till/till.js`
 1.1.0       2.0.0       every use of `TO_1_2`
 1.1.0       2.0.0       a late change is noted for each of their sums: `services/indexes/sales_sums.py`
-1.1.0       2.0.0       reports follow their cursors: `services/reports/stock_value.py`,
+1.1.0       2.0.0       reports accept their cursors: `services/reports/stock_value.py`,
                         `services/reports/write_offs.py`
 1.1.0       2.0.0       the till omits `for_sale` if they refuse it: `web/static/till/checkout.js`
 1.1.0       2.0.0       the dashboard omits `counted` if they refuse it: `web/static/office/home/tasks.js`
@@ -53,7 +53,7 @@ class Upgrade:
     migration: str
     """The first migration of the release. A store that did not need it has never had an older server."""
     fact: str
-    """The name of the fact that opens the gate. Its value is the time. Servers of the release read it by this name."""
+    """The name of the metadata entry that opens the gate, as the release's servers read it. Its value is the time."""
 
     def is_finished(self) -> bool:
         """Tell whether all older servers have stopped for good. Only a process's first call may send statements."""

@@ -23,7 +23,7 @@ _CARRIERS = (*_GS1_LABELS, re.compile(r"^([0-9]{12,13})(?:[0-9]{2}|[0-9]{5})$"))
 
 def is_gtin(code: str) -> bool:
     """Tell whether a code has the length and the check digit of a GTIN."""
-    weighted = (int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(reversed(code)))
+    weighted = (int(digit) * (3 if position % 2 else 1) for position, digit in enumerate(reversed(code)))
     return bool(_GTIN.fullmatch(code)) and sum(weighted) % 10 == 0
 
 
@@ -52,21 +52,21 @@ def _is_whole(groups: list[str]) -> bool:
 
 
 def list_codes_of_scan(text: str) -> list[str]:
-    """Return the identities of the barcodes that a scan may mean, first that of exactly these characters.
+    """Return the normalized forms of the barcodes that a scan may mean, first that of exactly these characters.
 
     The others are the GTIN in a GS1 label or before an add-on, and the long or short form of a UPC.
     """
     code = clean_barcode(text)
     inside = [] if is_gtin(code) else [found[1] for carrier in _CARRIERS if (found := carrier.search(code))]
-    identities = [normalize_barcode(one) for one in (text, *filter(is_gtin, inside))]
-    others = [normalize_barcode(form) for one in identities for form in _other_upc_forms(one)]
-    return list(dict.fromkeys(identities + others))
+    codes = [normalize_barcode(one) for one in (text, *filter(is_gtin, inside))]
+    others = [normalize_barcode(form) for one in codes for form in _other_upc_forms(one)]
+    return list(dict.fromkeys(codes + others))
 
 
-def _other_upc_forms(identity: str) -> list[str]:
-    if (short := _UPC_E.fullmatch(identity)) and is_gtin(_expand(short[1])):
+def _other_upc_forms(normalized: str) -> list[str]:
+    if (short := _UPC_E.fullmatch(normalized)) and is_gtin(_expand(short[1])):
         return [_expand(short[1])]
-    if (long := _UPC_A.fullmatch(identity)) and is_gtin(code := long[1]):
+    if (long := _UPC_A.fullmatch(normalized)) and is_gtin(code := long[1]):
         forms = (
             code[:3] + code[8:11] + code[3],
             f"{code[:4]}{code[9:11]}3",

@@ -60,7 +60,7 @@ def normalize_category(category: str) -> str:
 
 def trim(text: str) -> str:
     """Return a text without the spaces, line ends and invisible characters before and after it."""
-    seen = [place for place, c in enumerate(text) if _drop_invisible(c).strip()]
+    seen = [position for position, c in enumerate(text) if _drop_invisible(c).strip()]
     return text[seen[0] : seen[-1] + 1] if seen else ""
 
 

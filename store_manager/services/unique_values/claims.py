@@ -1,4 +1,4 @@
-"""Claims keep values unique, such as SKUs and e-mail addresses, even if a process dies between two writes.
+"""Claims are uniqueness locks. They keep values such as SKUs unique, even if a process dies between two writes.
 
 1. The holder's row names the value that it wants: a DRAFT its SKU, a user the pending e-mail.
 2. The claim is written. This commits the change.

@@ -98,7 +98,7 @@ class ClaimKey(NamedTuple):
 
 @dataclass(frozen=True)
 class UniqueColumn:
-    """A column whose values are unique: no two rows have values with the same `identity`.
+    """A column whose values are unique: no two rows have values with the same normalized form (`normalize`).
 
     `pending` is the column that has a new value until it is claimed; empty if the value can't change. `title` and
     `error` tell callers that another row has the value.
@@ -106,7 +106,7 @@ class UniqueColumn:
 
     name: str
     kind: str
-    identity: Callable[[str], str]
+    normalize: Callable[[str], str]
     title: str
     error: type[Conflict]
     pending: str = ""
@@ -120,7 +120,7 @@ class UniqueColumn:
 
     def key_of(self, text: str) -> ClaimKey:
         """Return what the claim of a text is for."""
-        return ClaimKey(self.kind, self.identity(text))
+        return ClaimKey(self.kind, self.normalize(text))
 
     def key_in(self, row: UniqueModel) -> ClaimKey | None:
         """Return what the claim of a row's value is for, or None if it has no value."""

@@ -1,4 +1,4 @@
-"""A change that needs several new claims at once, such as more barcodes or the restoring of a product.
+"""A change that needs several new claims (uniqueness locks) at once, such as more barcodes or a restored product.
 
 1. The row notes the claims that it requests.
 2. Each value is claimed.

@@ -1,1 +1,1 @@
-"""Background jobs, and the checks of backups, disks, currency and repairs."""
+"""Maintenance: background jobs, alarm mails, changes of the currency, and the last step of an upgrade."""

@@ -41,12 +41,12 @@ def mailing(settings: Settings) -> Iterator[None]:
     """Mail the alarms in the background, if SMTP is set. Only one process of a machine may do so."""
     stopping, mailer = threading.Event(), Mailer(settings)
 
-    def follow() -> None:
+    def poll() -> None:
         while not stopping.wait(INTERVAL_S):
             mailer.send_new()
 
     if settings.store_address and not outbox.list_missing_settings(settings):
-        threading.Thread(target=follow, name="alarm-mails", daemon=True).start()
+        threading.Thread(target=poll, name="alarm-mails", daemon=True).start()
     try:
         yield
     finally:

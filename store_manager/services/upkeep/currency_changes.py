@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 def prepare(settings: Settings) -> None:
-    """Read the currency and the time zone at the start of a process, and follow `STORE_CURRENCY` if it is set.
+    """Read the currency and the time zone at the start of a process, and apply `STORE_CURRENCY` if it is set.
 
     Raises `SettingError` if the prices of the store are in another currency.
     """

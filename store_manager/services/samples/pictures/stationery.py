@@ -164,8 +164,8 @@ def _graphite_pencil(c: Canvas) -> None:
 
 
 def _coloured_pencils(c: Canvas) -> None:
-    for place, colour in enumerate((RED, YELLOW, GREEN, BLUE, PLUM)):
-        _pencil(c, colour, 30 + 10 * place, 18 + 3 * abs(place - 2), 60)
+    for index, colour in enumerate((RED, YELLOW, GREEN, BLUE, PLUM)):
+        _pencil(c, colour, 30 + 10 * index, 18 + 3 * abs(index - 2), 60)
     c.box(NAVY, 23, 55, 54, 25, 3)
     c.box(CREAM, 37, 63, 26, 9, 4.5)
 
