@@ -1,7 +1,7 @@
-"""The command line: which verbs there are, and how an error is said.
+"""The command line: the list of commands, and how their errors are printed.
 
-Each group of verbs has a file of its own and is imported only when it is used, so that one verb does not wait
-for, or break with, what another one needs. What the verbs do stands elsewhere.
+Each command has a file or folder here, which is imported only when the command is used. So no command waits for, or
+breaks with, the imports of another. This package has options, help and output; the layers below do the work.
 """
 
 from __future__ import annotations
@@ -46,11 +46,11 @@ COMMANDS: Mapping[str, tuple[str, str]] = {
     "settings": ("settings", "Print the effective settings."),
     "lab": ("lab", "Run a local Cassandra cluster for failure experiments."),
 }
-"""Each verb: the module of this package that has it under its name, and what it does."""
+"""By command: the module of this package that defines it, and its summary in the help."""
 
 
 NEED_LAB = {"run", "setup", "upgrade", "reset", "autostart", "lab", "machines invite"}
-"""The verbs that need the packages of the extra `lab`."""
+"""The commands that need the packages of the extra `lab`."""
 
 
 class CheckFailed(click.ClickException):
@@ -75,14 +75,14 @@ class CommandMissing(StoreError):
 
 
 class Commands(click.Group):
-    """The verbs, each imported when it is used; an error of the store ends any of them with one line and status 1."""
+    """The commands, each imported when it is used. An error of the store ends one with a line and status 1."""
 
     def list_commands(self, _ctx: click.Context) -> list[str]:
-        """Return the verbs in the order in which a newcomer meets them."""
+        """Return the commands in the order in which a newcomer meets them."""
         return list(COMMANDS)
 
     def get_command(self, _ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Import the verb; CommandMissing says which verbs this installation was made without."""
+        """Import a command. Raises CommandMissing if this installation lacks it."""
         return _import_command(cmd_name) if cmd_name in COMMANDS else None
 
     def resolve_command(
@@ -90,18 +90,18 @@ class Commands(click.Group):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         """Let `run` wait for an upgrade before it is imported, or it could mix the modules of two versions."""
         if args[0] == "run" and sys.platform != "win32":
-            from store_manager.hosting.system.version_switch import pausing_for_upgrades  # noqa: PLC0415 - no other verb needs it
+            from store_manager.hosting.system.version_switch import pausing_for_upgrades  # noqa: PLC0415 - no other command needs it
 
             ctx.with_resource(pausing_for_upgrades())
         return super().resolve_command(ctx, args)
 
     def format_commands(self, _ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the verbs without importing any."""
+        """List the commands without importing any."""
         with formatter.section("Commands"):
             formatter.write_dl([(name, summary) for name, (_, summary) in COMMANDS.items()])
 
     def invoke(self, ctx: click.Context) -> object:
-        """Run the verb in a copy of the context, so that no context variable that it sets outlives it."""
+        """Run the command in a copy of the context, so that no context variable that it sets outlives it."""
         from store_manager.hosting.server.memory import NEW_OBJECTS  # noqa: PLC0415 - the help needs no other module
 
         gc.set_threshold(NEW_OBJECTS)  # an import, an audit and a restore go through many rows
@@ -129,7 +129,7 @@ def _import_command(name: str) -> click.Command:
 
 @contextmanager
 def needing_packages(name: str) -> Iterator[None]:
-    """Raise CommandMissing if the imports of a verb fail."""
+    """Raise CommandMissing if the imports of a command fail."""
     try:
         yield
     except ModuleNotFoundError as error:

@@ -49,7 +49,7 @@ class _AuditSummary:
     unfinished_upgrades: list[str] = field(default_factory=list)
     started_s: float = field(default_factory=time.monotonic)
     lacks_listings: bool = False
-    """Whether a missing row was not restored. After the upgrade, reports and searches would leave out what it lists."""
+    """Whether an index row is still missing. After the upgrade, reports and searches would omit what it lists."""
 
     def add(self, finding: Finding) -> None:
         self.counts[_state(finding)] += 1

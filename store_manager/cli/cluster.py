@@ -125,7 +125,7 @@ def note_repair(*, began: datetime, paxos: bool) -> None:
 
 
 def _record_repair(kinds: Iterable[str], started_at: datetime, nodes: int) -> None:
-    """Record a repair; it may have taken hours, so try until the database answers."""
+    """Record a repair; it may have taken hours, so try until the database responds."""
     for kind in kinds:
         write = partial(repair_records.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
         conditional.retry_until_response(write, (DatabaseUnavailable, OutcomeUnknown))
@@ -246,7 +246,7 @@ def _connected() -> Iterator[tuple[Database, Settings]]:
 def _managed(
     database: Database, settings: Settings, *, require_all: bool = True, timeout_s: int = management.RESPONSE_TIMEOUT_S
 ) -> Iterator[Sequence[tuple[NodeStatus, Management]]]:
-    """Yield every node of the ring with its management; unless `require_all`, only those that answer.
+    """Yield every node of the ring with its management; unless `require_all`, only those that respond.
 
     A machine of `machines invite` reaches only the management of its own node.
     """

@@ -106,7 +106,7 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
 
     Its QR code is for a phone.
     """
-    import segno  # noqa: PLC0415 - only this verb needs it
+    import segno  # noqa: PLC0415 - only this command needs it
 
     settings = load()
     name = _check(settings, name, role)

@@ -1,4 +1,4 @@
-"""`store-manager reset`: deletes the shops of `store-manager run`."""
+"""`store-manager reset`: options, questions and output. `store_manager.hosting.run.removal` does the work."""
 
 from __future__ import annotations
 
@@ -6,11 +6,8 @@ import sys
 
 import click
 
-from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.node.nodes import MAX_NODES
-from store_manager.hosting.run import local_nodes
-from store_manager.hosting.system import version_switch
-from store_manager.services.system import alarms
+from store_manager.hosting.run import local_nodes, removal
 
 
 @click.command()
@@ -19,9 +16,7 @@ from store_manager.services.system import alarms
 @click.option("--ask-if-sold", is_flag=True, help="Ask only on a terminal, and only if a shop may have sales.")
 def reset(nodes: int | None, *, yes: bool, ask_if_sold: bool) -> None:
     """Delete all data of `store-manager run`; the downloaded Cassandra and the backups stay."""
-    clusters = [local_nodes.find_cluster(count) for count in local_nodes.list_shops() if nodes in (None, count)]
-    if member_state.exists() and nodes in (None, 1) and not any(cluster.node_count == 1 for cluster in clusters):
-        clusters.append(local_nodes.find_cluster(1))
+    clusters = removal.list_clusters(nodes)
     if not clusters:
         local_nodes.remember_shop(nodes or 1, None)
         click.echo("There is no data to remove.")
@@ -32,20 +27,8 @@ def reset(nodes: int | None, *, yes: bool, ask_if_sold: bool) -> None:
             click.echo(f"The shop in {cluster.directory} may have real sales. Only a backup can bring them back.")
         click.confirm(f"Remove all data in {', '.join(str(cluster.directory) for cluster in clusters)}?", abort=True)
     for cluster in clusters:
-        if cluster.node_count == 1 and member_state.exists() and version_switch.is_store_running():
-            raise click.ClickException("The store runs in this folder. Stop it first.")
-        cluster.destroy()
-        if cluster.node_count == 1:
-            _leave_shop()
-        local_nodes.remember_shop(cluster.node_count, None)
+        removal.remove(cluster)
         click.echo(f"Removed {cluster.directory}.")
-
-
-def _leave_shop() -> None:
-    if member_state.exists():
-        alarms.write_note(member_state.WAS_MEMBER, "")
-    member_state.forget()
-    alarms.write_note(member_state.RESTORED, None)
 
 
 def _is_on_terminal() -> bool:

@@ -2,20 +2,50 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
 from store_manager.maintenance.backups import restore_dialog
 
 if TYPE_CHECKING:
-    from pathlib import Path
+    from collections.abc import Callable
+
+Command = TypeVar("Command", bound="Callable[..., Any]")
+
+_OPTIONS = (
+    click.option(
+        "--key",
+        type=click.Path(exists=True, dir_okay=False, path_type=Path),
+        help="The file with the secret key of an encrypted backup. Without it, a terminal asks for the key.",
+    ),
+    click.option(
+        "--keep-keys", is_flag=True, help="Leave the backup's keys, devices and PINs valid, also those revoked since."
+    ),
+    click.option(
+        "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
+    ),
+    click.option(
+        "--skip",
+        multiple=True,
+        metavar="NAME",
+        help="Leave out what no Model declares any more, such as table:ratings.",
+    ),
+)
+
+
+def restore_options(command: Command) -> Command:
+    """Give a command the options of a restore."""
+    for option in reversed(_OPTIONS):
+        command = option(command)
+    return command
 
 
 @click.command()
 @click.argument("address", metavar="FILE")
 @click.option("--yes", is_flag=True, help="Do not ask before writing.")
-@restore_dialog.restore_options
+@restore_options
 def restore(
     address: str, key: Path | None, confirm: tuple[str, ...], skip: tuple[str, ...], *, yes: bool, keep_keys: bool
 ) -> None:

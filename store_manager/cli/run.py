@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager.cli.restore import restore_options
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.hosting.run import startup
-from store_manager.maintenance.backups import restore_dialog
 from store_manager.utils import signals
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     metavar="FILE",
     help="Start a new shop from this backup, or from the newest one of a folder or s3://BUCKET/FOLDER.",
 )
-@restore_dialog.restore_options
+@restore_options
 @signals.exiting()
 def run(
     nodes: int,
@@ -52,6 +52,10 @@ def run(
     and leaves it running. LAB_CASSANDRA=5.0 chooses Cassandra 5.0 for new nodes. On a terminal, it logs only warnings
     and errors, unless LOG_LEVEL is set.
     """
+    if address is not None and not address.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not address and (key or skip or keep_keys):
+        raise click.UsageError("--key, --keep-keys and --skip need --restore.")
     startup.run(
         nodes=nodes,
         address=address,

@@ -294,9 +294,9 @@ def _break_lines(cql: str) -> str:
     created = re.fullmatch(r"(CREATE (?:TABLE|TYPE) [^(]+)\((.+?)(?:, (PRIMARY KEY .+?))?\)( WITH .+)?", cql, re.DOTALL)
     if created is None:
         return cql
-    head, columns, key, options = created.groups("")
+    prefix, columns, key, options = created.groups("")
     lines = ",\n".join(f"    {line.strip()}" for line in (*re.split(r', (?="?\w+"? )', columns), key) if line)
-    return f"{head}(\n{lines}\n){options}"
+    return f"{prefix}(\n{lines}\n){options}"
 
 
 def _sync_and_ask(

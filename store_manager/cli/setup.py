@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager.cli.restore import restore_options
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.hosting.setup import wizard
-from store_manager.maintenance.backups import restore_dialog
 from store_manager.utils import signals
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 @click.option("--backup-to", metavar="PLACE", help="A folder or s3://BUCKET/FOLDER for the backups.")
 @click.option("--restore", "source", metavar="PLACE", help="Bring a lost shop back from its backups, or from one file.")
 @click.option("--join", "code", metavar="CODE", help="Join the shop whose `machines invite` has printed this code.")
-@restore_dialog.restore_options
+@restore_options
 @signals.exiting()
 def setup(
     *,
@@ -48,6 +48,12 @@ def setup(
 
     For a new place of the backups, it writes restore-sheet.txt. That sheet has all that --restore asks for.
     """
+    if source is not None and not source.strip():
+        raise click.BadParameter("is empty", param_hint="--restore")
+    if not source and (key or confirm or skip or keep_keys):
+        raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
+    if code is not None and any(one is not None for one in (name, address, nodes, backup_to, source)):
+        raise click.UsageError("With --join, the shop brings its own name, address, nodes and backups.")
     wizard.setup(
         name=name,
         address=address,

@@ -123,20 +123,20 @@ class NoteKey(NamedTuple):
     start: datetime
 
 
-def find(keys: Sequence[SumKey], *, with_tally: bool = True) -> dict[SumKey, LocationSum]:
+def find(keys: Sequence[SumKey], *, with_totals: bool = True) -> dict[SumKey, LocationSum]:
     """Return the stored sums with these keys, which are sorted and differ only in their periods.
 
     A sum has either its `tally`, from which `read_parts` goes on, or its `locations`.
     Consistency: the read level. Idempotent. Partitions: each (location, length, span).
     """
-    first, query = keys[0], _FIND if with_tally else _FIND_HEADS
+    first, query = keys[0], _FIND if with_totals else _FIND_HEADS
     key: dict[str, Any] = {"location": first.location, "length": first.length, "dimension": first.dimension}
     bounds: dict[str, Any] = {
         "spans": sorted({sum_key.span for sum_key in keys}),
         "start": first.start,
         "end": keys[-1].until,
     }
-    rows = query.rows(**key, **bounds, fetch_size=ROWS_PER_PAGE if with_tally else HEADS_PER_PAGE)
+    rows = query.rows(**key, **bounds, fetch_size=ROWS_PER_PAGE if with_totals else HEADS_PER_PAGE)
     stored = {(row["start"], row["until"]): row for row in rows}
     return {sum_key: query.make(row) for sum_key in keys if (row := stored.get((sum_key.start, sum_key.until)))}
 

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from store_manager.hosting.high_availability.rosters import FACTOR_2, FACTOR_3, JOINING, WAITING
+from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, WAITING
 from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 import pytest
 
 from store_manager import clocks
-from store_manager.hosting.high_availability.rosters import FACTOR_3, STREAMING, SURVIVORS
+from store_manager.services.system.machine_states import FACTOR_3, STREAMING, SURVIVORS
 from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = pytest.mark.timeout(1800)

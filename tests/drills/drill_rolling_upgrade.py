@@ -86,7 +86,11 @@ def test_a_version_that_does_not_start_is_taken_back_but_its_change_of_the_data_
     (shop.origin / "migrations/0099_begin.py").write_text('"""A release."""\n\n\ndef migrate(step):\n    pass\n')
     edit(package / "schema/packaged.py", ",\n)", ',\n    "0099_begin",\n)')
     edit(package / "services/system/upgrades.py", '"),\n)\n', '"),\n    Upgrade("9.0.0", "0099_begin", "drill"),\n)\n')
-    edit(package / "hosting/run/startup.py", "    stand_in.make_way()\n", "    raise MachineStopped('Broken')\n")
+    edit(
+        package / "hosting/run/startup.py",
+        "    stand_in.make_way()\n",
+        "    raise deployments.MachineStopped('Broken')\n",
+    )
     publish(shop.origin)
     with shop.without_failure():
         assert "has its former version again" in third.upgrade(status=2)
@@ -99,7 +103,7 @@ def test_no_machine_is_upgraded_while_another_is_down(shop):
     first, second, _ = shop.computers
     edit(
         shop.origin / "store_manager/hosting/run/startup.py",
-        "    raise MachineStopped('Broken')\n",
+        "    raise deployments.MachineStopped('Broken')\n",
         "    stand_in.make_way()\n",
     )
     shop.commit = publish(shop.origin)

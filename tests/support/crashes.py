@@ -89,7 +89,7 @@ def running(database: Database, dies_before: int) -> Iterator[Process]:
         planted = stack.enter_context(pytest.MonkeyPatch.context())
         threads = stack.enter_context(ThreadPoolExecutor(THREADS))
         writers = GroupCommits()
-        stack.enter_context(writers._drains._pool)
+        stack.enter_context(writers._archiver._pool)
         stack.enter_context(writers._pool)
         planted.setattr(database.raw, "execute_async", process.send)
         planted.setattr(parallel, "_pool", lambda *_: threads)

@@ -9,17 +9,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from store_manager.hosting.high_availability import rosters
-from store_manager.hosting.high_availability.rosters import (
-    COUNT,
-    FIRST,
-    JOINING,
-    READY,
-    STREAMING,
-    WAITING,
-    Member,
-    Roster,
-)
+from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
 from store_manager.services.system.alarms import OUTAGES
+from store_manager.services.system.machine_states import FULL_COUNT, JOINING, READY, STREAMING, WAITING
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -44,7 +36,7 @@ class Status:
     failed_serial: int | None = None
     """The serial of a node that could not start."""
     factor: int = 0
-    """The replication factor as its node knows it; 0 while that node does not answer."""
+    """The replication factor as its node knows it; 0 while that node does not respond."""
     is_serving: bool = False
     can_sell: bool = False
     has_name: bool = False
@@ -88,7 +80,7 @@ class View:
         return [status for number, status in self.statuses.items() if number != self.me.number]
 
     def has_node(self, member: Member) -> bool:
-        """Tell whether a machine's node has joined, and answers."""
+        """Tell whether a machine's node has joined, and responds."""
         status = self.statuses.get(member.number)
         return status is not None and status.node_serial == member.serial and status.factor > 0
 
@@ -107,8 +99,8 @@ class View:
 
     @property
     def is_complete(self) -> bool:
-        """Whether all three nodes answer."""
-        return sum(map(self.has_node, self.roster.members)) == COUNT
+        """Whether all three nodes respond."""
+        return sum(map(self.has_node, self.roster.members)) == FULL_COUNT
 
     @property
     def leads(self) -> bool:
@@ -119,7 +111,7 @@ class View:
     @property
     def audits(self) -> bool:
         """Whether it is this machine's turn to audit. It does not slow the copying down."""
-        return self.leads and (self.roster.step in (WAITING, READY) or len(self.statuses) < COUNT)
+        return self.leads and (self.roster.step in (WAITING, READY) or len(self.statuses) < FULL_COUNT)
 
     @property
     def gets_name(self) -> bool:

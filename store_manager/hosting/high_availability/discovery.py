@@ -1,6 +1,6 @@
 """How a shop's machines find each other by multicast DNS, whatever addresses they get.
 
-A beacon's address is only a hint, which the channel then checks. That the shop was restored stops older machines, so
+An announced address is only a hint, which `peer_api` then checks. That the shop was restored stops older machines, so
 the shop's root signs that.
 """
 
@@ -29,14 +29,14 @@ if TYPE_CHECKING:
 
 SERVICE = "_store-machine._tcp.local."
 SEARCH_EVERY_S, LOOK_EVERY_S = 4.0, 60.0
-"""How often it asks for beacons while a machine is missing, and otherwise."""
+"""How often it asks for announcements while a machine is missing, and otherwise."""
 
 _TYPE_PTR = 12
 _SIGNATURE = ec.ECDSA(hashes.SHA256())
 
 
 class Discovery(mdns.Responders):
-    """Announces this machine. With a keeper, it also tells that keeper of the other beacons."""
+    """Announces this machine. With a heartbeat, it also tells that heartbeat where the other machines are."""
 
     every_s = 1.0
 
@@ -64,7 +64,7 @@ class Discovery(mdns.Responders):
         self._asked_s = -LOOK_EVERY_S
 
     def look_around(self) -> None:
-        """Ask for the other beacons when that is due, and pass on what they have answered."""
+        """Ask for the other machines when that is due, and pass on their addresses."""
         if self._heartbeat is None:
             return
         pause_s = SEARCH_EVERY_S if self._heartbeat.misses_machine() else LOOK_EVERY_S

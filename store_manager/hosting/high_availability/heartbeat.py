@@ -16,10 +16,11 @@ from store_manager import clocks
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import peer_api, shared_settings
 from store_manager.hosting.high_availability.cluster_view import MAX_SKEW_S, Status, View
-from store_manager.hosting.high_availability.rosters import COUNT, FACTOR_2, FIRST, JOINING, WAITING, Roster
+from store_manager.hosting.high_availability.rosters import FIRST, Roster
 from store_manager.hosting.network import interfaces, mdns, presence
 from store_manager.hosting.system import version_switch
 from store_manager.services.system import alarms
+from store_manager.services.system.machine_states import FACTOR_2, FULL_COUNT, JOINING, WAITING
 from store_manager.utils.build_id import describe_build
 from store_manager.utils.clock_records import read_clocks
 
@@ -33,10 +34,10 @@ if TYPE_CHECKING:
 
 POLL_S, CALL_EVERY_S = 1.0, 2.0
 SILENCE_S = 8.0
-"""A machine or a server that has not answered for so long counts as down."""
+"""A machine or a server that has not responded for so long counts as down."""
 
 HANGING_S = 20.0
-"""A node counts as down when it has not answered for so long, because a repair can make it very slow."""
+"""A node counts as down when it has not responded for so long, because a repair can make it very slow."""
 
 ALONE_S = 30.0
 """A machine that hears no other for so long stops its node. A replacement waits longer, so the two never both run."""
@@ -49,7 +50,7 @@ def _now_s() -> float:
 class Heartbeat:
     """Knows this machine's membership and what was last heard. Any thread may ask for its `view`."""
 
-    def __init__(self, settings: Settings, membership: Membership, watch: Watch | None) -> None:
+    def __init__(self, settings: Settings, membership: Membership, watch: Watch) -> None:
         self._watch = watch
         self.settings, self.membership, self.stopping = settings, membership, threading.Event()
         self.has_name, self.repaired = False, 0.0
@@ -70,7 +71,7 @@ class Heartbeat:
     @contextmanager
     def working(self, *jobs: Callable[[], object]) -> Iterator[None]:
         """Listen to the others, the node and the server, and repeat these jobs, until the block ends."""
-        calls = [partial(self._call, number) for number in range(FIRST, COUNT + 1) if number != self._me.number]
+        calls = [partial(self._call, number) for number in range(FIRST, FULL_COUNT + 1) if number != self._me.number]
         pauses_s = dict.fromkeys((*calls, self._ask_server), CALL_EVERY_S)
         for job, pause_s in (pauses_s | dict.fromkeys((self._ask_node, self._look_at_machine, *jobs), POLL_S)).items():
             threading.Thread(target=self._repeat, args=(job, pause_s), name="machines", daemon=True).start()
@@ -116,7 +117,7 @@ class Heartbeat:
                 self.change(roster=roster)
 
     def add_hint(self, machine_id: str, address: str) -> None:
-        """Try this address too, if that machine does not answer at its last one."""
+        """Try this address too, if that machine does not respond at its last one."""
         if self.membership.roster.find(machine_id):
             self._hints[machine_id] = address
 
@@ -140,7 +141,7 @@ class Heartbeat:
             repaired=self.repaired,
             alarms=self._alarms,
             digests=self._digests,
-            lag_s=self._watch.measure_lag_s() if self._watch else 0,
+            lag_s=self._watch.measure_lag_s(),
         )
 
     def view(self) -> View:
@@ -152,13 +153,13 @@ class Heartbeat:
         return View(own.roster, me, dict(sorted((statuses | {me.number: own}).items())))
 
     def measure_silence_s(self) -> float:
-        """Return for how long no other member has answered."""
+        """Return for how long no other member has responded."""
         with self._lock:
             times_s = [heard_s for key, (heard_s, _) in self._heard.items() if self.membership.roster.find(key)]
         return _now_s() - max(times_s, default=-math.inf)
 
     def misses_machine(self) -> bool:
-        """Tell whether a member does not answer."""
+        """Tell whether a member does not respond."""
         view = self.view()
         return len(view.statuses) < len(view.roster.members)
 
@@ -167,7 +168,7 @@ class Heartbeat:
         return {*self.membership.addresses.values(), *self._hints.values()}
 
     def exchange(self, caller: Status) -> Status:
-        """Answer another machine. It may be one that was replaced, and now learns that."""
+        """Return this machine's status to another one. That may be one that was replaced, and now learns that."""
         self.add_hint(caller.machine_id, caller.address)
         self._adopt(caller.roster)
         return self.describe()
@@ -230,7 +231,7 @@ class Heartbeat:
         self._read_machine()
         view = self.view()
         self.has_name = view.gets_name and not self.membership.retirement
-        if self._watch and view.own.lag_s > MAX_SKEW_S and view.is_clock_confirmed:  # its former time was wrong
+        if view.own.lag_s > MAX_SKEW_S and view.is_clock_confirmed:  # its former time was wrong
             with self._watch.changing() as record:
                 record.written_s = record.seen_s
 

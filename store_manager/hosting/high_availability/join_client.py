@@ -68,21 +68,21 @@ class JoiningMachine:
 
     def join(self, before: Settings, own: dict[str, str]) -> Membership:
         """Use up the code, and write the shop's keys and settings, with these of this machine."""
-        admission = self._ask("join")
-        member_state.save_authority(_parse_identity(*admission["authority"]))
-        values = admission["settings"] | own
+        acceptance = self._ask("join")
+        member_state.save_authority(_parse_identity(*acceptance["authority"]))
+        values = acceptance["settings"] | own
         for name in shared_settings.FILES:
             if values[name]:
                 private_files.write(path := Path(own["STORE_CERTIFICATES"], f"{name.lower()}.crt"), values[name])
                 values[name] = str(path)
         settings, present = env_edits.preview(before, values), to_environment(before)
-        shop_certificates.save_root(settings, _parse_identity(*admission["root"]))
+        shop_certificates.save_root(settings, _parse_identity(*acceptance["root"]))
         shop_certificates.renew(settings)
         env_edits.update(Path(".env"), {name: one for name, one in values.items() if one != present[name]} | own)
-        alarms.write_note(member_state.RESTORED, admission["restored_at"])
+        alarms.write_note(member_state.RESTORED, acceptance["restored_at"])
         alarms.write_note(member_state.WAS_MEMBER, None)
-        roster = Roster.parse(admission["roster"])
-        membership = Membership(self._machine_id, roster, self._address, admission["addresses"])
+        roster = Roster.parse(acceptance["roster"])
+        membership = Membership(self._machine_id, roster, self._address, acceptance["addresses"])
         membership.save()
         return membership
 

@@ -1,4 +1,4 @@
-"""What a member answers on the channel: statuses and invitations to members, and the shop's keys to an invited machine.
+"""A member's side of `peer_api`: it gives members statuses and invitations, and a joining machine the shop's keys.
 
 One machine admits: the lowest number that stays. Only its memory has the invitations, so a restart ends them.
 """
@@ -18,10 +18,11 @@ from store_manager import clocks
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import join_codes, member_state, peer_api, shared_settings
 from store_manager.hosting.high_availability.cluster_view import Status
-from store_manager.hosting.high_availability.rosters import COUNT, FIRST, NODE_PORTS, SURVIVORS, WAITING
+from store_manager.hosting.high_availability.rosters import FIRST, NODE_PORTS
 from store_manager.hosting.network import shop_certificates
 from store_manager.hosting.node.nodes import CQL_PORT
 from store_manager.services.system import alarms
+from store_manager.services.system.machine_states import FULL_COUNT, SURVIVORS, WAITING
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -39,7 +40,7 @@ ALLOW_PORTS = f"Let the firewalls allow TCP {NODE_PORTS[0]} to {peer_api.PORT} a
 
 
 class JoinServer:
-    """Answers the calls of the channel. `data` is the folder of this machine's node."""
+    """Responds to the other machines. `data` is the folder of this machine's node."""
 
     def __init__(self, heartbeat: Heartbeat, data: Path) -> None:
         self._heartbeat, self._data, self._lock = heartbeat, data, threading.Lock()
@@ -47,7 +48,7 @@ class JoinServer:
         self._invitations: dict[bytes, tuple[float, Member | None]] = {}
         """By the digest of its secret: when an invitation ends, and whom the invited machine replaces."""
 
-    def answer(self, request: Message, is_member: bool) -> Message:  # noqa: FBT001 - the channel calls it so
+    def respond(self, request: Message, is_member: bool) -> Message:  # noqa: FBT001 - `peer_api` calls it so
         """Return the response to a request. Raises DeploymentInvalid."""
         match request["call"]:
             case "exchange" if is_member:
@@ -124,7 +125,7 @@ class JoinServer:
         step = SURVIVORS if view.roster.is_shared else WAITING
         roster = view.roster.with_new_node(step, number, str(request["machine_id"]), str(request["name"])[:64])
         root = shop_certificates.read_root(heartbeat.settings)
-        admission = {
+        acceptance = {
             "roster": asdict(roster),
             "addresses": {one.machine_id: one.address for one in view.statuses.values()},
             "settings": shared_settings.read(heartbeat.settings),
@@ -136,14 +137,14 @@ class JoinServer:
             raise DeploymentInvalid("The shop's machines have just changed. Try again.")
         del self._invitations[_digest_of(request)]
         heartbeat.add_hint(request["machine_id"], address)
-        return admission
+        return acceptance
 
 
 def _require_room(view: View, replaced: Member | None) -> Member:
     """Return the machine that admits. Raises DeploymentInvalid unless a machine may join now, in this place."""
     roster = view.roster
     staying = [one for one in roster.members if one != replaced]
-    if replaced is None and len(staying) == COUNT:
+    if replaced is None and len(staying) == FULL_COUNT:
         down = [one for one in staying if not view.works(one)]
         advice = f" If {down[0]} is lost, add --replace {down[0].number}." if down else ""
         raise DeploymentInvalid(f"The shop has its three machines.{advice}")

@@ -6,7 +6,6 @@ Each step can be repeated, and the next one is recorded on the disk before it be
 from __future__ import annotations
 
 import math
-import multiprocessing
 import time
 from contextlib import closing
 from dataclasses import replace
@@ -17,21 +16,22 @@ import click
 from store_manager.hosting.high_availability import leader_tasks
 from store_manager.hosting.high_availability.cluster_view import MAX_SKEW_S
 from store_manager.hosting.high_availability.heartbeat import ALONE_S, SILENCE_S, Heartbeat
-from store_manager.hosting.high_availability.rosters import (
-    COUNT,
+from store_manager.hosting.node.lifecycle import JOIN_TIMEOUT_S
+from store_manager.hosting.node.nodes import DATA_CENTER
+from store_manager.hosting.system import background_tasks
+from store_manager.maintenance.cluster.repair_schedule import FULL_INTERVAL
+from store_manager.schema.replications import write_replication
+from store_manager.services.system import alarms
+from store_manager.services.system.machine_states import (
     FACTOR_2,
     FACTOR_3,
+    FULL_COUNT,
     JOINING,
     READY,
     STREAMING,
     SURVIVORS,
     WAITING,
 )
-from store_manager.hosting.node.lifecycle import JOIN_TIMEOUT_S
-from store_manager.hosting.node.nodes import DATA_CENTER
-from store_manager.maintenance.cluster.repair_schedule import FULL_INTERVAL
-from store_manager.schema.replications import write_replication
-from store_manager.services.system import alarms
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from store_manager.hosting.node.networked_node import Ring
 
 POLL_S = 0.5
-DRAIN_S = 10.0
+FORMER_STATEMENTS_S = 10.0
 """After a change of the factor, the statements that were planned with the former one end within this time."""
 
 FENCE_S = ALONE_S + 10
@@ -96,7 +96,7 @@ class Leader:
         if step == WAITING:
             self._stand_alone()
         elif view.roster.is_shared:
-            self._replicate(COUNT)
+            self._replicate(FULL_COUNT)
             if self._note_absences(view):
                 return
         if time.monotonic() >= self._retry_s:
@@ -107,32 +107,32 @@ class Leader:
     def _stand_alone(self) -> None:
         """Go back to one replica, and remove the other nodes. Neither needs a quorum."""
         ring = self._read_ring()
-        if ring.factor == COUNT:
+        if ring.factor == FULL_COUNT:
             raise _Disturbed("This machine's list of the machines is older than its data.")
         self._replicate(1)
         if ring.owners:
             self._run(leader_tasks.remove_nodes, list(ring.owners.values()))
 
     def _begin(self, view: View) -> None:
-        is_ready = len(view.statuses) == COUNT and all(
+        is_ready = len(view.statuses) == FULL_COUNT and all(
             one.roster == view.roster and abs(one.skew_s) <= MAX_SKEW_S for one in view.others
         )
         if is_ready and view.own.can_sell and not view.list_differences() and not self._read_ring().owners:
             self._advance(view.roster.at(JOINING))
 
     def _await_nodes(self, view: View) -> None:
-        self._wait(lambda now: now.is_complete and len(self._heartbeat.ring) == COUNT - 1, "join")
+        self._wait(lambda now: now.is_complete and len(self._heartbeat.ring) == FULL_COUNT - 1, "join")
         self._advance(view.roster.at(FACTOR_2))
 
     def _copy_twice(self, view: View) -> None:
         self._replicate(2)
-        self._drain(2)
+        self._await_factor(2)
         self._run(leader_tasks.copy)
         self._advance(view.roster.at(FACTOR_3))
 
     def _copy_thrice(self, view: View) -> None:
         if view.is_complete:
-            self._drain(COUNT)
+            self._await_factor(FULL_COUNT)
             self._run(leader_tasks.repair_all)
             self._advance(view.roster.at(READY, *(replace(one, absent_since_s=0) for one in view.roster.members)))
             self._succeed()
@@ -144,7 +144,7 @@ class Leader:
         present = [one for one in view.roster.members if view.has_node(one)]
         has_returned = any(one.absent_since_s for one in present)
         is_due = any(one.absent_since_s for one in view.roster.members) and time.monotonic() >= self._pair_s
-        if len(present) == COUNT - 1 and view.own.can_sell and (has_returned or is_due):
+        if len(present) == FULL_COUNT - 1 and view.own.can_sell and (has_returned or is_due):
             self._run(leader_tasks.repair_survivors)
             self._pair_s = time.monotonic() + FULL_INTERVAL.total_seconds()
             self._advance(view.roster.at(FACTOR_3, *(replace(one, absent_since_s=0) for one in present)))
@@ -206,15 +206,15 @@ class Leader:
         if (node := self._heartbeat.node) and self._heartbeat.view().own.factor != factor:
             if self._read_ring().factor == factor:
                 return
-            with closing(node.copy()) as own:  # a change takes long, and must not delay the keeper's questions
+            with closing(node.copy()) as own:  # a change takes long, and must not delay the heartbeat
                 keyspace = self._heartbeat.settings.cassandra_keyspace
                 refusal = own.change_schema(write_replication(keyspace, {DATA_CENTER: factor}))
             if self._read_ring().factor != factor:
                 raise _Disturbed(f"This machine's node did not take replication factor {factor}. {refusal}".strip())
 
-    def _drain(self, factor: int) -> None:
-        self._wait(lambda now: [one.factor for one in now.statuses.values()] == [factor] * COUNT, "agree")
-        self._pause(DRAIN_S)
+    def _await_factor(self, factor: int) -> None:
+        self._wait(lambda now: [one.factor for one in now.statuses.values()] == [factor] * FULL_COUNT, "agree")
+        self._pause(FORMER_STATEMENTS_S)
 
     def _pause(self, seconds: float) -> None:
         end_s = time.monotonic() + seconds
@@ -241,31 +241,14 @@ class Leader:
         return view
 
     def _run(self, task: Callable[..., None], *arguments: Any) -> None:
-        """Run a task in a process of its own, because its Java runtime would stay in this one."""
-        context = multiprocessing.get_context("spawn")
-        reader, writer = context.Pipe(duplex=False)
-        child = context.Process(
-            target=leader_tasks.run, args=(task, load(), writer, *arguments), name="upkeep", daemon=True
-        )
-        child.start()
-        failure = f"{task.__name__} has ended with an error, which is in the log."
+        """Run one of `leader_tasks` to its end, unless the step has to be given up."""
+        with background_tasks.running(task, load(), *arguments, log_level="CRITICAL") as running:
 
-        def has_ended(_view: View) -> bool:
-            nonlocal failure
-            is_alive = child.is_alive()
-            while reader.poll():
-                if isinstance(message := reader.recv(), str):
-                    failure = message
-                else:
-                    self._heartbeat.repaired = message
-            return not is_alive
+            def has_ended(_view: View) -> bool:
+                is_over = running.has_ended()
+                self._heartbeat.repaired = running.progress or self._heartbeat.repaired
+                return is_over
 
-        try:
             self._wait(has_ended)
-        finally:
-            child.kill()
-            child.join()
-            reader.close()
-            writer.close()
-        if child.exitcode:
-            raise _Disturbed(failure)
+        if running.failure:
+            raise _Disturbed(running.failure)

@@ -1,17 +1,11 @@
-"""The leader's tasks that need the management interface of its own node. Each runs in a process of its own."""
+"""The leader's tasks that need the management interface of its own node. `background_tasks` runs them."""
 
 from __future__ import annotations
 
-import os
-import sys
 from contextlib import closing
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from store_manager import logs
 from store_manager.database import connections
-from store_manager.errors import StoreError
-from store_manager.hosting.server import main as server
-from store_manager.maintenance.backups import saving
 from store_manager.maintenance.cluster import management, repair_schedule, replication
 from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
 from store_manager.services.indexes import legacy_search
@@ -21,23 +15,8 @@ from store_manager.services.system.repair_alarms import FULL
 from store_manager.services.upkeep import finishing_upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-    from multiprocessing.connection import Connection
-
     from store_manager.maintenance.cluster.repair_schedule import Report
     from store_manager.settings import Settings
-
-
-def run(task: Callable[..., None], settings: Settings, leader: Connection, *arguments: Any) -> None:
-    """Run a task. The leader gets its progress as numbers, and the reason of a failure as a text."""
-    os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
-    server.exit_with_parent(settings)
-    logs.configure("CRITICAL", settings.log_format)
-    try:
-        task(saving.with_long_timeouts(settings), leader.send, *arguments)
-    except StoreError as error:
-        leader.send(error.message)
-        sys.exit(1)
 
 
 def remove_nodes(settings: Settings, _report: Report, endpoints: list[str]) -> None:
@@ -64,7 +43,7 @@ def repair_all(settings: Settings, report: Report) -> None:
         repair_schedule.repair(database, settings, FULL, report)
 
 
-def maintain(settings: Settings, report: Report, have_all_upgraded: bool) -> None:  # noqa: FBT001 - `run` passes it on
+def maintain(settings: Settings, report: Report, have_all_upgraded: bool) -> None:  # noqa: FBT001 - a task's arguments are positional
     """Finish an upgrade that all machines have passed, and make the repair that is due."""
     with closing(connections.connect(settings)) as database:
         if have_all_upgraded and not upgrades.read():

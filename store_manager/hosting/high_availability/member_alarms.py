@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager.hosting.high_availability.rosters import (
+from store_manager.services.system import alarms, machine_states
+from store_manager.services.system.machine_states import (
     FACTOR_2,
     FACTOR_3,
     JOINING,
@@ -15,9 +16,9 @@ from store_manager.hosting.high_availability.rosters import (
     STREAMING,
     SURVIVORS,
     WAITING,
+    Machine,
+    Machines,
 )
-from store_manager.services.system import alarms, machine_states
-from store_manager.services.system.machine_states import Machine, Machines
 
 if TYPE_CHECKING:
     from store_manager.hosting.high_availability.cluster_view import View

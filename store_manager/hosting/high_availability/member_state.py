@@ -18,6 +18,7 @@ from store_manager.hosting.high_availability import rosters
 from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
 from store_manager.hosting.network import authorities, interfaces, root_certificate
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER
+from store_manager.services.system.machine_states import FULL_COUNT
 from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
@@ -107,7 +108,7 @@ def is_shared() -> bool:
 def has_only_node() -> bool:
     """Tell whether no other machine can have had a node, because those start only when there are three."""
     found = find()
-    return found is None or (found.has_node and len(found.roster.members) < rosters.COUNT)
+    return found is None or (found.has_node and len(found.roster.members) < FULL_COUNT)
 
 
 def introduce() -> tuple[str, str]:
@@ -150,7 +151,7 @@ def save_connection(addresses: Iterable[str], jmx_port: int) -> None:
         "CASSANDRA_HOSTS": ",".join(dict.fromkeys(addresses)),
         "CASSANDRA_PORT": CQL_PORT,
         "CASSANDRA_DATACENTER": DATA_CENTER,
-        "CASSANDRA_REPLICATION_FACTOR": rosters.COUNT,
+        "CASSANDRA_REPLICATION_FACTOR": FULL_COUNT,
         "CASSANDRA_TLS": "true",
         "CASSANDRA_TLS_CA": f'"{path_of(AUTHORITY)}"',
         "CASSANDRA_TLS_CERT": f'"{path_of(MACHINE_KEY)}"',

@@ -30,7 +30,7 @@ Message = dict[str, Any]
 
 
 class MachineSilent(DeploymentInvalid):
-    """A machine of the shop does not answer."""
+    """A machine of the shop does not respond."""
 
 
 def make_context(protocol: ssl._SSLMethod = ssl.PROTOCOL_TLS_CLIENT) -> ssl.SSLContext:
@@ -82,8 +82,8 @@ def accepts(address: str, port: int) -> bool:
 
 
 @contextmanager
-def serving(host: str, answer: Callable[[Message, bool], Message]) -> Iterator[None]:
-    """Answer in the background. `answer` learns whether the caller is a member, and refuses by raising StoreError."""
+def serving(host: str, respond: Callable[[Message, bool], Message]) -> Iterator[None]:
+    """Serve in the background. `respond` learns whether the caller is a member, and refuses by raising StoreError."""
     context = make_context(ssl.PROTOCOL_TLS_SERVER)
     context.verify_mode = ssl.CERT_OPTIONAL
 
@@ -92,7 +92,7 @@ def serving(host: str, answer: Callable[[Message, bool], Message]) -> Iterator[N
             self.request.settimeout(2 * TIMEOUT_S)
             with context.wrap_socket(self.request, server_side=True) as connection:
                 try:
-                    response = answer(_receive(connection), bool(connection.getpeercert()))
+                    response = respond(_receive(connection), bool(connection.getpeercert()))
                 except StoreError as error:
                     response = {"refusal": error.message}
                 except (ValueError, LookupError, TypeError, AttributeError, RecursionError):

@@ -1,9 +1,6 @@
 """The roster: which machines a shop has, and how far its data are copied. Each machine keeps it on its disk.
 
-    growth       WAITING -> JOINING -> FACTOR_2 -> FACTOR_3 -> READY
-                    ^----------'----------'        (any fault before FACTOR_3 leads back)
-    replacement  SURVIVORS -> STREAMING -> FACTOR_3 -> READY
-                    ^------------'                 (a node that fails to join leads back)
+`services.system.machine_states` has the steps of the copying, and their order.
 
 Invariant: before FACTOR_3, the first machine has every acknowledged write. From then on, any two machines have.
 """
@@ -13,15 +10,13 @@ from __future__ import annotations
 from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from store_manager.services.system import machine_states
+from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, READY, WAITING
 from store_manager.utils.token_ring import FIRST_TOKEN
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-WAITING, READY = machine_states.WAITING, machine_states.READY
-JOINING, FACTOR_2, FACTOR_3, SURVIVORS, STREAMING = "joining", "factor-2", "factor-3", "survivors", "streaming"
-FIRST, COUNT = 1, machine_states.ALL
+FIRST = 1
 
 NODE_PORTS = range(7000, 7009)
 """Cassandra knows a node by its address and port. With a port of its own, a node may get another one's address."""

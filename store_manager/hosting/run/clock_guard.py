@@ -1,4 +1,4 @@
-"""What `store-manager run` does about a wrong clock, in a shop with one node of its own (ADR 048).
+"""What `store-manager run` does about a wrong clock, in a shop with one local node (ADR 048).
 
 Invariant: the store serves only while no write time, checkpoint or sum is later than the clock.
 """
@@ -24,7 +24,6 @@ from store_manager import clocks
 from store_manager.database import connections
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import NodeError
-from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.node.errors import AlreadyRunning, DiskFull, translate_file_errors
 from store_manager.hosting.run import local_nodes, timestamp_rewrite
 from store_manager.hosting.system import clock_monitor
@@ -49,16 +48,13 @@ _FORMER = "rewriting/former"
 
 
 class _ClockWentBack(Exception):
-    """Ends a start, so that the next one heals the store."""
+    """Ends a start, so that the next one rewrites the data."""
 
 
 @contextmanager
-def watched(settings: Settings, nodes: int) -> Iterator[clock_monitor.Watch | None]:
-    """Watch the clock. Yield None if the shop has other nodes. Raises `AlreadyRunning`."""
-    cluster = _find_cluster() if local_nodes.are_used() and nodes == 1 else None
-    if cluster is None or len(cluster.nodes) > 1:
-        yield None
-        return
+def watched(settings: Settings, *, is_member: bool = False) -> Iterator[clock_monitor.Watch]:
+    """Watch the clock of a machine with one node. Raises `AlreadyRunning`."""
+    cluster = local_nodes.find_cluster_to_start(1)
     with ExitStack() as stack:
         with translate_file_errors(cluster.home):
             cluster.home.mkdir(parents=True, exist_ok=True)
@@ -69,23 +65,18 @@ def watched(settings: Settings, nodes: int) -> Iterator[clock_monitor.Watch | No
             raise AlreadyRunning(f"The store in {cluster.directory} is already running; nothing was changed.") from None
         clock_monitor.await_network_time()
         watch = clock_monitor.Watch(settings, cluster.directory / "clock")
-        watch.is_new = watch.is_new and not member_state.exists()
+        watch.is_new = watch.is_new and not is_member
         with watch.watching():
             yield watch
 
 
-def _find_cluster() -> LocalCluster:
-    return local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
-
-
-def run_guarded(watch: clock_monitor.Watch | None, settings: Settings, run_store: Callable[[], None]) -> None:
-    """Run the store, and run it again whenever the clock has gone back. It must call `heal` before it serves."""
-    if watch is None:
-        run_store()
-        return
+def run_guarded(
+    watch: clock_monitor.Watch, settings: Settings, run_store: Callable[[], None], *, may_rewrite: Callable[[], bool]
+) -> None:
+    """Run the store, and again after each clock rollback. It must call `reset_after_rollback` before it serves."""
     on_interrupt = signal.getsignal(signal.SIGINT)
     while True:
-        if not member_state.has_only_node():  # a rewrite would not reach the other nodes, so the keeper stops this one
+        if not may_rewrite():  # a rewrite would not reach the other nodes, so the heartbeat stops this one
             run_store()
             return
         _catch_up(watch, settings)
@@ -107,7 +98,7 @@ def run_guarded(watch: clock_monitor.Watch | None, settings: Settings, run_store
 
 def _catch_up(watch: clock_monitor.Watch, settings: Settings) -> None:
     """Return when no write on the stopped node is later than the clock."""
-    cluster = replace(_find_cluster(), production_jit=False, is_hidden=True)
+    cluster = replace(local_nodes.find_cluster_to_start(1), production_jit=False, is_hidden=True)
     with translate_file_errors(cluster.home):
         _tidy_up(cluster)
         while lag_s := watch.measure_lag_s():
@@ -178,9 +169,9 @@ def _opened(cluster: LocalCluster, settings: Settings) -> Iterator[connections.D
         cluster.down()
 
 
-def heal(watch: clock_monitor.Watch | None, settings: Settings) -> None:
+def reset_after_rollback(watch: clock_monitor.Watch, settings: Settings) -> None:
     """Reset the derived data if the clock went back. The node runs, and no server does."""
-    if watch is None or not (watch.is_new or watch.record.set_back_from_s):
+    if not (watch.is_new or watch.record.set_back_from_s):
         return
     with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
         if watch.is_new:  # without a record, the watermark tells when the store ran last

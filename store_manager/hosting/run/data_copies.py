@@ -58,7 +58,7 @@ def make_dated() -> Path:
 
 
 def remove_expired() -> None:
-    """Delete old dated copies, because they keep erased customers. A doubtful clock deletes none."""
+    """Delete old dated copies, because they keep erased customers. A suspected clock error keeps all."""
     for copy in _list_dated():
         if copy.name < (clocks.system_time() - KEPT_FOR).strftime(DATED) and not clock_records.find_suspected_error():
             remove(copy)

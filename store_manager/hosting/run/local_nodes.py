@@ -37,11 +37,6 @@ def are_used() -> bool:
     return not os.environ.get("CASSANDRA_HOSTS")
 
 
-def are_all() -> bool:
-    """Tell whether `run` starts all nodes of the shop, so that no other server can use them."""
-    return are_used() and not member_state.is_shared()
-
-
 def find_home() -> Path:
     """Return the folder with the nodes' data."""
     return Path(os.environ.get("LAB_HOME") or ".lab")
@@ -59,6 +54,11 @@ def find_cluster(nodes: int, network: str | None = None) -> LocalCluster:
         return Cluster(home, nodes, name=name, network=network, owned=True)
     # The optimizing compiler slows a start, and pays off in a shop that stays.
     return LocalCluster(home, nodes, name=name, network=network, owned=True, production_jit=(home / name).is_dir())
+
+
+def find_cluster_to_start(nodes: int) -> LocalCluster:
+    """Return the cluster at the addresses that a start gives it: those of LAB_NETWORK, if that is set."""
+    return find_cluster(nodes, os.environ.get("LAB_NETWORK"))
 
 
 def list_shops() -> list[int]:
@@ -82,13 +82,13 @@ def may_have_sales(cluster: LocalCluster) -> bool:
 
 
 def remember_shop(nodes: int, address: str | None) -> None:
-    """Note outside its folder that a shop of `setup` has data, or forget that for None."""
+    """Note outside its folder that a managed installation has data, or forget that for None."""
     alarms.write_note(f"store-{nodes}", address)
 
 
 def require_same_shop(settings: Settings, nodes: int) -> None:
-    """Raise NodeError if an empty shop would take the place of a shop of `setup`. Warn if its settings are lost."""
-    if not are_used() or (address := alarms.read_note(f"store-{nodes}")) is None:
+    """Raise NodeError if an empty shop would replace a managed installation. Warn if its settings are lost."""
+    if (address := alarms.read_note(f"store-{nodes}")) is None:
         return
     data = find_cluster(nodes).nodes[0].directory / "data"
     if not any(data.glob("*/orders-*")):
@@ -104,11 +104,7 @@ def require_same_shop(settings: Settings, nodes: int) -> None:
 @contextmanager
 def running(settings: Settings, nodes: int) -> Iterator[Settings]:
     """Start the nodes, yield the settings to use them, restart those that die, and stop them when the store ends."""
-    if not are_used():
-        console.print("CASSANDRA_HOSTS is set in the environment, so `run` uses that cluster and starts no node.")
-        yield settings
-        return
-    cluster = find_cluster(nodes, os.environ.get("LAB_NETWORK"))
+    cluster = find_cluster_to_start(nodes)
     if warning := explain_other_hosts(settings, cluster):
         console.print(warning)
     with started(cluster):
@@ -150,7 +146,7 @@ def point_at_shop(settings: Settings, nodes: int) -> Settings:
     """Return the settings that reach the database of a running `run`."""
     if not are_used() or (nodes == 1 and member_state.exists()):
         return settings
-    return point_at(find_cluster(nodes, os.environ.get("LAB_NETWORK")), settings)
+    return point_at(find_cluster_to_start(nodes), settings)
 
 
 def point_at(cluster: LocalCluster, settings: Settings) -> Settings:

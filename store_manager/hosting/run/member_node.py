@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import errno
-import os
 import threading
 import time
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -49,19 +48,10 @@ PATIENCE_S = 90.0
 
 
 @contextmanager
-def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Heartbeat | None]:
-    """Keep in touch with the shop's other machines. Yield None if it has none. Raises DeploymentInvalid."""
-    is_shop = local_nodes.are_used() and nodes == 1
-    if (membership := member_state.find() if is_shop else None) is None:
-        if is_shop and settings.store_address and alarms.read_note(member_state.WAS_MEMBER) is not None:
-            raise DeploymentInvalid(
-                f"This machine has left {settings.store_address}, and has no data. Join it again, or run `make setup`."
-            )
-        with ExitStack() as stack:
-            if is_shop and settings.store_address and alarms.read_note(member_state.RESTORED):
-                stack.enter_context(discovery.Discovery(settings, None).watching())
-            yield None
-        return
+def exchanging_heartbeats(settings: Settings, watch: Watch) -> Iterator[Heartbeat]:
+    """Keep in touch with the shop's other machines, and lead them in turn. Raises DeploymentInvalid."""
+    if (membership := member_state.find()) is None:
+        raise DeploymentInvalid("This machine has just left its shop. Start the store again.")
     if membership.retirement:
         raise DeploymentInvalid(membership.retirement)
     if not settings.store_address:
@@ -76,11 +66,11 @@ def keeping(settings: Settings, nodes: int, watch: Watch | None) -> Iterator[Hea
         elif heartbeat.membership.roster.is_shared:  # a rollback to such a copy would count in a quorum
             data_copies.remove_dated()
 
-    door = join_server.JoinServer(heartbeat, local_nodes.find_cluster(1).node(1).directory)
+    joins = join_server.JoinServer(heartbeat, local_nodes.find_cluster(1).node(1).directory)
     jobs = drop_outdated_data, member_alarms.Reporter(heartbeat).report, leader.Leader(heartbeat).lead
     try:
-        with peer_api.serving(settings.http_host, door.answer), discovery.Discovery(settings, heartbeat).watching():
-            time.sleep(mdns.RESPONSE_TIMEOUT_MS / 1000)  # a restored shop answers the beacon meanwhile
+        with peer_api.serving(settings.http_host, joins.respond), discovery.Discovery(settings, heartbeat).watching():
+            time.sleep(mdns.RESPONSE_TIMEOUT_MS / 1000)  # a restored shop announces itself meanwhile
             with heartbeat.working(*jobs):
                 yield heartbeat
     finally:
@@ -149,7 +139,7 @@ def _alone_error() -> MachineAlone:
 
 
 def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
-    me, roster, local = view.me, view.roster, local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
+    me, roster, local = view.me, view.roster, local_nodes.find_cluster_to_start(1)
     is_new, folder = view.own.node_serial != me.serial, local.node(1).directory
     if local.process(local.node(1)):
         raise AlreadyRunning(f"The node in {folder} is already running; nothing was changed.")
@@ -189,7 +179,7 @@ def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:
         if certifies:
             member_state.certify_node(addresses[0])
         if addresses:
-            cluster = local_nodes.find_cluster(1, os.environ.get("LAB_NETWORK"))
+            cluster = local_nodes.find_cluster_to_start(1)
             member_state.save_connection(addresses, cluster.node(1).jmx_port)
     except DeploymentInvalid as error:
         is_full = getattr(error.__cause__, "errno", None) == errno.ENOSPC
@@ -197,7 +187,7 @@ def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:
 
 
 def _await_data(heartbeat: Heartbeat, serial: int) -> None:
-    """Return when this machine's node can answer for the shop: with a second node, or as the only one."""
+    """Return when this machine's node can serve the shop: with a second node, or as the only one."""
     end_s = time.monotonic() + PATIENCE_S
     while True:
         view = heartbeat.view()

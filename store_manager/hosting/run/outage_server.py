@@ -1,4 +1,4 @@
-"""Keeps the address of a shop of `setup` alive while its node can't run, and tries the node again.
+"""Keeps the address of a managed installation alive while its node can't run, and tries the node again.
 
 A stand-in serves meanwhile: the usual server without a database. Its back office says why, and its tills sell offline.
 """

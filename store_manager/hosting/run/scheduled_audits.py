@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import multiprocessing
 import os
 import sys
 import threading
@@ -10,21 +9,17 @@ import time
 from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING
 
-from store_manager import logs
 from store_manager.database import connections
-from store_manager.errors import StoreError
-from store_manager.hosting.server import main as server
+from store_manager.hosting.system import background_tasks
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.audit import nightly, verdicts
-from store_manager.maintenance.backups import saving
 from store_manager.services.system import alarms
 from store_manager.utils.clock_records import to_moment
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
 
-    from store_manager.hosting.high_availability.heartbeat import Heartbeat
-    from store_manager.hosting.system.clock_monitor import Watch
+    from store_manager.hosting.run.deployments import Deployment
     from store_manager.settings import Settings
 
 RETRY_S = 3600.0
@@ -34,16 +29,13 @@ MAX_ATTEMPTS = 3
 
 
 @contextmanager
-def scheduled(settings: Settings, watch: Watch | None = None, heartbeat: Heartbeat | None = None) -> Iterator[None]:
-    """Audit a shop of `setup` whenever that is due, and any watched shop after a long pause or a wrong clock.
-
-    Of several machines, only the one that leads audits.
-    """
-    if not (settings.store_address or watch):
+def scheduled(deployment: Deployment, settings: Settings) -> Iterator[None]:
+    """Audit a managed installation whenever that is due, and any watched shop after a long pause or a wrong clock."""
+    if not (settings.store_address or deployment.find_clock_watch()):
         yield
         return
     stopping = threading.Event()
-    thread = threading.Thread(target=_follow, args=(settings, stopping, watch, heartbeat), name="audits", daemon=True)
+    thread = threading.Thread(target=_audit_when_due, args=(deployment, settings, stopping), name="audits", daemon=True)
     thread.start()
     try:
         yield
@@ -52,9 +44,8 @@ def scheduled(settings: Settings, watch: Watch | None = None, heartbeat: Heartbe
         thread.join()
 
 
-def _follow(
-    settings: Settings, stopping: threading.Event, watch: Watch | None = None, heartbeat: Heartbeat | None = None
-) -> None:
+def _audit_when_due(deployment: Deployment, settings: Settings, stopping: threading.Event) -> None:
+    watch = deployment.find_clock_watch()
     # A restore or an upgrade may have ended the cause of an alarm.
     is_wanted = any(alarm.code == "AUDIT_FAILED" for alarm in alarms.list_open(settings))
     next_s, tried = 0.0, 0
@@ -62,7 +53,7 @@ def _follow(
     while not stopping.wait(settings.order_pending_limit_s + 3 * settings.recovery_interval_s):
         repairs, spans = (watch.record.repairs_due, list(watch.record.wrong_spans)) if watch else (0, [])
         is_due = is_wanted or (settings.store_address and nightly.is_due())
-        if heartbeat and not (is_wanted or heartbeat.view().audits):
+        if not (is_wanted or deployment.is_auditor()):
             next_s = time.monotonic() + RETRY_S  # so no audit begins at the moment when another machine fails
         if repairs > tried or (is_due and time.monotonic() >= next_s):
             attempts = alarms.read_note(verdicts.ATTEMPTS) or ""
@@ -79,29 +70,23 @@ def _follow(
 
 def _await_audit(settings: Settings, stopping: threading.Event, spans: list[tuple[float, float]]) -> bool:
     """Run an audit, flag the sales of these times, and tell whether that has finished."""
-    child = multiprocessing.get_context("spawn").Process(target=_audit, args=(settings, spans), name="audit")
     try:
-        child.start()
+        with background_tasks.running(_audit, settings, spans, log_level="ERROR") as audit:
+            while not audit.has_ended():
+                if stopping.wait(1):
+                    return False
     except OSError as error:
         sys.stderr.write(f"The audit did not start: {error}\n")
         return False
-    while child.is_alive():
-        if stopping.wait(1):
-            child.kill()
-            child.join()
-    return child.exitcode == 0
+    if audit.failure:
+        sys.stderr.write(f"The audit did not finish: {audit.failure}\n")
+    return not audit.failure
 
 
-def _audit(settings: Settings, spans: list[tuple[float, float]]) -> None:
-    os.setpgrp()  # Ctrl-C reaches only the store, which ends this process
+def _audit(settings: Settings, _report: Callable[[float], None], spans: list[tuple[float, float]]) -> None:
     os.nice(10)
-    server.exit_with_parent(settings)
-    logs.configure("ERROR", settings.log_format)
-    try:
-        with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
-            database.prepare()
-            nightly.run(settings)
-            for first_s, last_s in spans:
-                clock_reset.flag_sales(to_moment(first_s), to_moment(last_s))
-    except StoreError as error:
-        sys.exit(f"The audit did not finish: {error.message}")
+    with closing(connections.connect(settings)) as database:
+        database.prepare()
+        nightly.run(settings)
+        for first_s, last_s in spans:
+            clock_reset.flag_sales(to_moment(first_s), to_moment(last_s))

@@ -12,7 +12,6 @@ import click
 
 from store_manager.database import connections
 from store_manager.errors import StoreError
-from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.hosting.system import backup_identity
 from store_manager.maintenance.backups import disk_marker, saving
@@ -29,6 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.database.connections import Database
+    from store_manager.hosting.run.deployments import Deployment
     from store_manager.settings import Settings
 
 BEFORE_UPGRADES = Retention(5, thins=True)
@@ -37,7 +37,7 @@ BEFORE_UPGRADES = Retention(5, thins=True)
 STOP_TIMEOUT_S = 5.0
 
 MAX_FAILURES = 3
-"""After this many failures in a row, the owner is told. Fewer may be a short cut of the network."""
+"""After this many failures in a row, the owner is told. Fewer may be a short outage of the network."""
 
 
 class _StoreEnds(Exception):
@@ -52,22 +52,22 @@ def find_target(settings: Settings) -> Target | None:
     return backup_identity.attach(target, settings)
 
 
-def save_before_upgrade(settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
+def save_before_upgrade(deployment: Deployment, settings: Settings, confirmed: tuple[str, ...] = ()) -> None:
     """Back up a store whose tables or rows this start will change. It goes to this machine, so no network is needed."""
     with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
         if own_tables.is_keyspace_empty(database):
             return
         if not saving.is_possible(database):
             click.echo("This store is too old for a backup, so it is upgraded without one.", err=True)
-        elif _needs_upgrade(database, settings, confirmed):
+        elif _needs_upgrade(deployment, database, settings, confirmed):
             click.echo(f"The store was backed up before its upgrade: {_save_here(database, settings)}", err=True)
 
 
-def _needs_upgrade(database: Database, settings: Settings, confirmed: tuple[str, ...]) -> bool:
+def _needs_upgrade(deployment: Deployment, database: Database, settings: Settings, confirmed: tuple[str, ...]) -> bool:
     pending = migrations.find_pending(database, settings, confirmed=confirmed)
     if pending or comparisons.plan(database, settings, MODELS).runnable:
         return True
-    return local_nodes.are_all() and not upgrades.read()
+    return deployment.is_only_server() and not upgrades.read()
 
 
 def _save_here(database: Database, settings: Settings) -> str:
@@ -85,7 +85,7 @@ def _save_here(database: Database, settings: Settings) -> str:
 
 
 @contextmanager
-def scheduled(settings: Settings, target: Target | None) -> Iterator[None]:
+def scheduled(deployment: Deployment, settings: Settings, target: Target | None) -> Iterator[None]:
     """Back up into the target every BACKUP_EVERY_HOURS, while the store runs."""
     if target is None:
         alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED", "BACKUP_DAMAGED")
@@ -93,7 +93,9 @@ def scheduled(settings: Settings, target: Target | None) -> Iterator[None]:
         return
     schedule = Schedule(saving.with_long_timeouts(settings), target, timedelta(hours=settings.backup_every_hours))
     stopping = threading.Event()
-    thread = threading.Thread(target=_follow, args=(schedule, stopping), name="backups", daemon=True)
+    thread = threading.Thread(
+        target=_back_up_when_due, args=(deployment, schedule, stopping), name="backups", daemon=True
+    )
     thread.start()
     try:
         yield
@@ -102,7 +104,7 @@ def scheduled(settings: Settings, target: Target | None) -> Iterator[None]:
         thread.join(STOP_TIMEOUT_S)
 
 
-def _follow(schedule: Schedule, stopping: threading.Event) -> None:
+def _back_up_when_due(deployment: Deployment, schedule: Schedule, stopping: threading.Event) -> None:
     def end_if_stopping(_step: str, _rows: int) -> None:
         if stopping.is_set():
             raise _StoreEnds
@@ -112,7 +114,7 @@ def _follow(schedule: Schedule, stopping: threading.Event) -> None:
         awaits_disk = any(alarm.code == "BACKUP_DISK_MISSING" for alarm in alarms.list_open(settings))
         try:
             with suppress(_StoreEnds):
-                if _is_left_to_others(schedule):
+                if deployment.shares_backups() and _is_left_to_others(schedule):
                     alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED")
                 elif (replace(schedule, interval=timedelta(0)) if awaits_disk else schedule).save_if_due(
                     end_if_stopping
@@ -132,7 +134,7 @@ def _follow(schedule: Schedule, stopping: threading.Event) -> None:
 
 def _is_left_to_others(schedule: Schedule) -> bool:
     """Tell whether the backups' disk is not at this machine, while another machine of the shop keeps them on time."""
-    if not member_state.is_shared() or disk_marker.is_at_hand(schedule.target.storage):
+    if disk_marker.is_at_hand(schedule.target.storage):
         return False
     with closing(connections.connect(schedule.settings)):
         age_s = backup_records.find_age_s()

@@ -44,7 +44,7 @@ class Choice:
 
 
 def choose(questions: Questions, settings: Settings, given: str | None, *, needs_sheet: bool) -> Choice | None:
-    """Return a place that has taken a file, or None if the backups stay as they are. It saves no setting."""
+    """Return a storage that has accepted a file, or None if the backups stay as they are. It saves no setting."""
     present = settings.backup_to
     is_settled = given is None and present and settings.backup_public_keys and not needs_sheet
     if is_settled and not questions.confirm(f"Backups go to {present}. Change that, or the sheet?", default=False):
@@ -59,7 +59,7 @@ def choose(questions: Questions, settings: Settings, given: str | None, *, needs
                 click.echo("Without backups, a fire, a theft or a dead disk costs all products, sales and gift cards.")
             return None
         try:
-            return _try_place(settings, ask_for_storage(questions, settings, address))
+            return _try_storage(settings, ask_for_storage(questions, settings, address))
         except StoreError as error:
             if not questions.is_asking:
                 raise
@@ -85,7 +85,7 @@ def ask_for_storage(questions: Questions, settings: Settings, address: str) -> d
     return values
 
 
-def _try_place(before: Settings, values: dict[str, str]) -> Choice:
+def _try_storage(before: Settings, values: dict[str, str]) -> Choice:
     settings = env_edits.preview(before, values)
     storage, keyspace = storages.open_storage(settings.backup_to, settings), settings.cassandra_keyspace
     present = storage.list_names()

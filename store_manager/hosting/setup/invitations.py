@@ -157,7 +157,7 @@ def _show_copying(settings: Settings) -> None:
         while state := machine_states.find(settings):
             if state.describe() != said:
                 report(said := state.describe())
-            if state.may_fail or 1 < state.count < machine_states.ALL or presence.find_served_outage(settings):
+            if state.may_fail or 1 < state.count < machine_states.FULL_COUNT or presence.find_served_outage(settings):
                 break
             time.sleep(1)
     click.echo(said)

@@ -21,7 +21,7 @@ from store_manager.hosting.network import (
     shop_certificates,
 )
 from store_manager.hosting.node import parent_watch
-from store_manager.hosting.run import local_nodes, startup
+from store_manager.hosting.run import deployments, local_nodes, startup
 from store_manager.hosting.setup import backup_step, invitations, launcher, restore_step
 from store_manager.hosting.system import env_edits, restore_sheet, systemd
 from store_manager.services.system import alarms
@@ -50,14 +50,8 @@ def setup(
     skip: tuple[str, ...],
     keep_keys: bool,
 ) -> None:
-    """Carry out `store-manager setup`."""
+    """Set up a new shop, restore the one at `source`, or join the one that has given the `code`."""
     _require_owner_on_linux()
-    if source is not None and not source.strip():
-        raise click.BadParameter("is empty", param_hint="--restore")
-    if not source and (key or confirm or skip or keep_keys):
-        raise click.UsageError("--key, --keep-keys, --confirm and --skip need --restore.")
-    if code is not None and any(one is not None for one in (name, address, nodes, backup_to, source)):
-        raise click.UsageError("With --join, the shop brings its own name, address, nodes and backups.")
     parent_watch.hang_up_with_terminal()
     logs.configure("ERROR", "console")
     questions, nodes, before = Questions(is_asking=not yes), local_nodes.choose_nodes(nodes), load()
@@ -71,8 +65,9 @@ def setup(
         with restore_step.opening(questions, before, source.strip(), key) as found:
             restore_step.confirm_replacement(questions, found, nodes, is_running=is_running)
             settings = _take_over(questions, before, found, nodes, name, address)
-            with local_nodes.running(settings, nodes) as own:
-                startup.restore_shop(own, nodes, found.backup, confirm, skip, keep_keys=keep_keys)
+            deployment = deployments.choose(nodes)
+            with deployment.running_nodes(settings) as connected:
+                startup.restore_shop(deployment, connected, found.backup, confirm, skip, keep_keys=keep_keys)
         alarms.write_note(member_state.RESTORED, clocks.now().isoformat())
         has_backups = found.shop is not None and bool(settings.backup_to)
         before, values, is_running = settings, {}, False

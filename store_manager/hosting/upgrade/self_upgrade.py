@@ -23,13 +23,13 @@ from store_manager import logs, readiness
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable
 from store_manager.hosting.high_availability import member_state
-from store_manager.hosting.high_availability.rosters import COUNT, WAITING
 from store_manager.hosting.network import presence
 from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import version_switch
 from store_manager.hosting.system.version_switch import NEXT, NEXT_COMMIT, PAUSE, UNFINISHED, UPGRADING, VENV
 from store_manager.services.system import leases, machine_states
+from store_manager.services.system.machine_states import FULL_COUNT, WAITING
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ CHECK_TIMEOUT_S = 1200
 
 
 def upgrade() -> None:
-    """Carry out `store-manager upgrade`."""
+    """Upgrade this checkout to the newest commit of its branch. Raises ClickException."""
     _require_shop_in_checkout()
     try:
         with version_switch.working_alone(), ExitStack() as stack:
@@ -133,7 +133,7 @@ def _taking_turn(settings: Settings) -> Iterator[None]:
         if not is_mine:
             raise click.ClickException("Another machine of the shop is being upgraded. Wait for it.")
         if not _has_running_node():
-            if sum(one.schema_version is not None for one in database.health().nodes) < COUNT - 1:
+            if sum(one.schema_version is not None for one in database.health().nodes) < FULL_COUNT - 1:
                 raise refusal
         elif not ((state := machine_states.find(settings)) and state.may_fail):
             raise click.ClickException(f"{state.describe() if state else ''} Upgrade when one machine may fail.")

@@ -25,6 +25,7 @@ from store_manager.errors import StoreError
 from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
 from store_manager.hosting.node import jars, parent_watch
 from store_manager.hosting.run import local_nodes, scheduled_backups, startup
+from store_manager.hosting.run.deployments import LocalNodes
 from store_manager.hosting.server import main as server
 from store_manager.hosting.upgrade.self_upgrade import CHECKOUT
 from store_manager.maintenance.audit import runs as audits
@@ -58,9 +59,10 @@ def check() -> None:
     for nodes in local_nodes.list_shops():
         if not any(local_nodes.find_cluster(nodes).directory.glob("node*")):  # its first start was refused
             continue
-        with local_nodes.running(settings, nodes) as own:
-            scheduled_backups.save_before_upgrade(own)  # into the copy
-            startup._prepare(own)  # noqa: SLF001 - as the next start will
+        deployment = LocalNodes(nodes)  # the copy of a member, too: it must not reach the other machines
+        with deployment.running_nodes(settings) as own:
+            scheduled_backups.save_before_upgrade(deployment, own)  # into the copy
+            startup.sync_schema(deployment, own)  # as the next start will
             with closing(connections.connect(with_long_timeouts(own))) as database:
                 database.prepare()
                 for event in audits.run(audits.plan(GracePeriod(timedelta(0)))):  # no request is in flight

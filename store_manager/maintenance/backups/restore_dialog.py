@@ -1,12 +1,11 @@
-"""`store-manager restore`, and what `run --restore` shares with it: options and output."""
+"""The questions and messages of a restore, which `restore`, `run --restore` and `setup --restore` share."""
 
 from __future__ import annotations
 
 import sys
 from contextlib import closing
 from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 
@@ -22,48 +21,20 @@ from store_manager.utils.progress import showing_rows
 from store_manager.utils.prompts import Questions
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
     from contextlib import AbstractContextManager
+    from pathlib import Path
 
     from store_manager.settings import Settings
 
-Command = TypeVar("Command", bound="Callable[..., Any]")
 
 MAX_SHOWN = 20
 MAX_KEY_BYTES = 100_000
-
-_OPTIONS = (
-    click.option(
-        "--key",
-        type=click.Path(exists=True, dir_okay=False, path_type=Path),
-        help="The file with the secret key of an encrypted backup. Without it, a terminal asks for the key.",
-    ),
-    click.option(
-        "--keep-keys", is_flag=True, help="Leave the backup's keys, devices and PINs valid, also those revoked since."
-    ),
-    click.option(
-        "--confirm", multiple=True, metavar="NAME", help="Confirm what a later migration asks, as in `schema sync`."
-    ),
-    click.option(
-        "--skip",
-        multiple=True,
-        metavar="NAME",
-        help="Leave out what no Model declares any more, such as table:ratings.",
-    ),
-)
-
-
-def restore_options(command: Command) -> Command:
-    """Give a command the options of a restore."""
-    for option in reversed(_OPTIONS):
-        command = option(command)
-    return command
 
 
 def restore(
     address: str, key: Path | None, confirm: tuple[str, ...], skip: tuple[str, ...], *, yes: bool, keep_keys: bool
 ) -> None:
-    """Carry out `store-manager restore`."""
+    """Restore a backup into the keyspace of the settings. Ask first, unless `yes` is set."""
     logs.configure("ERROR", "console")
     settings = saving.with_long_timeouts(load())
     with fetch(address, settings, key) as backup, closing(connections.connect(settings)) as database:

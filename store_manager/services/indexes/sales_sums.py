@@ -210,14 +210,14 @@ class Reading:
     def make_missing(self, subject: Subject, wanted: list[Period]) -> None:
         """Make those sums of these periods that are missing or not valid, without adding up the others."""
         for these in self._group(wanted):
-            valid = self._find_valid(subject, these, with_tally=False)
+            valid = self._find_valid(subject, these, with_totals=False)
             for _ in self._make(subject, [period for period in these if period not in valid]):
                 pass
 
     def find_sellers(self, dimension: Dimension, quarter_hours: list[Period]) -> dict[Period, set[str] | None]:
         """Return the locations that have a sum of each quarter-hour; None where nothing valid says so."""
         if unknown := [period for period in quarter_hours if (dimension, period) not in self._sellers]:
-            valid = self._find_valid(Subject(ALL, dimension), unknown, with_tally=False)
+            valid = self._find_valid(Subject(ALL, dimension), unknown, with_totals=False)
             self._sellers |= {(dimension, one): valid[one].locations if one in valid else None for one in unknown}
         return {period: self._sellers[dimension, period] for period in quarter_hours}
 
@@ -293,11 +293,11 @@ class Reading:
         return self._changed_at(period) >= self.now
 
     def _find_valid(
-        self, subject: Subject, wanted: list[Period], *, with_tally: bool = True
+        self, subject: Subject, wanted: list[Period], *, with_totals: bool = True
     ) -> dict[Period, LocationSum]:
         """Return the rows of the valid sums of these periods, which are of one length."""
         by_key = {subject.place_of(period): period for period in wanted}
-        stored = sales_sums.find(list(by_key), with_tally=with_tally) if by_key else {}
+        stored = sales_sums.find(list(by_key), with_totals=with_totals) if by_key else {}
         return {by_key[at]: row for at, row in stored.items() if self.is_valid(row, by_key[at])}
 
     def _read(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:

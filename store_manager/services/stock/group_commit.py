@@ -120,7 +120,7 @@ class GroupCommits:
         self._queues: dict[StockId, deque[_QueuedOperation]] = {}
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-writer")
         self._prefetched: StoreCache[dict[StockId, Stock]] = StoreCache(dict)
-        self._drains = Archiver()
+        self._archiver = Archiver()
         self._backoff = Backoff()
 
     def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
@@ -230,7 +230,7 @@ class GroupCommits:
             stats = StatementStats()
             with context.statements(end_s=end_s, stats=stats):
                 operations = [queued.operation for queued in batch]
-                copied = self._drains.copied.value.get(stock_id)
+                copied = self._archiver.copied.value.get(stock_id)
                 completed, head, lost = _commit_operations(stock_id, operations, None if is_shared else head, copied)
         except BaseException as error:  # noqa: BLE001 - the callers must be told of any error
             for queued in batch:
@@ -247,7 +247,7 @@ class GroupCommits:
             prefetched = self._prefetched.value
             if stock_id in prefetched or any(one.in_one_piece and one.action is Action.RESERVE for one in operations):
                 prefetched[stock_id] = head
-            self._drains.consider(head, is_shared=self._backoff.is_shared(stock_id))
+            self._archiver.consider(head, is_shared=self._backoff.is_shared(stock_id))
         return head
 
 

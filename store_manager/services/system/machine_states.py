@@ -1,4 +1,12 @@
-"""The machines of a shop of `setup`, as `run` last saw them. It tells its server through a file."""
+"""The steps by which a shop grows to three machines, and its machines as `run` last saw them.
+
+    growth       WAITING -> JOINING -> FACTOR_2 -> FACTOR_3 -> READY
+                    ^----------'----------'        (any fault before FACTOR_3 leads back)
+    replacement  SURVIVORS -> STREAMING -> FACTOR_3 -> READY
+                    ^------------'                 (a node that fails to join leads back)
+
+`run` keeps the step in its roster. It tells its server about the machines through a file.
+"""
 
 from __future__ import annotations
 
@@ -13,8 +21,14 @@ from store_manager.utils import durable_files
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
-WAITING, COPYING, READY = "waiting", "copying", "ready"
-ALL = 3
+WAITING, JOINING, FACTOR_2, FACTOR_3, READY = "waiting", "joining", "factor-2", "factor-3", "ready"
+SURVIVORS, STREAMING = "survivors", "streaming"
+COPYING = "copying"
+"""What the owner is shown for every step between WAITING and READY."""
+
+FULL_COUNT = 3
+"""The number of machines in a shop that has grown."""
+
 _FILE = "state.json"
 
 
@@ -36,7 +50,7 @@ class Machines:
     step: str = WAITING
     percent: int = 0
     alarms: dict[str, str] = field(default_factory=dict)
-    answering_nodes: int = ALL
+    answering_nodes: int = FULL_COUNT
     """What the server itself sees, as a second opinion."""
 
     @property
@@ -52,7 +66,7 @@ class Machines:
     @property
     def may_fail(self) -> int:
         """How many machines may fail now without harm: 0 or 1."""
-        return int(self.step == READY and self.up == self.answering_nodes == ALL)
+        return int(self.step == READY and self.up == self.answering_nodes == FULL_COUNT)
 
     def describe(self) -> str:
         """Say whether a machine may fail now."""
@@ -62,7 +76,7 @@ class Machines:
             return f"{self.up} of the shop's {self.count} machines work, so none may fail now."
         if self.step == COPYING:
             return f"The data are being copied between the machines: {self.percent} %."
-        if self.count < ALL:
+        if self.count < FULL_COUNT:
             return f"The shop has {self.count} of three machines. `store-manager machines invite` adds the next one."
         return "The shop has three machines. The data are copied as soon as they are all ready."
 

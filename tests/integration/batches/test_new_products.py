@@ -147,7 +147,7 @@ def test_a_late_copy_undoes_no_change_no_drain_and_no_retirement(sent):
     product_id = bring(new_sku(), description="Blue").product_id
     products.change(product_id, {"description": None, "price": Decimal(3)}, None)
     head = balances.get(product_id)
-    balances.GROUP_COMMITS._drains.copied.value[product_id] = stocks.copy_to_ledger(
+    balances.GROUP_COMMITS._archiver.copied.value[product_id] = stocks.copy_to_ledger(
         head, stocks.list_unarchived(head, limit=1)
     )
     balances.adjust(product_id, {"delta": -2, "reason": "LOST"})

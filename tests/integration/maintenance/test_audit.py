@@ -36,7 +36,7 @@ from store_manager.errors import (
     SkuTaken,
     StockShort,
 )
-from store_manager.hosting.run import startup
+from store_manager.hosting.run import deployments, startup
 from store_manager.maintenance.audit import checksums
 from store_manager.maintenance.audit import reservations as reservation_audits
 from store_manager.maintenance.audit import runs as audit
@@ -981,7 +981,7 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
     for hosts, is_open in (("127.0.0.9", True), ("", False)):
         monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
         with unfinished_upgrade():
-            startup._prepare(plants.settings)
+            startup.sync_schema(deployments.choose(3), plants.settings)
         assert bool(legacy_search.read_state()) == is_open
     assert len(products.find_page(search="lamp", cursor=None, limit=9).items) == 1
 

@@ -13,6 +13,7 @@ from store_manager.app import create_app
 from store_manager.dao import metadata
 from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
+from store_manager.hosting.run.deployments import SingleMachine
 from store_manager.maintenance.backups import encryption, fetching, files, saving
 from store_manager.maintenance.backups.errors import BackupFailed, StorageFailed
 from store_manager.maintenance.backups.schedules import Schedule
@@ -120,15 +121,15 @@ def test_a_new_shop_is_backed_up_while_it_is_empty_but_an_emptied_one_buries_no_
 def test_run_backs_up_only_before_an_upgrade(keyed, database, tmp_path, monkeypatch):
     database.raw.execute(f"ALTER KEYSPACE {database.keyspace} WITH durable_writes = true")  # as a sync leaves it
     monkeypatch.setenv("LAB_HOME", str(tmp_path))
-    scheduled_backups.save_before_upgrade(keyed)
+    scheduled_backups.save_before_upgrade(SingleMachine(), keyed)
     assert list(tmp_path.iterdir()) == []
     (tmp_path / "0900_later.py").write_text('"""Do nothing."""\n\ndef migrate(tools):\n    pass\n')
     upgraded = replace(keyed, schema_migrations=str(tmp_path))
     (tmp_path / "before-upgrade").touch()
     with pytest.raises(BackupFailed, match=r"was not upgraded.*--no-upgrade-backup"):
-        scheduled_backups.save_before_upgrade(upgraded)
+        scheduled_backups.save_before_upgrade(SingleMachine(), upgraded)
     (tmp_path / "before-upgrade").unlink()
-    scheduled_backups.save_before_upgrade(upgraded)
+    scheduled_backups.save_before_upgrade(SingleMachine(), upgraded)
     with fetching.fetch(str(tmp_path / "before-upgrade"), keyed, SECRET.encode) as backup:
         assert files.verify(backup).rows
 

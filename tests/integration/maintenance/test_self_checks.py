@@ -14,6 +14,7 @@ from store_manager import clocks
 from store_manager.cli import audit, backups
 from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
+from store_manager.hosting.run.deployments import SingleMachine
 from store_manager.maintenance.audit import nightly, runs
 from store_manager.maintenance.backups import fetching, files, saving
 from store_manager.maintenance.backups.errors import BackupDiskMissing
@@ -57,7 +58,8 @@ def test_nothing_is_written_to_a_bare_mount_point_and_disks_can_be_swapped(shop,
     shop.disk.mkdir()
     with pytest.raises(BackupDiskMissing, match="--new-disk"):
         shop.save()
-    scheduled_backups._follow(
+    scheduled_backups._back_up_when_due(
+        SingleMachine(),
         scheduled_backups.Schedule(shop.settings, scheduled_backups.find_target(shop.settings), timedelta(hours=1)),
         Mock(is_set=Mock(side_effect=[False, True])),
     )

@@ -199,5 +199,5 @@ def adjust_and_drain(product_id: UUID) -> None:
         # Each further shard that a random id chooses costs a write, and the test counts them.
         planted.setattr(intents.INTENTS, "shards", 1)
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
-        balances.GROUP_COMMITS._drains._pool.shutdown()  # which waits for the copies
+        balances.GROUP_COMMITS._archiver._pool.shutdown()  # which waits for the copies
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

@@ -97,7 +97,7 @@ def finish_background_work() -> None:
         if thread.name == "webhook":
             thread.join()
     until(lambda: not balances.GROUP_COMMITS._queues, "the stock writers have finished")
-    drains = balances.GROUP_COMMITS._drains
+    drains = balances.GROUP_COMMITS._archiver
     pools = drains._pool, parallel._pool("parallel")
     drains._pool = type(drains)()._pool
     parallel._pool.cache_clear()

@@ -13,6 +13,7 @@ from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 from store_manager.hosting.network import mdns
 from store_manager.hosting.run import outage_server, scheduled_audits
+from store_manager.hosting.run.deployments import LocalNodes
 from store_manager.services.system import alarms
 from store_manager.services.upkeep import alarm_mails
 from store_manager.settings import Settings
@@ -100,7 +101,7 @@ def test_audits_that_closing_time_keeps_interrupting_begin_an_alarm(shop, monkey
     monkeypatch.setattr(scheduled_audits, "_await_audit", lambda *_: False)
     for _ in range(scheduled_audits.MAX_ATTEMPTS + 1):
         assert alarms.list_open(shop) == []
-        scheduled_audits._follow(shop, Mock(wait=Mock(side_effect=[False, True, True])))
+        scheduled_audits._audit_when_due(LocalNodes(3), shop, Mock(wait=Mock(side_effect=[False, True, True])))
     assert [alarm.code for alarm in alarms.list_open(shop)] == ["AUDIT_UNFINISHED"]
 
 

@@ -21,17 +21,9 @@ from store_manager.hosting.high_availability import join_client, join_server, me
 from store_manager.hosting.high_availability.cluster_view import MAX_ABSENCE_S, Status, View
 from store_manager.hosting.high_availability.heartbeat import Heartbeat
 from store_manager.hosting.high_availability.join_codes import Code
-from store_manager.hosting.high_availability.rosters import (
-    FACTOR_2,
-    FACTOR_3,
-    READY,
-    STREAMING,
-    SURVIVORS,
-    WAITING,
-    Member,
-    Roster,
-)
+from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import mdns
+from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, READY, STREAMING, SURVIVORS, WAITING
 from store_manager.settings import load
 from store_manager.settings.names import NAMES
 from store_manager.utils import durable_files
@@ -39,6 +31,7 @@ from tests.support.plugins.skips import needs_linux
 
 pytestmark = needs_linux
 
+RIGHT_CLOCK = SimpleNamespace(measure_lag_s=lambda: 0)
 THREE = Roster(
     tuple(Member(number, f"id{number}", f"host{number}", number - 1, 6999 + number) for number in (1, 2, 3)), READY
 )
@@ -189,8 +182,8 @@ def test_a_node_whose_first_start_was_interrupted_is_not_started_again():
     set_up("--name", "Léa")
     member_state.found("127.0.108.1")
     waiting = member_state.Membership("id3", THREE.at(STREAMING), "127.0.108.1")
-    assert Heartbeat(load(), waiting, None).view().needs_node
-    assert not Heartbeat(load(), replace(waiting, tried_serial=2), None).view().needs_node
+    assert Heartbeat(load(), waiting, RIGHT_CLOCK).view().needs_node
+    assert not Heartbeat(load(), replace(waiting, tried_serial=2), RIGHT_CLOCK).view().needs_node
 
 
 @pytest.mark.usefixtures("folder")
@@ -200,7 +193,7 @@ def test_a_machine_with_a_full_disk_still_answers_the_others(monkeypatch):
 
     set_up("--name", "Léa")
     member_state.found("127.0.108.1")
-    heartbeat = Heartbeat(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), None)
+    heartbeat = Heartbeat(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), RIGHT_CLOCK)
     monkeypatch.setattr(durable_files, "write", refuse)
     assert heartbeat.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
 
@@ -215,12 +208,12 @@ def invitation(folder, monkeypatch):
         )
     monkeypatch.setenv("HTTP_HOST", "127.0.108.1")
     member_state.found("127.0.108.1")
-    heartbeat = Heartbeat(load(), member_state.find(), None)
+    heartbeat = Heartbeat(load(), member_state.find(), RIGHT_CLOCK)
     describe = heartbeat.describe
     heartbeat.describe = lambda: replace(describe(), factor=1)
     monkeypatch.setattr(member_state.Membership, "save", _saving_only_at(folder / "new"))
     door = join_server.JoinServer(heartbeat, folder)
-    with peer_api.serving("127.0.108.1", door.answer), _listening("127.0.108.1", 7000, 9042):
+    with peer_api.serving("127.0.108.1", door.respond), _listening("127.0.108.1", 7000, 9042):
         code = peer_api.call("127.0.108.1", peer_api.make_context(), {"call": "invite", "replace": None})["code"]
         monkeypatch.chdir(folder / "new")
         monkeypatch.setenv("HTTP_HOST", "127.0.109.1")

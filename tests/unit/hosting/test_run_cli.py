@@ -6,7 +6,6 @@ import socket
 import threading
 from types import SimpleNamespace
 from typing import TYPE_CHECKING
-from unittest.mock import MagicMock
 
 import pytest
 from click.testing import CliRunner
@@ -14,7 +13,6 @@ from click.testing import CliRunner
 from store_manager import readiness
 from store_manager.cli import main
 from store_manager.hosting.node import clusters, jars
-from store_manager.hosting.run import startup
 from store_manager.hosting.server import main as server
 from store_manager.settings import Settings
 
@@ -75,7 +73,7 @@ def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(
     monkeypatch.setattr(server, "serve", lambda _: None)
     monkeypatch.setattr("signal.signal", lambda *_: None)
     monkeypatch.setattr("store_manager.hosting.run.startup._announce", lambda *_: None)
-    monkeypatch.setattr("store_manager.hosting.run.startup._prepare", lambda settings, _: used.append(settings))
+    monkeypatch.setattr("store_manager.hosting.run.startup.sync_schema", lambda _, settings, __: used.append(settings))
     (home / ".env").write_text("CASSANDRA_TLS=true\nCASSANDRA_USERNAME=u\nCASSANDRA_PASSWORD=p\n", encoding="utf-8")
     monkeypatch.chdir(home)
     (home / "store-1").mkdir()
@@ -114,24 +112,3 @@ def test_on_other_systems_than_linux_setup_says_what_to_do(monkeypatch: pytest.M
     assert refused.stderr.startswith("Error: ")
     assert "needs Linux" in refused.stderr
     assert len(refused.stderr.splitlines()) == 1
-
-
-@pytest.mark.parametrize(("hosts", "loads"), [("", 1), ("127.0.0.9", 0)])
-def test_sample_data_goes_only_into_nodes_that_run_has_started(monkeypatch, hosts, loads):
-    monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
-    for name in ("connections", "sync", "first_start", "currency_changes", "regions"):
-        monkeypatch.setattr(startup, name, MagicMock())
-    startup.sync.return_value.was_empty = True
-    startup._prepare(Settings())
-    assert startup.first_start.load.call_count == loads
-
-
-@pytest.mark.parametrize(("hosts", "stopped"), [("", True), ("127.0.0.9", False)])
-def test_run_knows_only_of_its_own_nodes_that_no_server_uses_them(monkeypatch, hosts, stopped):
-    monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
-    for name in ("connections", "sync", "first_start", "currency_changes", "regions", "restoring", "restore_dialog"):
-        monkeypatch.setattr(startup, name, MagicMock())
-    startup._prepare(Settings())
-    startup.restore_shop(Settings(), 3, MagicMock(), (), (), keep_keys=False)
-    assert startup.sync.call_args.kwargs["options"].servers_stopped is stopped
-    assert startup.restoring.Restore.call_args.kwargs["servers_stopped"] is stopped

@@ -9,9 +9,11 @@ import pytest
 import structlog
 from click.testing import CliRunner
 
-from store_manager import logs
+from store_manager import logs, readiness
 from store_manager.cli import main
-from store_manager.hosting.run import startup
+from store_manager.hosting.node import parent_watch
+from store_manager.hosting.run import deployments, local_nodes, scheduled_backups, startup
+from store_manager.hosting.server import main as server
 from store_manager.settings import Settings
 
 log = structlog.get_logger()
@@ -41,14 +43,14 @@ def written(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(logs, "muted_warnings", set(), raising=False)
     monkeypatch.setattr("logging.root.handlers", [])
     monkeypatch.setattr("signal.signal", lambda *_: None)
-    monkeypatch.setattr(startup.parent_watch, "hang_up_with_terminal", lambda: None)
-    monkeypatch.setattr(startup.local_nodes, "running", lambda settings, _: nullcontext(settings))
-    monkeypatch.setattr(startup.scheduled_backups, "save_before_upgrade", lambda *_: None)
-    monkeypatch.setattr(startup.clock_guard, "watched", lambda *_: nullcontext())
-    monkeypatch.setattr(startup, "_prepare", lambda settings, _: connect(settings))
+    monkeypatch.setattr(parent_watch, "hang_up_with_terminal", lambda: None)
+    monkeypatch.setattr(local_nodes, "running", lambda settings, _: nullcontext(settings))
+    monkeypatch.setattr(scheduled_backups, "save_before_upgrade", lambda *_: None)
+    monkeypatch.setattr(deployments, "choose", deployments.LocalNodes)
+    monkeypatch.setattr(startup, "sync_schema", lambda _, settings, __: connect(settings))
     monkeypatch.setattr(startup, "_announce", lambda *_: None)
-    monkeypatch.setattr(startup.server, "find_address", lambda *_: None)
-    monkeypatch.setattr(startup.server, "serve", serve)
+    monkeypatch.setattr(server, "find_address", lambda *_: None)
+    monkeypatch.setattr(server, "serve", serve)
     return run_store
 
 
@@ -64,9 +66,9 @@ def test_a_log_collector_gets_every_request(written):
 
 def test_a_slow_start_says_once_that_it_goes_on_and_then_that_it_is_ready(monkeypatch, capsys):
     answers = iter([False, False, False, True])
-    monkeypatch.setattr(startup.readiness, "is_ready", lambda *_: next(answers))
+    monkeypatch.setattr(readiness, "is_ready", lambda *_: next(answers))
     monkeypatch.setattr(startup, "time", Mock(monotonic=count(step=100).__next__))
-    startup._announce(Settings(), None)
+    startup._announce(deployments.ExternalCluster(), Settings(), None)
     slow, ready, *_ = capsys.readouterr().err.splitlines()
     assert slow.startswith("The store is still starting")
     assert ready.startswith("The store is ready")

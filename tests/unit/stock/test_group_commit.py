@@ -207,7 +207,7 @@ def test_when_a_writer_fails_who_waits_hears_of_it_and_the_next_one_is_served(mo
         raise MemoryError
 
     with monkeypatch.context() as failing:
-        failing.setattr(writers._drains, "consider", fail)
+        failing.setattr(writers._archiver, "consider", fail)
         assert count(writers, product_id).result(PATIENCE_S).decision.after.version == 1
         while not late:
             time.sleep(0.001)
@@ -311,7 +311,7 @@ def test_movements_leave_as_well_where_many_are_refused(rows: Rows) -> None:
         await_completion(count(writers, product_id, number))
         too_many = writers.submit(product_id, Operation(Action.RESERVE, uuid4(), 1_000, order_id=uuid4()))
         assert await_completion(too_many).decision.refusal == "SHORT"
-        writers._drains._pool.submit(int).result()  # what was to be copied is
+        writers._archiver._pool.submit(int).result()  # what was to be copied is
     assert len(rows.movements) < 20
 
 
@@ -341,7 +341,7 @@ def test_what_another_process_has_drained_meanwhile_is_not_taken_away_twice(rows
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))
     end_s = time.monotonic() + PATIENCE_S
-    while not writers._drains.copied.value:
+    while not writers._archiver.copied.value:
         assert time.monotonic() < end_s
     assert rows.head is not None
     rows.head.drained = 6

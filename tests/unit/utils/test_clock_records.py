@@ -88,10 +88,10 @@ def test_a_start_after_an_interrupted_rewrite_has_the_former_data_and_runs_alone
     monkeypatch.setenv("CASSANDRA_HOSTS", "")
     monkeypatch.setattr(clock_monitor, "BOOT_S", 0)
     shop, found = tmp_path / "store-1", []
-    with clock_guard.watched(Settings(), 1) as watch:
-        with pytest.raises(AlreadyRunning), clock_guard.watched(Settings(), 1):
+    with clock_guard.watched(Settings()) as watch:
+        with pytest.raises(AlreadyRunning), clock_guard.watched(Settings()):
             pass
         for folder in ("node1/some", "rewriting/former/all"):
             (shop / folder).mkdir(parents=True)
-        clock_guard.run_guarded(watch, Settings(), lambda: found.extend(shop.glob("*/*")))
+        clock_guard.run_guarded(watch, Settings(), lambda: found.extend(shop.glob("*/*")), may_rewrite=lambda: True)
     assert found == [shop / "node1/all"]

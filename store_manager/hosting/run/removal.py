@@ -1,0 +1,36 @@
+"""Deletes the shops of `store-manager run`, for `store-manager reset`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import click
+
+from store_manager.hosting.high_availability import member_state
+from store_manager.hosting.run import local_nodes
+from store_manager.hosting.system import version_switch
+from store_manager.services.system import alarms
+
+if TYPE_CHECKING:
+    from store_manager.hosting.node.clusters import LocalCluster
+
+
+def list_clusters(nodes: int | None) -> list[LocalCluster]:
+    """Return the shops with this number of nodes, or all for None. A member counts even if it has no data yet."""
+    clusters = [local_nodes.find_cluster(count) for count in local_nodes.list_shops() if nodes in (None, count)]
+    if member_state.exists() and nodes in (None, 1) and not any(cluster.node_count == 1 for cluster in clusters):
+        clusters.append(local_nodes.find_cluster(1))
+    return clusters
+
+
+def remove(cluster: LocalCluster) -> None:
+    """Delete a stopped shop. A member also leaves its shop. Raises ClickException and NodeError."""
+    if cluster.node_count == 1 and member_state.exists() and version_switch.is_store_running():
+        raise click.ClickException("The store runs in this folder. Stop it first.")
+    cluster.destroy()
+    if cluster.node_count == 1:
+        if member_state.exists():
+            alarms.write_note(member_state.WAS_MEMBER, "")
+        member_state.forget()
+        alarms.write_note(member_state.RESTORED, None)
+    local_nodes.remember_shop(cluster.node_count, None)
