@@ -79,7 +79,7 @@ def count_operations(database: Database) -> Counts:
         for kind in ("read", "write"):
             cql = f"SELECT keyspace_name, table_name, count FROM system_views.local_{kind}_latency"  # noqa: S608
             query = SimpleStatement(cql, consistency_level=ConsistencyLevel.ONE)
-            rows = NodeQuery(database.raw, query, host, TIMEOUT_S).answer()
+            rows = NodeQuery(database.raw, query, host, TIMEOUT_S).wait_for_rows()
             require(rows, f"node {host.address} does not tell its counts")
             for row in rows or ():
                 is_paxos = (row["keyspace_name"], row["table_name"]) == ("system", "paxos")

@@ -200,7 +200,7 @@ def open_database(settings: Settings, keyspace: str | None = None) -> Database:
         raw = _start(cluster, datacenters)
     except DRIVER_ERRORS as error:
         raise DatabaseUnavailable(_explain(error, datacenters, settings)) from error
-    raw.add_request_init_listener(partial(await_first_response, answers=suspects.answers))
+    raw.add_request_init_listener(partial(await_first_response, last_responses=suspects.last_responses))
     with suppress(ImportError):  # where no compiler was there to install all of the driver
         from store_manager.database.messages import Messages  # noqa: PLC0415 - it needs the compiled parts
 

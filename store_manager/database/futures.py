@@ -26,7 +26,7 @@ SINGLE_REPLICA_LEVELS = frozenset({ConsistencyLevel.ONE, ConsistencyLevel.LOCAL_
 class FirstResponseFuture(ResponseFuture):
     """Fails only when every node that was asked has failed."""
 
-    answers: LastResponses
+    last_responses: LastResponses
 
     def _set_result(self, host: Any, connection: Any, pool: Any, response: Any) -> None:
         # The driver would record this node, and most errors, only after it has acted on them, and some errors never.
@@ -35,7 +35,7 @@ class FirstResponseFuture(ResponseFuture):
         if isinstance(response, Exception):
             self._record_error(host, response)
         elif self.message.consistency_level not in SINGLE_REPLICA_LEVELS:
-            self.answers.record(host)
+            self.last_responses.record(host)
         if not self._is_late(connection, pool):
             super()._set_result(host, connection, pool, response)
 
@@ -62,7 +62,7 @@ class FirstResponseFuture(ResponseFuture):
         """Send to the next node, unless a speculative execution should still wait for the current one."""
         if not error_no_hosts:  # a further node
             has_failed = self._current_host in self._errors
-            silence_s = math.inf if has_failed else self.answers.silence_s(self._current_host)
+            silence_s = math.inf if has_failed else self.last_responses.silence_s(self._current_host)
             if self._spec_execution_plan.extends_wait(silence_s):
                 return False
         return bool(super().send_request(error_no_hosts))
@@ -91,10 +91,10 @@ class FirstResponseFuture(ResponseFuture):
         return True
 
 
-def await_first_response(future: ResponseFuture, answers: LastResponses) -> None:
+def await_first_response(future: ResponseFuture, last_responses: LastResponses) -> None:
     """Turn a future of the driver into a `FirstResponseFuture` before it is sent.
 
     The driver creates its futures itself, but calls a listener at this moment.
     """
     future.__class__ = FirstResponseFuture
-    future.answers = answers
+    future.last_responses = last_responses

@@ -110,7 +110,7 @@ def read_columns(raw: Any, keyspace: str, address: str, timeout_s: float) -> fro
         consistency_level=ConsistencyLevel.ONE,
     )
     host = next((host for host in raw.cluster.metadata.all_hosts() if host.address == address), None)
-    rows = NodeQuery(raw, query, host, timeout_s).answer()
+    rows = NodeQuery(raw, query, host, timeout_s).wait_for_rows()
     return None if rows is None else frozenset(f"{row['table_name']}.{row['column_name']}" for row in rows)
 
 
@@ -127,7 +127,7 @@ class NodeQuery:
     def _record_time(self, _rows: Any) -> None:
         self._responded_s = time.perf_counter()
 
-    def answer(self) -> list[dict[str, Any]] | None:
+    def wait_for_rows(self) -> list[dict[str, Any]] | None:
         """Wait for the rows; return None after an error or the timeout."""
         try:
             return list(self._future.result())
@@ -143,7 +143,7 @@ class NodeQuery:
 
 def _read_health(host: Any, query: NodeQuery | None) -> NodeHealth:
     address, datacenter, up = str(host.address), str(host.datacenter), bool(host.is_up)
-    rows = query.answer() if query else None
+    rows = query.wait_for_rows() if query else None
     if not query or not rows:
         return NodeHealth(address, datacenter, up, clock_skew_s=None, schema_version=None)
     # The node read its clock at some time during the round trip, so the middle is wrong by at most half of it.

@@ -163,7 +163,7 @@ class Suspects:
     """
 
     def __init__(self) -> None:
-        self.answers = LastResponses()
+        self.last_responses = LastResponses()
         self._since_s: dict[Any, float] = {}
         self._until_s: dict[Any, float] = {}
         self._probed_since_s: dict[Any, float] = {}
@@ -210,7 +210,7 @@ class Suspects:
 
     def is_slow(self, host: Any) -> bool:
         """Return whether this suspect has responded to other statements since it became one."""
-        return not self.is_silent(host) and self.answers.silence_s(host) < time.monotonic() - self._since_s[host]
+        return not self.is_silent(host) and self.last_responses.silence_s(host) < time.monotonic() - self._since_s[host]
 
     def __contains__(self, host: Any) -> bool:
         return self._until_s.get(host, 0.0) > time.monotonic()

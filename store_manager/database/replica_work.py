@@ -34,7 +34,7 @@ def count_replica_work(raw: Any, keyspace: str, timeout_s: float) -> Mapping[tup
         if host.is_up
         for kind, query in _COUNTS.items()
     }
-    responses = {key: query.answer() for key, query in queries.items()}
+    responses = {key: query.wait_for_rows() for key, query in queries.items()}
     return {
         key: sum(row["count"] for row in rows if row["keyspace_name"] == keyspace)
         for key, rows in responses.items()

@@ -134,7 +134,7 @@ class Replicas:
     def list_quiet(self, seconds: float) -> list[Any]:
         """Return the nodes that count as up, but have responded to no statement for so long."""
         hosts = self._local(self._metadata.all_hosts())
-        return [host for host in hosts if host.is_up and self._suspects.answers.silence_s(host) >= seconds]
+        return [host for host in hosts if host.is_up and self._suspects.last_responses.silence_s(host) >= seconds]
 
     def _count_reachable(self, keyspace: str | None, routing_key: bytes | None = None) -> list[int]:
         """Return the number of reachable replicas of the row with this routing key, or of each token range."""

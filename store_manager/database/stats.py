@@ -25,7 +25,7 @@ class StatementResult(NamedTuple):
 class StatementStats:
     """The number of statements sent, and the seconds that were spent waiting for them, over all threads.
 
-    `answers` counts the statements of each kind that each node served; `levels` are those in use, in their order;
+    `responses` counts the statements of each kind that each node served; `levels` are those in use, in their order;
     `attempts` is how often one statement was sent at most, to whatever nodes; `may_miss` says whether a read may have
     missed a write.
     """
@@ -35,14 +35,14 @@ class StatementStats:
         self.seconds = 0.0
         self.attempts = 0
         self.may_miss = False
-        self.answers: defaultdict[tuple[str, Kind], int] = defaultdict(int)
+        self.responses: defaultdict[tuple[str, Kind], int] = defaultdict(int)
         self.levels: dict[str, None] = {}
         self._lock = threading.Lock()
 
     @property
     def coordinators(self) -> list[str]:
         """The nodes that responded, in the order in which they first did."""
-        return list(dict.fromkeys(coordinator for coordinator, _ in self.answers))
+        return list(dict.fromkeys(coordinator for coordinator, _ in self.responses))
 
     def add(self, seconds: float, result: StatementResult | None = None, *, attempts: int = 0) -> None:
         """Count one statement that took `seconds` and was sent `attempts` times, and its result, if it has one."""
@@ -51,7 +51,7 @@ class StatementStats:
             self.seconds += seconds
             self.attempts = max(self.attempts, attempts)
             if result is not None:
-                self.answers[result.coordinator, result.kind] += 1
+                self.responses[result.coordinator, result.kind] += 1
                 self.levels[result.level] = None
                 self.may_miss |= result.may_miss
 
@@ -62,6 +62,6 @@ class StatementStats:
             self.seconds += other.seconds
             self.attempts = max(self.attempts, other.attempts)
             self.may_miss |= other.may_miss
-            for key, number in other.answers.items():
-                self.answers[key] += number
+            for key, number in other.responses.items():
+                self.responses[key] += number
             self.levels |= other.levels

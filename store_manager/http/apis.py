@@ -77,7 +77,7 @@ class StoreApi(Api):
 
     def render_root(self) -> Response:
         """Serve the start page at `/`. Programs find the Swagger document by its `Link` header."""
-        page = START.answer()
+        page = START.respond()
         page.headers["Link"] = f'<{url_for("specs")}>; rel="service-desc", <{url_for("doc")}>; rel="service-doc"'
         return page
 

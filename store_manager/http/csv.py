@@ -75,7 +75,7 @@ def read_whole(read_page: Callable[..., Response], query: dict[str, Any]) -> Res
         query = {**query, "cursor": cursor}
 
 
-def answer(representation: Representation, content: dict[str, Any]) -> Table:
+def respond(representation: Representation, content: dict[str, Any]) -> Table:
     """Return the response that shows the serialised content as a table, and names the next page in its `Link`."""
     text = io.StringIO()
     names = _name_columns(representation.model, representation.rows)

@@ -41,7 +41,7 @@ class Page:
         self.texts = read_texts(name)
         """The sentences of the page, by language."""
 
-    def answer(self, **values: str) -> Response:
+    def respond(self, **values: str) -> Response:
         """Return the page in the language of `?lang=`, or in the one that the browser prefers."""
         asked = request.args.get("lang", "")
         language = asked if asked in self.texts else self._preferred_language()
@@ -85,9 +85,9 @@ class AppPage(Page):
         self._policy += "; manifest-src 'self'; frame-src 'self'"  # receipts are printed in a frame
         self.texts = read_areas()  # type: ignore[assignment]
 
-    def answer(self, **values: str) -> Response:
+    def respond(self, **values: str) -> Response:
         """Return the page, or say how to complete an installation that lacks a library."""
         if not vendor.is_complete():
             message = "This installation lacks a library of this page. Run: python -m store_manager.vendor\n"
             return Response(message, status=503, mimetype="text/plain")
-        return super().answer(**values)
+        return super().respond(**values)

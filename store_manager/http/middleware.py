@@ -123,7 +123,7 @@ def _surround(
 def _describe_statements(stats: StatementStats) -> Headers:
     """Name the nodes and the levels of all statements of the request, in the order in which they first responded."""
     headers = [(STALE, "true")] if stats.may_miss else []
-    if stats.answers:
+    if stats.responses:
         headers += [
             (COORDINATOR, ", ".join(stats.coordinators)),
             (LEVEL_HEADER, ", ".join(stats.levels)),
@@ -152,5 +152,5 @@ def _log_and_count(request: Request, status: int, duration_s: float, stats: Stat
         duration_s=duration_s,
         statements=stats.statements,
         statements_s=stats.seconds,
-        responses=stats.answers,
+        responses=stats.responses,
     )

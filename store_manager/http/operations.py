@@ -294,7 +294,7 @@ def answer(representation: Representation, thing: Any, *, status: int = 200, loc
         shown = masks.apply(mask, shown)
     content = shown.serialise(thing)
     if shown.rows and csv.is_wanted():
-        return csv.answer(shown, content)
+        return csv.respond(shown, content)
     body = orjson.dumps(content)
     headers = [("Content-Type", "application/json"), ("Content-Length", str(len(body)))]
     if representation.read_version is not None:

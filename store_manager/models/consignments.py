@@ -180,7 +180,7 @@ class Step(NamedTuple):
         return self.row.action in OUTFLOWS
 
     @property
-    def takes_back(self) -> bool:
+    def is_reversal(self) -> bool:
         """Whether its items never came: it is a correction, or the undo of an import."""
         return self.row.action == CORRECTION or (self.row.step_key or "").endswith((UNDONE, WITHDRAWN))
 
@@ -323,7 +323,7 @@ class Consignment:
         for step, item in self.list_items(product_id):
             if step.row.action == ARRIVAL and item.quantity:
                 came.append((item, item.quantity))
-            elif step.takes_back:
+            elif step.is_reversal:
                 left = item.quantity
                 if step.row.action != CORRECTION:  # an undo takes its own arrival, which need not be the latest
                     mark = step.row.step_key.split()[-2][-32:]

@@ -51,7 +51,7 @@ def answer_as(store_id):
 
 def test_the_first_page_needs_no_other_file_and_notices_when_the_store_can_be_reached(page, site):
     plain = Flask(__name__, template_folder=WEB / "templates", static_folder=None)
-    plain.add_url_rule("/", "first", lambda: first_page.answer(site.address))
+    plain.add_url_rule("/", "first", lambda: first_page.respond(site.address))
     site.line.is_cut = True
     with served(plain) as address:
         page.resize(390)

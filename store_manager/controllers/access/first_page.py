@@ -21,11 +21,11 @@ TRUST_PATH = "/trusted"
 """The page can fetch this over HTTPS only once the device trusts the shop's root."""
 
 
-def answer(store_url: str) -> Response:
+def respond(store_url: str) -> Response:
     """Return the whole page for the store at this HTTPS address. It needs no database."""
     style = "".join((STATIC / name).read_text("utf-8") for name in ("shop/shop.css", "first-page/first-page.css"))
     script = (STATIC / "first-page" / "first-page.js").read_text("utf-8")
-    page = PAGE.answer(style=style, script=script, store_url=store_url, trust_url=store_url + TRUST_PATH)
+    page = PAGE.respond(style=style, script=script, store_url=store_url, trust_url=store_url + TRUST_PATH)
     page.headers["Content-Security-Policy"] = (
         f"default-src 'none'; script-src {_name_hash(script)}; style-src {_name_hash(style)}; img-src data:; "
         f"connect-src {store_url}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

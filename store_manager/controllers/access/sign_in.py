@@ -141,4 +141,4 @@ class Session(StoreResource):
 
 def register(app: Flask) -> None:
     """Register the page on this application."""
-    app.add_url_rule("/sign-in", "sign-in", PAGE.answer, methods=["GET"])
+    app.add_url_rule("/sign-in", "sign-in", PAGE.respond, methods=["GET"])

@@ -287,7 +287,7 @@ class _ShownNode:
     def __init__(self, node: NodeSurvey) -> None:
         self.member = node.member
         self.state = node.state
-        self.answer_ms = _ms(node.answer_s)
+        self.answer_ms = _ms(node.response_s)
         self.seen_by = node.seen_by
         self.schema_version = node.schema_version
         self.load_bytes = node.load_bytes
@@ -361,4 +361,4 @@ class ProductTrace(StoreResource):
         level = query["level"] or (reads if access is Access.READ else writes)
         database = store().connector.require()
         ring = read_ring(database.raw, database.keyspace or "")
-        return answer(TRACE, _ShownTrace(traces.follow(product_id, access, level, ring)))
+        return answer(TRACE, _ShownTrace(traces.trace_product(product_id, access, level, ring)))

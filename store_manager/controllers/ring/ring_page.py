@@ -17,4 +17,4 @@ PAGE = Page("ring")
 
 def register(app: Flask) -> None:
     """Register the page on this application."""
-    app.add_url_rule("/ring", "ring", PAGE.answer, methods=["GET"])
+    app.add_url_rule("/ring", "ring", PAGE.respond, methods=["GET"])

@@ -14,4 +14,4 @@ PAGE = AppPage("office")
 
 def register(app: Flask) -> None:
     """Register the page on this application."""
-    app.add_url_rule("/office", "office", PAGE.answer, methods=["GET"])
+    app.add_url_rule("/office", "office", PAGE.respond, methods=["GET"])

@@ -36,7 +36,7 @@ def register(app: Flask) -> None:
 
 
 def _send_page(page: AppPage) -> Response:
-    response = page.answer()
+    response = page.respond()
     response.headers["X-Page-Release"] = describe_release()[0]
     return response
 

@@ -33,7 +33,7 @@ POLL_S = 0.1
 def create_app(store_url: str, root_pem: str) -> Flask:
     """Return the application with the two routes."""
     app = Flask(__name__, static_folder=None, template_folder=Path(store_manager.__file__).parent / "web" / "templates")
-    app.add_url_rule("/", "first-page", lambda: first_page.answer(store_url))
+    app.add_url_rule("/", "first-page", lambda: first_page.respond(store_url))
     app.add_url_rule("/shop.crt", "root", lambda: Response(root_pem, content_type="application/x-x509-ca-cert"))
 
     @app.errorhandler(404)

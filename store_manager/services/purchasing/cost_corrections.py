@@ -119,7 +119,7 @@ def _list_rows(order: Consignment, product_id: UUID, amendments: list[Consignmen
         return []
     kept, standing = Lot(), {item.step: units for item, units in order.list_arrivals(product_id)}
     for step, item in order.list_items(product_id):
-        if step.is_outflow and not step.takes_back:
+        if step.is_outflow and not step.is_reversal:
             back = kept.part(min(item.quantity, kept.units))
             if back.value and item.value is not None:
                 own[item.step] = _amendment(item, back.value)

@@ -63,7 +63,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
         came_at = consignment.arrival_versions if row.action == CORRECTION else {}
-        move = partial(consignment_moves.reverse, came_at=came_at) if step.takes_back else consignment_moves.send
+        move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
         moved = move(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
         )

@@ -52,11 +52,11 @@ class PeerView:
 
 @dataclass(frozen=True)
 class NodeSurvey:
-    """One node. `answer_s` is its response time; without a response, it is None, like all that the node reports."""
+    """One node. `response_s` is its response time; without a response, it is None, like all that the node reports."""
 
     member: Member
     state: NodeState
-    answer_s: float | None
+    response_s: float | None
     schema_version: str | None
     load_bytes: int | None
     seen_by: tuple[PeerView, ...]
@@ -85,7 +85,7 @@ def survey(raw: Any, keyspace: str, heartbeats: Heartbeats, timeout_s: float) ->
         for host in raw.cluster.metadata.all_hosts()
         if host.is_up
     }
-    reported = {address: _by_node(ring, others.answer()) for address, (_, others) in queries.items()}
+    reported = {address: _by_node(ring, others.wait_for_rows()) for address, (_, others) in queries.items()}
     views = heartbeats.judge({address: _beats(rows) for address, rows in reported.items()})
     nodes = [
         _build_survey(
@@ -118,7 +118,7 @@ def _beats(rows: Mapping[str, Mapping[str, Any]]) -> dict[str, Heartbeat]:
 def _build_survey(
     member: Member, query: NodeQuery | None, gossip: Mapping[str, Any] | None, seen_by: tuple[PeerView, ...]
 ) -> NodeSurvey:
-    rows = query.answer() if query else None
+    rows = query.wait_for_rows() if query else None
     if not query or not rows:
         return NodeSurvey(
             member, NodeState.SILENT if query else _judge_unasked(member, seen_by), None, None, None, seen_by
@@ -126,7 +126,7 @@ def _build_survey(
     return NodeSurvey(
         member=member,
         state=NodeState.UP,
-        answer_s=query.took_s,
+        response_s=query.took_s,
         schema_version=str(rows[0]["schema_version"]),
         load_bytes=int(float(gossip["load"])) if gossip and gossip["load"] else None,
         seen_by=seen_by,

@@ -121,7 +121,7 @@ class Trace:
         return self.sent.failure or (Failure(NO_RESPONSE) if self.outcome is Outcome.FAILED else None)
 
 
-def follow(product_id: UUID, access: Access, level: str, ring: Ring) -> Trace:
+def trace_product(product_id: UUID, access: Access, level: str, ring: Ring) -> Trace:
     """Read a product at this consistency level, or write it back unchanged, and return the trace.
 
     A level that can't be reached is an outcome, not an error. Raises `ProductNotFound`.

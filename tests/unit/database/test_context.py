@@ -88,7 +88,7 @@ def test_statistics_name_who_answered_at_which_levels_and_the_most_attempts_at_o
     stats.add(4, attempts=1)
     assert (stats.statements, stats.seconds, stats.attempts, stats.may_miss) == (4, 10, 3, True)
     assert (stats.coordinators, list(stats.levels)) == (["two", "one"], ["ONE", "TWO"])
-    assert stats.answers == {("two", Kind.READ): 1, ("one", Kind.READ): 1, ("two", Kind.WRITE): 1}
+    assert stats.responses == {("two", Kind.READ): 1, ("one", Kind.READ): 1, ("two", Kind.WRITE): 1}
 
 
 def test_what_others_have_counted_for_the_same_work_is_added() -> None:

@@ -83,7 +83,7 @@ class Request:
     """A read that is under way to the first of these nodes; time passes when a test says so."""
 
     def __init__(self, *nodes: Node) -> None:
-        self.answers = LastResponses()
+        self.last_responses = LastResponses()
         self._timers: list[Callable[[], None]] = []
         session = SimpleNamespace(
             keyspace=None,
@@ -101,7 +101,7 @@ class Request:
             load_balancer=SimpleNamespace(make_query_plan=lambda _keyspace, _query: nodes),
             speculative_execution_plan=BudgetedSpeculation(0.1).new_plan(None, None),
         )
-        await_first_response(self.future, self.answers)
+        await_first_response(self.future, self.last_responses)
         self.future.send_request()
 
     def _start_timer(self, _delay_s: float, at_its_end: Callable[[], None]) -> Any:
@@ -279,7 +279,7 @@ def test_a_node_that_answers_others_is_given_three_times_as_long(clock: list[flo
     for _ in range(3):
         assert second.answer is None
         clock[0] += 0.101
-        request.answers.record(first)
+        request.last_responses.record(first)
         request.let_time_pass()
     assert second.answer is not None
 
@@ -289,7 +289,7 @@ def test_a_node_that_answers_alone_may_be_cut_off_and_counts_as_silent(clock: li
     request = Request(first, second)
     lone = Request(first)
     lone.future.message.consistency_level = ConsistencyLevel.LOCAL_ONE
-    lone.future.answers = request.answers
+    lone.future.last_responses = request.last_responses
     clock[0] += 0.1
     answer(first, rows(7))
     request.let_time_pass()

@@ -194,7 +194,7 @@ def test_of_several_suspects_those_that_answer_others_meanwhile_keep_their_place
 ) -> None:
     suspects = Suspects()
     for host in ring.hosts:
-        suspects.answers.record(host)
+        suspects.last_responses.record(host)
     clock[0] += 1
     for host in ring.hosts:
         if host.name in suspected:
@@ -202,7 +202,7 @@ def test_of_several_suspects_those_that_answer_others_meanwhile_keep_their_place
     clock[0] += 1
     for host in ring.hosts:
         if host.name in answering:
-            suspects.answers.record(host)
+            suspects.last_responses.record(host)
     policy = make_policy(ring, suspects, spread=False)
     for host in ring.hosts:
         if host.name in down:

@@ -589,7 +589,7 @@ def test_who_answered_at_which_level_and_after_how_many_attempts_is_counted(
         session.execute(CONDITIONAL, VALUES)
         with pytest.raises(DatabaseUnavailable):
             session.execute(READ, VALUES)
-    assert stats.answers == {("10.0.0.3", Kind.READ): 1, ("10.0.0.1", Kind.CONDITIONAL): 1}
+    assert stats.responses == {("10.0.0.3", Kind.READ): 1, ("10.0.0.1", Kind.CONDITIONAL): 1}
     assert stats.coordinators == ["10.0.0.3", "10.0.0.1"]
     assert list(stats.levels) == ["LOCAL_QUORUM", "SERIAL"]
     assert (stats.attempts, stats.may_miss, stats.statements) == (3, False, 3)

@@ -57,8 +57,10 @@ def trace(outcome: Outcome, failure: Failure | None = None, product: Product | N
 
 @pytest.fixture
 def follow(monkeypatch: pytest.MonkeyPatch) -> Mock:
-    function: Mock = create_autospec(traces.follow, return_value=trace(Outcome.ANSWERED, product=Product(name="Mouse")))
-    monkeypatch.setattr(traces, "follow", function)
+    function: Mock = create_autospec(
+        traces.trace_product, return_value=trace(Outcome.ANSWERED, product=Product(name="Mouse"))
+    )
+    monkeypatch.setattr(traces, "trace_product", function)
     monkeypatch.setattr(cluster, "read_ring", lambda *_: None)
     return function
 

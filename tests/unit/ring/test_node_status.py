@@ -81,7 +81,7 @@ def test_a_node_answers_or_is_silent_or_has_no_connection() -> None:
     found = look(FakeNode("a"), FakeNode("b", silent=True), FakeNode("c", is_up=False))
 
     assert [node.state for node in found.nodes] == [NodeState.UP, NodeState.SILENT, NodeState.DOWN]
-    assert [node.answer_s is None for node in found.nodes] == [False, True, True]
+    assert [node.response_s is None for node in found.nodes] == [False, True, True]
     assert [node.schema_version for node in found.nodes] == ["v1", None, None]
     assert (found.name, found.copies) == ("test", {"dc1": 3})
 

@@ -57,7 +57,7 @@ def sends(answer: Any, failure: Failure | None = None, trace_id: UUID | None = N
 
 
 def follow(operation: Access = Access.READ) -> traces.Trace:
-    return traces.follow(ID, operation, "QUORUM", RING)
+    return traces.trace_product(ID, operation, "QUORUM", RING)
 
 
 def test_a_read_is_answered_with_the_product_its_place_and_its_replicas_in_order(
