@@ -1,4 +1,5 @@
 """Spreadsheet files as people and suppliers write them, and the lines that batches take.
 
-`reading` is the way in and `writing` the way out. Only `imports` asks the database.
+An import goes through `reading`, `imports` and, for the command, `sending`. `exports` and `sales_folders` write the
+exports. The reader does not query the database itself: `imports.target_of` gives it the look-ups.
 """

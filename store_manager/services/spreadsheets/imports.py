@@ -1,11 +1,12 @@
-"""Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to take back.
+"""Sends the lines of a file in batches of a hundred, so that it is safe to stop, to send again and to undo.
 
-A delivery, a count or store credit must be booked once. Each of its pieces has a key that follows from the lines and
+A delivery, a count or store credit must be booked once. Each of its pieces has a key derived from the lines and
 the reference, so the same file finds its earlier batches, until they are undone. Products, prices, customers,
 suppliers and purchase orders describe a state: each import has new keys, and changes only what differs in the store.
 
-Invariant: under one reference, only one reading of a delivery is booked. Its keys follow from the reference alone, so
-the record of each piece is a claim: of two that are sent at once, one is written. An undo frees the reference.
+Invariant: under one reference, only one reading of a delivery is booked. Its keys depend on the reference alone, so
+the record of each piece is a uniqueness lock: of two that are sent at once, one is written. An undo frees the
+reference.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ class Plan:
     key: str
     begun: frozenset[int]
     can_undo: bool
-    """Whether batches with this reference stand."""
+    """Whether batches with this reference were sent and not undone."""
     retried: frozenset[int]
     """The lines of begun pieces that are tried again and need a new preview, counted from 0 through the file."""
 
@@ -110,8 +111,8 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
 
 
 def _find_booked(reference: str) -> dict[str, datetime]:
-    standing = (head for head in find_batches(reference) if not head.taken_back_at)
-    return {head.kind: head.created_at for head in standing if head.kind in (ADJUSTMENTS, ARRIVALS)}
+    standing = (header for header in find_batches(reference) if not header.taken_back_at)
+    return {header.kind: header.created_at for header in standing if header.kind in (ADJUSTMENTS, ARRIVALS)}
 
 
 def _has_other_sale(sale: PastSale) -> bool:
@@ -178,7 +179,7 @@ def _is_advised(sheet: Sheet, column: int) -> bool:
 
 
 def reference_of(sheet: Sheet, name: str, language: str = "en") -> str:
-    """Return the reference of a file that people have not given one: its name, and what tells its lines apart.
+    """Return a file's reference: the one that it was given, or else its name and a digest of its lines.
 
     Raises `SpreadsheetUnreadable` for a delivery that is no invoice. Once its file was corrected, nothing else would
     tell that it was booked already.
@@ -200,11 +201,13 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
         raise _no_rows_error(sheet)
     is_delivery = sheet.kind.name == DELIVERY
     same = (ADJUSTMENTS, ARRIVALS) if is_delivery else (sheet.kind.batch_kind,)
-    heads = [head for head in find_batches(reference) if head.kind in same]
-    standing = {head.batch_id for head in heads if head.taken_back_at is None}
-    ended = len(heads) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(heads)
-    claim = _find_claim(sheet, reference, heads, read_lines) if is_delivery else None
-    key = claim or _hash(sheet.digest, normalize_code(reference), ended)
+    headers = [header for header in find_batches(reference) if header.kind in same]
+    standing = {header.batch_id for header in headers if header.taken_back_at is None}
+    ended = (
+        len(headers) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(headers)
+    )
+    shared_key = _find_shared_key(sheet, reference, headers, read_lines) if is_delivery else None
+    key = shared_key or _hash(sheet.digest, normalize_code(reference), ended)
     ids = {_id_of(sheet, key, piece): piece for piece in range(-(-sheet.accepted // MAX_LINES))}
     if is_delivery and not standing <= ids.keys() and not _only_corrects_costs(sheet):
         if sheet.layout.invoice:
@@ -212,30 +215,30 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
             raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
         message = f"Another delivery was booked as “{reference}”."
         raise ReferenceTaken(f"{message} Undo that one first, or give this one another reference.")
-    begun = [head for head in heads if head.batch_id in standing and head.batch_id in ids]
+    begun = [header for header in headers if header.batch_id in standing and header.batch_id in ids]
     if begun:  # a key accepts only the same request again, so the reference keeps its first spelling
         reference = begun[0].reference
     retried = frozenset(
-        ids[head.batch_id] * MAX_LINES + line.number
-        for head in begun
-        if head.kind in COMPARED_KINDS
-        for line in runs.get(head.batch_id).lines
+        ids[header.batch_id] * MAX_LINES + line.number
+        for header in begun
+        if header.kind in COMPARED_KINDS
+        for line in runs.get(header.batch_id).lines
         if line.outcome == REFUSED
     )
-    return Plan(reference, key, frozenset(ids[head.batch_id] for head in begun), bool(standing), retried)
+    return Plan(reference, key, frozenset(ids[header.batch_id] for header in begun), bool(standing), retried)
 
 
-def _find_claim(sheet: Sheet, reference: str, heads: list[BatchLine], read_lines: ReadLines) -> str | None:
-    """Return the key that all readings of a delivery share; None if other batches stand under its reference."""
+def _find_shared_key(sheet: Sheet, reference: str, headers: list[BatchLine], read_lines: ReadLines) -> str | None:
+    """Return the key that all readings of a delivery share; None if other batches are booked under its reference."""
     if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
         return None
-    last_undone = next((head.batch_id for head in heads if head.taken_back_at), None)
+    last_undone = next((header.batch_id for header in headers if header.taken_back_at), None)
     key = DELIVERY_KEY + _hash(normalize_code(reference), last_undone)
-    others = {head.batch_id: head for head in heads if not head.taken_back_at}
+    others = {header.batch_id: header for header in headers if not header.taken_back_at}
     for piece, lines in split(sheet) if others else ():
-        head = others.get(_id_of(sheet, key, piece))
-        if head and runs.has_lines(head, read_lines(sheet.kind.batch_kind, [line.values for line in lines])):
-            del others[head.batch_id]
+        header = others.get(_id_of(sheet, key, piece))
+        if header and runs.has_lines(header, read_lines(sheet.kind.batch_kind, [line.values for line in lines])):
+            del others[header.batch_id]
     return None if others else key
 
 
@@ -260,8 +263,9 @@ def _no_rows_error(sheet: Sheet) -> SpreadsheetUnreadable:
 
 
 def find_references(name: str) -> list[str]:
-    """Return the references of the latest imports that stand, and came from a file with this name."""
-    standing = (head.reference or "" for head in islice(find_batches(None), MAX_SEARCHED) if not head.taken_back_at)
+    """Return the references of the latest imports from a file with this name that are not undone."""
+    latest = islice(find_batches(None), MAX_SEARCHED)
+    standing = (header.reference or "" for header in latest if not header.taken_back_at)
     return [one for one in dict.fromkeys(standing) if one.rpartition(" ")[0] == name[:MAX_NAME]]
 
 

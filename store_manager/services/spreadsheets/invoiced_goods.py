@@ -41,13 +41,13 @@ if TYPE_CHECKING:
     from store_manager.services.spreadsheets.sheets import Line, Sheet
 
 MARK = " № "
-"""Stands in the reference of an invoice, by which its movements are known."""
+"""The part of an invoice's reference by which its movements are recognised."""
 
 _PLAIN_SERIES = re.compile(r"\(\d+\)$")
 
 LATELY = timedelta(days=45)
 MAX_COMPARED = 5
-"""Of how many products the deliveries are read, to tell whether a question is needed."""
+"""How many products have their deliveries read, to tell whether a question is needed."""
 
 MAX_SELLER, MAX_NUMBER = 36, 50
 
@@ -95,16 +95,16 @@ def require_answer(sheet: Sheet, hints: Hints, target: Target) -> None:
     if invoice and (name := next(filter(target.find_booked, _numbers_of(invoice)), None)):
         raise Question("maybe_booked", choices, sentence="number_booked", name=name)
     order = target.find_order(sheet.layout.purchase_order or (invoice.order if invoice else ""))
-    places = _list_places(sheet, target, order.head.destination if order else None)
+    keys = _list_stock_keys(sheet, target, order.head.destination if order else None)
     search = _Search(invoice, order, hints, target)
-    found = list(filter(None, map(search.find, places)))
+    found = list(filter(None, map(search.find, keys)))
     named = [some for some in found if search.is_named(some[0])]
-    if named or (found and 2 * len(found) >= len(places)):
+    if named or (found and 2 * len(found) >= len(keys)):
         sentence = "goods_booked" if invoice else "invoice_booked"
         raise Question("maybe_booked", choices, sentence=sentence, name=_name_of((named or found)[0][0], target))
 
 
-def _list_places(sheet: Sheet, target: Target, destination: str | None) -> list[StockPlace]:
+def _list_stock_keys(sheet: Sheet, target: Target, destination: str | None) -> list[StockPlace]:
     """Return the first stocks that a delivery adds to."""
     items = (item for line in sheet.lines if not line.refused for item in line.values.get("items", [line.values]))
     added = list(islice((item for item in items if item.get("delta", 1) > 0), MAX_COMPARED))
@@ -138,11 +138,11 @@ class _Search:
         begun += [order.head.created_at] if invoice and order else []
         self._since = min([self._lately, *(moment - clocks.USUAL_SKEW for moment in begun)])
 
-    def find(self, place: StockPlace) -> list[Receipt]:
+    def find(self, key: StockPlace) -> list[Receipt]:
         """Return the deliveries that the invoice names, however old they are, or else the recent ones."""
         recent: list[Receipt] = []
-        for location in (place.location, *self._elsewhere):
-            receipts = self._target.list_receipts(StockPlace(place.product_id, location), self._since)
+        for location in (key.location, *self._elsewhere):
+            receipts = self._target.list_receipts(StockPlace(key.product_id, location), self._since)
             found = list(filter(self._may_be_same, receipts))
             if named := list(filter(self.is_named, found)):
                 return named
@@ -169,8 +169,8 @@ class _Search:
 
 def _name_of(receipt: Receipt, target: Target) -> str:
     day = clocks.day_of(receipt.movement.created_at, target.timezone)
-    place = next((one.name for one in target.locations if one.location == receipt.location and target.is_chain), "")
-    return ", ".join(filter(None, (receipt.order.number if receipt.order else "", receipt.name, place, str(day))))
+    name = next((one.name for one in target.locations if one.location == receipt.location and target.is_chain), "")
+    return ", ".join(filter(None, (receipt.order.number if receipt.order else "", receipt.name, name, str(day))))
 
 
 class ArrivedReader(DeliveryReader):
@@ -183,8 +183,8 @@ class ArrivedReader(DeliveryReader):
         invoice = self._invoice = cast("Invoice", self.layout.invoice)
         order = self.target.find_order(self.hints.purchase_order or "")
         self._receipts_of = cache(_Search(invoice, order, self.hints, self.target).find)
-        self._places: dict[int, StockPlace] = {}
-        """By row, until `combine` has it."""
+        self._stock_keys: dict[int, StockPlace] = {}
+        """The stock of each row, until `combine` has used it."""
 
     def read(self, row: Row) -> None:
         """Read a row as a delivery does. Raises Skip if its goods have not arrived, or go back."""
@@ -192,10 +192,10 @@ class ArrivedReader(DeliveryReader):
         if row.line.refused:
             return
         [product] = self.target.find_products([_code_of(row.values)])
-        place = product and StockPlace(product.product_id, row.values.get("location", MAIN))
-        if not (place and row.values["delta"] > 0 and self._receipts_of(place)):
+        key = product and StockPlace(product.product_id, row.values.get("location", MAIN))
+        if not (key and row.values["delta"] > 0 and self._receipts_of(key)):
             raise Skip("not_arrived")
-        self._places[row.number] = place
+        self._stock_keys[row.number] = key
 
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
         """Yield a line for each delivery of a product. Several rows of one product give it their average cost."""
@@ -204,11 +204,11 @@ class ArrivedReader(DeliveryReader):
             if row.line.refused:
                 yield row.line
                 continue
-            line, units, value = billed.get(place := self._places.pop(row.number), (row.line, 0, Decimal(0)))
+            line, units, value = billed.get(key := self._stock_keys.pop(row.number), (row.line, 0, Decimal(0)))
             del row.values["unit_cost"]  # its four decimal places would lose cents
-            billed[place] = line, units + row.values["delta"], value + cast("Decimal", row.item.amount)
-        for place, (line, units, value) in billed.items():
-            receipts = self._choose(self._receipts_of(place), units)
+            billed[key] = line, units + row.values["delta"], value + cast("Decimal", row.item.amount)
+        for key, (line, units, value) in billed.items():
+            receipts = self._choose(self._receipts_of(key), units)
             notes = [Fault("arrived_with", name=_name_of(one, self.target)) for one in receipts]
             if (arrived := sum(one.units for one in receipts)) != units:
                 notes.append(Fault("other_units", invoiced=f"{units:,}", arrived=f"{arrived:,}"))

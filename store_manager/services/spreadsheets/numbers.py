@@ -115,7 +115,7 @@ class UnclearNumber:
     text: str
     sign: str
 
-    def settle(self, decimal_sign: str | None) -> Decimal:
+    def resolve(self, decimal_sign: str | None) -> Decimal:
         """Return the number in a file with this decimal sign; raises Fault if that is not known."""
         thousands, decimal = self.text.replace(self.sign, ""), self.text.replace(self.sign, ".")
         if decimal_sign is None:

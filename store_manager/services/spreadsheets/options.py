@@ -1,4 +1,4 @@
-"""What the reader is told beside the file: limits, the user's choices, and facts about the store."""
+"""The reader's input besides the file: limits, the user's choices, and the store's settings and look-ups."""
 
 from __future__ import annotations
 
@@ -104,13 +104,13 @@ class Target:
     find_order: Callable[[str], Consignment | None] = lambda _number: None
     find_booked: Callable[[str], dict[str, datetime]] = lambda _reference: {}
     """Returns, by kind of batch, when a delivery that was not undone was booked under this reference."""
-    list_receipts: Callable[[StockPlace, datetime], Iterable[Receipt]] = lambda _place, _since: ()
+    list_receipts: Callable[[StockPlace, datetime], Iterable[Receipt]] = lambda _key, _since: ()
     has_finished: Callable[[Upgrade], bool] = lambda _upgrade: True
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
-    find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _identities: []
+    find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _codes: []
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}
     find_customer_name: Callable[[str | None, str | None], str | None] = lambda _email, _phone: None
     """Returns the name of the customer with this e-mail address or phone, for a row that gives no name."""

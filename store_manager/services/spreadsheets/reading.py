@@ -81,7 +81,7 @@ def read(
     language: str = "en",
     orders: BinaryIO | None = None,
 ) -> Sheet:
-    """Read a file for a store; messages are in this language. `orders` has the heads of a file's purchase orders.
+    """Read a file for a store; messages are in this language. `orders` has a row for each purchase order.
 
     Raises `SpreadsheetUnreadable` if it can't be read as a whole. Its lines say what is wrong in single cells.
     """
@@ -110,8 +110,8 @@ def read(
                     sheet.add(line)
                 invoiced_goods.require_answer(sheet, hints, target)
             sheet.reference = hints.reference
-            layout.notes += [*notes, *reader.places.list_notes()]
-            sheet.new_locations = reader.places.list_missing()
+            layout.notes += [*notes, *reader.locations.list_notes()]
+            sheet.new_locations = reader.locations.list_missing()
             on_failure.pop_all()
     except Fault as fault:
         raise fault.as_error(language) from fault
@@ -120,7 +120,7 @@ def read(
 
 @contextmanager
 def _explained(layout: Layout) -> Iterator[None]:
-    """Give a refusal the kinds and the columns, with which people can correct it."""
+    """Add the kinds and the columns to an error about a file, so that people can correct the layout."""
     try:
         yield
     except Fault as fault:
@@ -133,8 +133,8 @@ def _join(
 ) -> tuple[HeaderRow, list[Fault]]:
     if hints.kind != kinds.PURCHASES:
         raise Fault("unused_option", sentence="unused_orders")
-    heads = find_header(_open(orders, hints, limits, currency)[1], replace(hints, sheet=None))
-    joined = JoinedTable(lines, heads, limits.rows)
+    orders_header = find_header(_open(orders, hints, limits, currency)[1], replace(hints, sheet=None))
+    joined = JoinedTable(lines, orders_header, limits.rows)
     return find_header([joined], replace(hints, sheet=None)), joined.list_notes()
 
 

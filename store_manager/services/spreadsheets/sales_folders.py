@@ -2,7 +2,7 @@
 
 Invariant: a month is skipped only if `RECORD` has the digest of its file's bytes and of its present version. A file
 gets its name when it is whole, and its digest is recorded afterwards. So a crash leaves each month's old or new file,
-and the next run reads again whatever is in doubt. A month without lines has no file.
+and the next run reads each month again whose digest differs. A month without lines has no file.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ import orjson
 from store_manager import __version__
 from store_manager.errors import StoreError
 from store_manager.services.reports import sales_lines
-from store_manager.services.system import store_id as identity
+from store_manager.services.system import store_id as store_ids
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -136,13 +136,13 @@ def _read_record(folder: Path) -> dict[str, str]:
         store_id, digests = record["store_id"], dict(record["months"])
     except (ValueError, KeyError, TypeError) as error:
         raise ExportFailed(f"{folder / RECORD} is damaged, or not from this command. Name another folder") from error
-    if store_id != identity.get_id():
+    if store_id != store_ids.get_id():
         raise ExportFailed(f"{folder} has the sales of another store. Name another folder")
     return digests
 
 
 def _write_record(folder: Path, digests: dict[str, str]) -> None:
-    record = {"store_id": identity.get_id(), "months": digests}
+    record = {"store_id": store_ids.get_id(), "months": digests}
     (folder / _PARTIAL).write_bytes(orjson.dumps(record, option=orjson.OPT_INDENT_2 | orjson.OPT_SORT_KEYS))
     _publish(folder / _PARTIAL, folder / RECORD)
 

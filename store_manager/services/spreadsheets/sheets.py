@@ -84,7 +84,7 @@ class Spool(Generic[T]):
 
 
 class WrongCell(NamedTuple):
-    """A cell that can't be taken as it stands, by its place such as B7."""
+    """A cell that can't be read. `place` is its name, such as B7."""
 
     place: str
     reason: str
@@ -117,13 +117,13 @@ class Named(NamedTuple):
 
     @classmethod
     def of(cls, product: Product) -> Self:
-        """Return what names a product."""
+        """Return the values by which a preview names a product."""
         return cls(product.product_id, product.sku, product.name, product.unit)
 
 
 @dataclass
 class Item:
-    """What a row calls its product, and what it comes to in the store."""
+    """How a row names its product, and the product, quantity and amount that this gives in the store."""
 
     row: int
     code: str = ""
@@ -198,7 +198,7 @@ class Sheet:
 
     @property
     def digest(self) -> str:
-        """The same for the same lines, however the file is saved."""
+        """A hash of the lines, which does not depend on how the file is saved."""
         return self._digest.hexdigest()
 
     @property
@@ -228,8 +228,8 @@ class Sheet:
             *(f"{text} {rows.say(self.language)}" for text, rows in zip(self._notes, of_rows, strict=True)),
         ]
 
-    def place_of(self, row: int, name: str) -> str:
-        """Return the cell of a value; the row alone if no column gives it."""
+    def cell_name_of(self, row: int, name: str) -> str:
+        """Return the name of the cell that has a value, such as B7, or only the row if no column gives the value."""
         columns = self.layout.fields.get(name) or self.layout.fields.get(SOURCES.get(name, ""))
         return f"{letter_of(columns[0]) if columns else ''}{row}"
 

@@ -63,7 +63,7 @@ class CsvWriter(Writer):
         self._rows.writerow(escape(trim(value)) if isinstance(value, str) else value for value in row)
 
     def finish(self) -> None:
-        """Give the file back."""
+        """Detach from the file, so that it stays open."""
         self._text.detach()
 
 
@@ -136,7 +136,7 @@ def open_writer(file: BinaryIO, what: str, *, is_workbook: bool, columns: tuple[
 
 
 @dataclass(frozen=True)
-class _Place:
+class _SpooledRow:
     key: str
     start: int
 
@@ -144,13 +144,13 @@ class _Place:
 def sort_rows(rows: Iterable[list[Value]], key_of: Callable[[list[Value]], str]) -> Iterator[list[Value]]:
     """Yield rows in the order of their keys; only the keys are kept in memory."""
     with SpooledTemporaryFile(SPOOLED) as spool:
-        places = []
+        spooled = []
         for row in rows:
-            places.append(_Place(key_of(row), spool.tell()))
+            spooled.append(_SpooledRow(key_of(row), spool.tell()))
             tagged = [{"decimal": str(value)} if isinstance(value, Decimal) else value for value in row]
             spool.write(json.dumps(tagged).encode() + b"\n")
-        for place in sorted(places, key=lambda one: one.key):
-            spool.seek(place.start)
+        for entry in sorted(spooled, key=lambda one: one.key):
+            spool.seek(entry.start)
             yield [
                 Decimal(value["decimal"]) if isinstance(value, dict) else value
                 for value in json.loads(spool.readline())

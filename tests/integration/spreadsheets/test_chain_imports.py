@@ -98,7 +98,7 @@ def test_an_order_books_each_unit_once_also_after_a_failure_a_later_export_and_a
     assert held(client, mug) == (0, None)
     receive = purchases.receive
     monkeypatch.setattr(purchases, "receive", fail_once)
-    monkeypatch.setattr("store_manager.cli.spreadsheets.PAUSE_S", 0)
+    monkeypatch.setattr("store_manager.services.spreadsheets.sending.PAUSE_S", 0)
     send("partial", 4, 1)
     assert held(client, mug) == (5, "12.02")
     assert "1 unchanged" in send("partial", 4, 1)

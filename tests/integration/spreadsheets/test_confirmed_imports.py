@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from store_manager.app import create_app
-from store_manager.cli import import_questions
+from store_manager.cli.spreadsheets import import_questions
 from store_manager.services.catalogue import suppliers
 from tests.support.shop import shops
 from tests.support.shop.shops import find_product, is_sold

@@ -103,7 +103,7 @@ def test_a_delivery_is_booked_once_even_if_its_file_is_corrected(run: Any, tmp_p
 
 def test_an_interrupted_import_goes_on(run: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(imports, "MAX_LINES", 2)
-    monkeypatch.setattr("store_manager.cli.spreadsheets.PATIENCE_S", 0)
+    monkeypatch.setattr("store_manager.services.spreadsheets.sending.PATIENCE_S", 0)
     skus, calls, first = [shops.new_key() for _ in range(5)], [], runs.run
 
     def fail_at_the_second_piece(*given: Any, **options: Any) -> Any:

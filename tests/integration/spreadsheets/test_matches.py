@@ -5,7 +5,7 @@ from decimal import Decimal
 import pytest
 
 from store_manager.app import create_app
-from store_manager.cli import import_questions
+from store_manager.cli.spreadsheets import import_questions
 from store_manager.services.catalogue import products
 from store_manager.services.stock import balances
 from tests.support.shop import shops

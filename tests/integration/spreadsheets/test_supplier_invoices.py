@@ -9,7 +9,6 @@ import click
 import orjson
 import pytest
 
-from store_manager.cli import spreadsheets as import_command
 from store_manager.http import access
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
@@ -18,6 +17,7 @@ from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import purchase_lines
 from store_manager.services.spreadsheets.options import Target
+from store_manager.services.spreadsheets.sending import Sender
 from store_manager.services.stock import balances, flows
 from store_manager.services.system.upgrades import TO_1_3
 from tests.support.shop import shops
@@ -192,9 +192,9 @@ def test_of_two_people_who_have_both_passed_the_check_only_one_books_the_invoice
 
 
 def test_the_command_says_that_a_colleague_was_faster_after_its_last_check(api, book, mug, monkeypatch):
-    invoice, run = invoice_of(mug).ubl(), import_command._Importer.run
+    invoice, run = invoice_of(mug).ubl(), Sender.run
     sheet = api.app.test_client().post("/spreadsheets", data=invoice).json
-    monkeypatch.setattr(import_command._Importer, "run", lambda importer: (confirm(api, sheet), run(importer)))
+    monkeypatch.setattr(Sender, "run", lambda *given: (confirm(api, sheet), run(*given)))
     assert "has just booked" in book(invoice, "--case-size", "1=6", status=1)
     assert held(mug.product_id) == (10, "25.00")
 

@@ -3,7 +3,7 @@
 import pytest
 from click.testing import CliRunner
 
-from store_manager.cli import import_questions
+from store_manager.cli.spreadsheets import import_questions
 from store_manager.errors import SpreadsheetUnreadable
 from tests.support.spreadsheets import read
 

@@ -75,7 +75,7 @@ def trim(text: str) -> str:
 
 
 def is_empty(cell: Cell) -> bool:
-    """Tell whether a cell has nothing to say."""
+    """Tell whether a cell has no value."""
     return cell is None or (isinstance(cell, str) and not trim(cell))
 
 

@@ -56,7 +56,7 @@ _MISREAD = re.compile(f"[\xc2-\xc6]{_NEXT_BYTE}|[\xe1\xe2\xef]{_NEXT_BYTE}{{2}}|
 
 
 def find_encoding(file: BinaryIO) -> str:
-    """Return the encoding of a file; raises Fault if it can't be told. The file is left at any place."""
+    """Return the encoding of a file; raises Fault if it can't be told. The file's position is changed."""
     file.seek(0)
     sample = file.read(_SAMPLE)
     for mark, encoding in _MARKS:

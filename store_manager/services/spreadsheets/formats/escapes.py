@@ -33,5 +33,5 @@ def escape(text: str) -> str:
 
 
 def unescape(text: str) -> str | None:
-    """Return the text that `escape` made this of, None if it did not: `'t Hooft` is a name."""
+    """Reverse `escape`. Return None for a text that it did not write: `'t Hooft` is a name."""
     return text[1:] if text.startswith("'") and _CHANGED_BY_SPREADSHEETS.fullmatch(text[1:]) else None

@@ -28,9 +28,9 @@ if TYPE_CHECKING:
 PDF = b"%PDF"
 MAX_BYTES, MAX_ELEMENTS, MAX_TEXT = 20 << 20, 400_000, 200
 HARMLESS_BYTES = 1 << 20
-"""So much XML can't fill the memory."""
+"""XML of up to this size can't fill the memory."""
 FIRST_YEAR = 1970
-"""An earlier one is how a program writes an empty date."""
+"""A date before this year is how a program writes an empty date."""
 COLUMNS = ("sku", "supplier_sku", "barcode", "name", "received", "unit", "row_total")
 
 PLAIN_TYPE, _CREDIT_TYPES = "380", ("81", "83", "261", "262", "296", "308", "381", "396", "420", "458", "532")
@@ -116,7 +116,7 @@ def _start_of(content: bytes) -> bytes:
 
 
 def _is_invoice(xml: bytes) -> bool:
-    """Tell that without a parser, also in UTF-16. Raises Fault for an invoice that is not to be parsed."""
+    """Recognise an invoice without a parser, also in UTF-16. Raises Fault for one that must not be parsed."""
     plain = xml.replace(b"\0", b"")
     if (root := _ROOT.search(plain)) is None or b"<html" in plain[: root.start()].lower():
         return False

@@ -212,9 +212,9 @@ class Layout:
         """Raise Fault for an option that would do nothing in this kind of file."""
         if (hints.replace_stock or hints.counted_at or hints.negative_as_zero) and "on_hand" not in self.fields:
             raise Fault("no_counts")
-        has_places = self.kind.name in (kinds.PURCHASES, kinds.HISTORY) or self.kind == _PLAIN_DELIVERY
+        has_locations = self.kind.name in (kinds.PURCHASES, kinds.HISTORY) or self.kind == _PLAIN_DELIVERY
         uses = {
-            "location": has_places or "on_hand" in self.fields,
+            "location": has_locations or "on_hand" in self.fields,
             "supplier": self.kind.name in kinds.FROM_SUPPLIERS,
             "purchase_order": self.kind == kinds.ARRIVAL or hints.goods == ARRIVED,
             "allow_more": self.kind == kinds.ARRIVAL,

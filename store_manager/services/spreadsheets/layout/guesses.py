@@ -115,4 +115,4 @@ def _is_code(text: str) -> bool:
 def _is_gtin(text: str) -> bool:
     if not re.fullmatch("[0-9]{12,14}", text):
         return False
-    return sum(int(digit) * (3 if place % 2 else 1) for place, digit in enumerate(text[::-1])) % 10 == 0
+    return sum(int(digit) * (3 if position % 2 else 1) for position, digit in enumerate(text[::-1])) % 10 == 0

@@ -126,14 +126,14 @@ def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | Non
     except Fault as fault:  # with a wrong separator a good file looks damaged; a real fault is met again later
         faults.append(fault)
     named, found = {fold_name(header): name for header, name in hints.named.items()}, []
-    for place, (number, row) in enumerate(rows[:MAX_HEADER_ROW]):
+    for index, (number, row) in enumerate(rows[:MAX_HEADER_ROW]):
         names = [
             " ".join(cell.split()) if isinstance(cell, str) and len(cell) <= MAX_NAME_LENGTH else "" for cell in row
         ]
         filled = [name for name in names if name][:MAX_SCORED_COLUMNS]
         if len(filled) > 1:
             known = {named.get(fold_name(name)) or read_header(name).field for name in filled} - {""}
-            found.append(HeaderRow(table, number, names, known, [cells for _, cells in rows[place + 1 :]]))
+            found.append(HeaderRow(table, number, names, known, [cells for _, cells in rows[index + 1 :]]))
         elif filled and table.name is not None and _has_separated_names(filled[0]):
             faults.append(Fault("one_column"))
     best = max(found, key=lambda one: one.score, default=None)

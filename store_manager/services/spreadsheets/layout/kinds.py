@@ -1,4 +1,4 @@
-"""What a file can be, and how its fields tell."""
+"""The kinds of files, and how the fields of a file show its kind."""
 
 from __future__ import annotations
 

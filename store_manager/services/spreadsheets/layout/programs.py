@@ -40,7 +40,7 @@ class Program:
     variant_type: str | None = None
     """The `goods_type` of the rows that stand below their product's own row, and add a `surcharge` to its price."""
     kind: str | None = None
-    """What its files are, unless their fields have to tell."""
+    """The kind of its files, unless that depends on their fields."""
 
 
 _OPTIONS = {"option": r"option ?\d value", "option_name": r"option ?\d name"}
@@ -212,7 +212,7 @@ PROGRAMS = (
 )
 
 INVOICE = Program("EN 16931", (), {field: field.replace("_", " ") for field in invoices.COLUMNS})
-"""An electronic invoice, which its format tells."""
+"""An electronic invoice, which is recognised by its format."""
 
 UNKNOWN = Program("", (), {})
 

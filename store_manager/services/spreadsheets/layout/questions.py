@@ -66,14 +66,19 @@ _OF_A_SHOP = frozenset({"low_stock_at", "location", "sale_price", "tracked"})
 
 
 class Questions:
-    """The questions about one file. `settled` are the fields that the user or a recognised program has declared."""
+    """The questions about one file. `declared` are the fields that the user or a recognised program has declared."""
 
     def __init__(
-        self, header: HeaderRow, fields: dict[str, list[int]], settled: set[str], decided: Iterable[int], target: Target
+        self,
+        header: HeaderRow,
+        fields: dict[str, list[int]],
+        declared: set[str],
+        decided: Iterable[int],
+        target: Target,
     ) -> None:
         self._decided = decided
         """The columns that the user has assigned or left out."""
-        self._header, self._fields, self._settled, self._target = header, fields, settled, target
+        self._header, self._fields, self._declared, self._target = header, fields, declared, target
         self._words = [words_of(name) for name in header.names]
 
     def find_kind(self, given: str | None, *, is_export: bool, is_recalled: bool) -> kinds.Kind:
@@ -89,7 +94,7 @@ class Questions:
                 else kinds.find_kind(self._fields.keys(), orders=len(orders), has_pictures=self._has_pictures)
             )
         except Fault:
-            return self._settle_quantity()
+            return self._find_kind_with_quantity()
         if is_export:
             return kind
         if not given and kind.name == kinds.CUSTOMERS and (suppliers := self._matching(_SUPPLIER, whole=True)):
@@ -100,7 +105,7 @@ class Questions:
                 raise self._kind_question(DOCUMENT_KINDS)
             self._require_clear_price(None, is_cut=(is_recalled or not given) and self._cuts_most_prices())
         if not given and kind.name in (kinds.PRODUCTS, kinds.STOCK) and self._has_only_costs():
-            return self._settle_costs(kind)
+            return self._find_kind_with_costs(kind)
         if not given and kind.name == kinds.PRODUCTS and self._has_trade_price() and self._renames_most():
             raise kind_question([kinds.COSTS, kinds.PRODUCTS])
         if not given and kind.name == kinds.PRODUCTS and self._has_no_sign_of_goods():
@@ -121,7 +126,7 @@ class Questions:
         amounts = [one for one, values in others.items() if guesses.are_amounts(values)]
         return bool(others) and all(_SUPPLIER.fullmatch(self._words[one]) for one in amounts)
 
-    def _settle_quantity(self) -> kinds.Kind:
+    def _find_kind_with_quantity(self) -> kinds.Kind:
         """Return the kind of a file whose quantity may be a count, a delivery, a sale or a minimum order."""
         if "price" in self._fields and ("sold_at" in self._fields or self._is_document()):
             raise self._kind_question(DOCUMENT_KINDS)
@@ -189,7 +194,7 @@ class Questions:
     def _find_plain_price(self) -> int | None:
         """Return the only price, if nothing says that it is the selling price."""
         prices = self._filled("price")
-        if len(prices) != 1 or "price" in self._settled or self._filled("cost") or self._is_selling(prices[0]):
+        if len(prices) != 1 or "price" in self._declared or self._filled("cost") or self._is_selling(prices[0]):
             return None
         return prices[0]
 
@@ -222,10 +227,10 @@ class Questions:
 
     def _has_only_costs(self) -> bool:
         prices = [read_header(self._header.names[one]).field for one in self._filled("price")]
-        is_advised = "price" not in self._settled and set(prices) == {"advised_price"}
+        is_advised = "price" not in self._declared and set(prices) == {"advised_price"}
         return bool(self._filled("cost", "case_cost")) and (is_advised or not prices)
 
-    def _settle_costs(self, kind: kinds.Kind) -> kinds.Kind:
+    def _find_kind_with_costs(self, kind: kinds.Kind) -> kinds.Kind:
         """Return the kind of a file that has costs, and no selling price of the shop."""
         is_supplier_s = bool(self._has_trade_price() or self._filled("price") or self._find_sign_of_supplier())
         if not self._filled("name", "description", "price", "on_hand"):
@@ -271,7 +276,7 @@ class Questions:
         sizes = [value for column in self._filled("case_size") for value in self._header.values_of(column)]
         if (
             field not in self._fields
-            or field in self._settled
+            or field in self._declared
             or all(guesses.estimate_amount(one) <= 1 for one in sizes)
         ):
             return

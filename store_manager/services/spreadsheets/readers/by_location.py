@@ -27,21 +27,21 @@ _ENTRY = re.compile(r" *([\w-]+) *: *(\d{1,15}(?:\.\d{1,4})?) *")
 class ValuesByLocation:
     """Gives the line of a product its `prices` and reorder levels. What the file does not name stays as it is."""
 
-    def __init__(self, places: FileLocations, layout: Layout, target: Target) -> None:
-        self._places, self._layout, self._target = places, layout, target
+    def __init__(self, locations: FileLocations, layout: Layout, target: Target) -> None:
+        self._locations, self._layout, self._target = locations, layout, target
 
     def set_aside(self, row: Row) -> Columns:
         """Return the columns of the locations, and leave a row only the price and the minimum of the whole chain."""
         located: Columns = {}
         for field in ("price", "low_stock_at"):
             columns = self._layout.fields.get(field, [])
-            if field not in row.filled or not any(map(self._places.is_named, columns)):
+            if field not in row.filled or not any(map(self._locations.is_named, columns)):
                 continue
-            general = [one for one in row.filled[field] if not self._places.is_named(one)]
+            general = [one for one in row.filled[field] if not self._locations.is_named(one)]
             own = located[field] = {}
-            for column in filter(self._places.is_named, columns):
+            for column in filter(self._locations.is_named, columns):
                 source = column if column in row.filled[field] else next(iter(general), None)
-                if source is not None and (location := self._places.locate(row, column)):
+                if source is not None and (location := self._locations.locate(row, column)):
                     own[location] = source
             row.filled[field] = [own.get(MAIN, (general or row.filled[field])[0])]
             if general:
@@ -66,8 +66,8 @@ class ValuesByLocation:
             if None in entries or any(isinstance(one, Decimal) and one % 1 for one in values.values()):
                 raise Fault("not_by_location", text=row.raw(field))  # noqa: TRY301 - reported as an unknown location is
             for name in (MAIN, *values):
-                self._places.note(name)
-            found = {self._places.find(name, allows_closed=True): one for name, one in values.items()}
+                self._locations.note(name)
+            found = {self._locations.find(name, allows_closed=True): one for name, one in values.items()}
             row.put(field, {code: int(one) if isinstance(one, Decimal) else one for code, one in found.items()})
         except Fault as fault:
             row.report(field, fault)

@@ -90,7 +90,7 @@ class SupplierReader(GoodsReader):
         return cost
 
     def keep_total(self, row: Row, price_per: int, count: int) -> None:
-        """Let the last unit take the cents that a cost with four decimal places would lose of a row's total."""
+        """Keep a row's total exact: the last unit takes the cents that a cost with four decimal places would lose."""
         total, last = Decimal(row.get("row_total") or 0), price_per if count > 0 else -price_per
         if "row_total" in row.filled and total != row.item.amount and abs(count) > price_per:
             cost = (total * price_per / count).quantize(COST_STEP, ROUND_DOWN)
@@ -208,7 +208,7 @@ class DeliveryReader(SupplierReader):
             return
         count = row.item.quantity * size
         row.values |= {"delta": count, "reason": "CORRECTION" if count < 0 else "RECEIVED"}
-        if (location := self.places.locate(row)) != MAIN:
+        if (location := self.locations.locate(row)) != MAIN:
             row.put("location", location)
         if self.layout.fields.keys() & COST_FIELDS:
             self._read_unit_cost(row, product, count, size)

@@ -25,7 +25,7 @@ Counts = dict[str, Decimal]
 
 
 class _Shelves:
-    """The rows whose counts add up to one line. Of several rows about one shelf, only the first is among them."""
+    """The rows whose counts add up to one line. Of several rows about one shelf, only the first counts."""
 
     def __init__(self) -> None:
         self.rows: dict[str, int] = {}  # by the name of the shelf
@@ -63,7 +63,7 @@ class StockReader(GoodsReader):
         total: Counts | None = {}
         for column in row.filled.get("on_hand", ()):
             count = Decimal(0) if str(row.cells[column]).strip() in NO_STOCK else row.get("on_hand", column)
-            location = self.places.locate(row, column)
+            location = self.locations.locate(row, column)
             total = None if count is None or location is None else _plus(total, {location: count})
         return total or None
 
@@ -104,9 +104,9 @@ class CountReader(StockReader):
         self._named: dict[int, Product] = {}
 
     def _line_key_of(self, row: Row) -> str:
-        if not self.places.is_chain:
+        if not self.locations.is_chain:
             return product_key_of(row)
-        return f"{product_key_of(row)}\n{self.places.locate(row.copy_aside()) or row.raw('location')}"
+        return f"{product_key_of(row)}\n{self.locations.locate(row.copy_aside()) or row.raw('location')}"
 
     def read(self, row: Row) -> None:
         """Read a product and its units on hand."""
@@ -120,8 +120,8 @@ class CountReader(StockReader):
             self.put_units(row, "quantity", count)
             for name, message in [] if row.line.refused else list(self.target.check(COUNTS, row.values)):
                 row.report(name, Fault("invalid", message=message))
-            place = {} if location == MAIN else {"location": location}
-            row.parts.append({"quantity": row.values.get("quantity"), **place})
+            at_location = {} if location == MAIN else {"location": location}
+            row.parts.append({"quantity": row.values.get("quantity"), **at_location})
         self.read_count_time(row)
         for location in counts:
             self.report_repeat(row, key, location)

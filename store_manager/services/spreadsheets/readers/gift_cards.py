@@ -75,7 +75,7 @@ class GiftCardReader(LineReader):
                 if "code" in line.values and len(same := rows_of[gift_cards.id_of(line.values["code"])]) > 1:
                     fault = Fault("codes_collide", rows=name_rows(same))
                     line.wrong.append(
-                        WrongCell(sheet.place_of(line.row, "code"), fault.reason, fault.say(sheet.language))
+                        WrongCell(sheet.cell_name_of(line.row, "code"), fault.reason, fault.say(sheet.language))
                     )
                     line.refused = True
                 yield line

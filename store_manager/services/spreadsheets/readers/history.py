@@ -69,7 +69,7 @@ class HistoryReader(GoodsReader):
 
     def survey(self, row: Row) -> None:
         """Note only the location: many rows of sales have the same product."""
-        self.places.note(name := self.places.name_in(row))
+        self.locations.note(name := self.locations.name_in(row))
         names = self._sellers.setdefault(number := normalize_code(row.raw("order")), ())
         if name and name not in names and len(names) <= MAX_LOCATIONS:
             self._sellers[number] = (*names, name)
@@ -90,7 +90,7 @@ class HistoryReader(GoodsReader):
     def _rank(self, shop: str) -> tuple[bool, str] | None:
         """Return a shop's rank among those that count at the default location; None if it has another location."""
         with suppress(Fault):
-            return (False, "") if self.places.find(shop) == self.places.default else None
+            return (False, "") if self.locations.find(shop) == self.locations.default else None
         return True, fold_name(shop)
 
     def read(self, row: Row) -> None:
@@ -113,13 +113,13 @@ class HistoryReader(GoodsReader):
 
     def _read_location(self, row: Row, number: str) -> str | None:
         """Return the open location of a chain that a sale names. Any other sale counts at the main location."""
-        name = self.places.name_in(row) or self._shops.get(normalize_code(number))
-        location = self.places.default if self.hints.location else None
+        name = self.locations.name_in(row) or self._shops.get(normalize_code(number))
+        location = self.locations.default if self.hints.location else None
         if name:
             self._shops[normalize_code(number)] = name
-        if name and self.places.is_chain:
+        if name and self.locations.is_chain:
             try:
-                location = self.places.find(name)
+                location = self.locations.find(name)
             except Fault:
                 row.notes.append(Fault("sold_elsewhere", name=name))
         if location and not self.target.has_finished(TO_1_2):
@@ -205,7 +205,7 @@ class HistoryReader(GoodsReader):
                     fault = Fault("history_merged")
                     for line in lines:
                         line.wrong.append(
-                            WrongCell(sheet.place_of(line.row, "order"), fault.reason, fault.say(sheet.language))
+                            WrongCell(sheet.cell_name_of(line.row, "order"), fault.reason, fault.say(sheet.language))
                         )
                         line.refused = True
                 yield from lines
@@ -273,7 +273,9 @@ class HistoryReader(GoodsReader):
             for item in items
             if abs(datetime.fromisoformat(item.line.values["sold_at"]) - began).days
         ]
-        wrong = [WrongCell(sheet.place_of(row, "order"), one.reason, one.say(sheet.language)) for row, one in faults]
+        wrong = [
+            WrongCell(sheet.cell_name_of(row, "order"), one.reason, one.say(sheet.language)) for row, one in faults
+        ]
         return Line(first.row, values, wrong, bool(wrong), tuple(row for row in rows if row != first.row))
 
 

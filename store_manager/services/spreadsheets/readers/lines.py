@@ -22,7 +22,7 @@ from store_manager.services.spreadsheets.readers.skus import Skus
 from store_manager.services.spreadsheets.sheets import Line, Sheet
 from store_manager.services.text import normalization
 
-_IDENTITIES = {"barcode": normalization.normalize_barcode, "email": normalization.normalize_email}
+_NORMALIZERS = {"barcode": normalization.normalize_barcode, "email": normalization.normalize_email}
 
 
 class LineReader(ABC):
@@ -30,7 +30,7 @@ class LineReader(ABC):
 
     def __init__(self, source: Source) -> None:
         self.source, self.layout, self.hints, self.target = source, source.sheet.layout, source.hints, source.target
-        self.places = FileLocations(self.layout, self.hints, self.target)
+        self.locations = FileLocations(self.layout, self.hints, self.target)
         self._first_rows: dict[str, int] = {}
 
     def survey(self, row: Row) -> None:  # noqa: B027 - most rows stand alone
@@ -66,8 +66,8 @@ class LineReader(ABC):
 
     def first_row_of(self, row: Row, name: str, text: str, location: str = "") -> int:
         """Return the first row that has this value, at a location if one is given. It may be this row."""
-        identity = _IDENTITIES.get(name, normalization.normalize_code)(text)
-        return self._first_rows.setdefault(f"{name}{location} {identity}", row.number)
+        normalized = _NORMALIZERS.get(name, normalization.normalize_code)(text)
+        return self._first_rows.setdefault(f"{name}{location} {normalized}", row.number)
 
     def report_repeat(self, row: Row, name: str, location: str = "") -> None:
         """Report a value that an earlier row has, at a location if one is given."""
@@ -85,7 +85,7 @@ class GoodsReader(LineReader):
     def survey(self, row: Row) -> None:
         """Note the product and the location that a row names."""
         self.skus.survey(row)
-        self.places.note(self.places.name_in(row))
+        self.locations.note(self.locations.name_in(row))
 
     @cached_property
     def matcher(self) -> Matcher:

@@ -29,7 +29,7 @@ _IN_BRACKETS = re.compile(r".*[(\[](.+)[)\]]")
 class FileLocations:
     """The locations of one file. In a shop with one location, everything is at that one.
 
-    `default` is the location of what names none. Raises Fault if the user has chosen an unknown one.
+    `default` is the location of the values that name none. Raises Fault if the user has chosen an unknown one.
     """
 
     def __init__(self, layout: Layout, hints: Hints, target: Target) -> None:
@@ -88,7 +88,7 @@ class FileLocations:
     def locate(self, row: Row, column: int | None = None) -> str | None:
         """Return the location of a row, or of one of its columns. Reports one that the store lacks, as None."""
         name = self._of_columns.get(-1 if column is None else column)
-        place = column if name else self._column
+        source_column = column if name else self._column
         name = name or self.name_in(row)
         self._uses_default |= not name
         if not (name and self.is_chain):
@@ -96,7 +96,7 @@ class FileLocations:
         try:
             return self.find(name)
         except Fault as fault:
-            row.report("location", fault, place)
+            row.report("location", fault, source_column)
             return None
 
     def find(self, name: str, *, allows_closed: bool = False) -> str:

@@ -220,7 +220,7 @@ class Matcher:
 
     @cached_property
     def _offers(self) -> dict[str, list[Product]]:
-        """The products that have a code of this file as their supplier's code, by its identity."""
+        """The products that have a code of this file as their supplier's code, by its normalized form."""
         rows = self._source.rows() if self._code_field in self._source.sheet.layout.fields else ()
         codes = {normalize_code(code) for row in rows if (code := row.get(self._code_field))}
         offers: dict[str, list[Product]] = {}
@@ -256,8 +256,8 @@ def _name_of(row: Row) -> str:
     return " ".join([row.raw("name"), *options_in(row)])[:MAX_CODE].strip() if "name" in row.filled else ""
 
 
-def _differ(identity: Callable[[str], str], one: str | None, other: str) -> bool:
-    return bool(one and other and identity(one) != identity(other))
+def _differ(normalize: Callable[[str], str], one: str | None, other: str) -> bool:
+    return bool(one and other and normalize(one) != normalize(other))
 
 
 def _has_name_of(row: Row, product: Product) -> bool:

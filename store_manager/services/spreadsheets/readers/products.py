@@ -56,7 +56,7 @@ class ProductReader(StockReader):
         self._repeats = None if self.layout.has_own_columns else Repeats(self.layout, self.target)
         tracker, names = self.layout.program.tracker, enumerate(self.layout.header.names)
         self._trackers = [column for column, name in names if tracker and re.fullmatch(tracker, fold_name(name))]
-        self._by_location = ValuesByLocation(self.places, self.layout, self.target)
+        self._by_location = ValuesByLocation(self.locations, self.layout, self.target)
         self._packs = packs.NewPacks(self.layout, self.target)
         self._above: Shared = {}
         self._handles_with_variants: set[str] = set()
@@ -109,7 +109,7 @@ class ProductReader(StockReader):
         if self._repeats is None:
             self._skip_if_copy(row)
         elif "sku" in row.values:
-            self._repeats.settle(row)
+            self._repeats.resolve(row)
             self._open_missing_price(row)
         if has_lost_code and "sku" in row.values:
             self._refuse_if_known(row)

@@ -110,7 +110,7 @@ class PurchaseReader(_OrderReader):
     def __init__(self, source: Source) -> None:
         super().__init__(source)
         self._is_stored = cache(lambda number: self.target.find_order(number) is not None)
-        self._heads: dict[tuple[str, str], Row] = {}
+        self._order_rows: dict[tuple[str, str], Row] = {}
         """By order and field: the first row that gives it."""
         if "order" not in self.layout.fields and not self.hints.reference:
             raise Fault("reference_missing", sentence="order_number_missing")
@@ -121,10 +121,10 @@ class PurchaseReader(_OrderReader):
         """Note what a row says of its whole order."""
         super().survey(row)
         for field in row.filled.keys() & _OF_THE_ORDER:
-            self._heads.setdefault((normalize_code(row.raw("order")), field), row)
+            self._order_rows.setdefault((normalize_code(row.raw("order")), field), row)
 
     def _row_with(self, row: Row, field: str) -> Row:
-        return row if field in row.filled else self._heads.get((normalize_code(row.raw("order")), field), row)
+        return row if field in row.filled else self._order_rows.get((normalize_code(row.raw("order")), field), row)
 
     def supplier_of(self, row: Row) -> str:
         """Return the supplier of a row's order."""
@@ -153,7 +153,7 @@ class PurchaseReader(_OrderReader):
         row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
         if "supplier" not in row.values:
             row.require("supplier")
-        if (location := self.places.locate(self._row_with(row, "location"))) != MAIN:
+        if (location := self.locations.locate(self._row_with(row, "location"))) != MAIN:
             row.put("location", location)
         if (freight := self._row_with(row, "freight").get("freight")) and Decimal(freight):
             row.put("freight", self.round_money(Decimal(freight)))
@@ -161,16 +161,16 @@ class PurchaseReader(_OrderReader):
             row.put("expected_on", datetime.fromisoformat(moment).astimezone(self.target.timezone).date().isoformat())
 
     def _read_status(self, row: Row) -> str | None:
-        head = self._row_with(row, "order_status")
-        if not (word := head.word("order_status")):
+        status_row = self._row_with(row, "order_status")
+        if not (word := status_row.word("order_status")):
             return None
         status = next((status for status, words in _STATUSES.items() if re.fullmatch(words, word)), None)
         if status == _CANCELLED:
             raise Skip("cancelled", sentence="order_cancelled")
         if status is None:
-            row.report("order_status", Fault("unknown_order_status", text=head.raw("order_status")))
+            row.report("order_status", Fault("unknown_order_status", text=status_row.raw("order_status")))
         elif status == DRAFT:
-            row.notes.append(Fault("draft_status", text=head.raw("order_status").lower()))
+            row.notes.append(Fault("draft_status", text=status_row.raw("order_status").lower()))
         return status
 
     def _read_received(self, row: Row, status: str | None, ordered: int) -> int:

@@ -24,7 +24,7 @@ _LANGUAGE_COLUMNS = frozenset({"locale", "language", "lang", "store", "store vie
 
 _NUMBERS = ("price", "initial_quantity", "quantity")
 
-Fact = tuple[str, Decimal] | tuple[int, int]
+RowValue = tuple[str, Decimal] | tuple[int, int]
 """One of `_NUMBERS` with its value, or a column with the hash of its text."""
 
 Label = tuple[str, str]
@@ -53,7 +53,7 @@ class Repeats:
         self._shared: dict[str, _SharedCode] = {}
         self._is_repeated: dict[int, bool] = {}
         """By the hash of a code: whether several rows have it."""
-        self._firsts: dict[str, tuple[int, set[Fact]]] = {}
+        self._firsts: dict[str, tuple[int, set[RowValue]]] = {}
         """By a SKU of a repeated code: its first row, and what that row says."""
         self._namesakes: dict[str, dict[int, int]] = {}
         """By the SKU that a name gives: the rows with that name, each by the hash of its cells."""
@@ -70,7 +70,7 @@ class Repeats:
                 shared = self._shared.setdefault(code, _SharedCode({first_name: first_row}))
                 shared.rows.setdefault(hashes[1], row.number)
 
-    def settle(self, row: Row) -> None:
+    def resolve(self, row: Row) -> None:
         """Change the SKU of a row that is another product than an earlier row with that SKU. Raises Skip for a copy.
 
         A row that contradicts an earlier one keeps its SKU, so it is reported as repeated.
@@ -86,7 +86,7 @@ class Repeats:
 
     def _skip_if_copy(self, row: Row) -> None:
         """Skip a row that adds nothing to the first row of its product."""
-        numbers: set[Fact] = {(name, Decimal(row.values[name])) for name in _NUMBERS if name in row.values}
+        numbers: set[RowValue] = {(name, Decimal(row.values[name])) for name in _NUMBERS if name in row.values}
         first, known = self._firsts.setdefault(
             normalize_code(row.values["sku"]), (row.number, numbers | _texts_of(row, range(len(row.cells))))
         )
@@ -132,7 +132,7 @@ def _text_of(cell: Cell) -> str:
     return "" if is_empty(cell) else normalize_code(str(cell).strip())
 
 
-def _texts_of(row: Row, columns: Iterable[int]) -> set[Fact]:
+def _texts_of(row: Row, columns: Iterable[int]) -> set[RowValue]:
     """Return the filled cells of these columns. Price and stock are left out, because they are compared as numbers."""
     others = set(columns).difference(row.filled.get("price", ()), row.filled.get("on_hand", ()))
     return {(one, hash(_text_of(row.cells[one]))) for one in others if not is_empty(row.cells[one])}

@@ -19,7 +19,7 @@ _ESSENTIAL = frozenset(
     {"", "sku", "id", "handle", "name", "price", "currency", "option", "unit", "price_per", "by_weight", "open_price"}
     | {"surcharge", "pack_of", "pack_units"}
 )
-"""The fields whose wrong cell costs the whole product. Without any other field, a product can still be sold."""
+"""The fields whose wrong cell refuses the whole product. Without any other field, a product can still be sold."""
 
 NO_VALUE = frozenset({"NULL", "null", "\\N", "N/A", "n/a", "NA", "NaN", "nan", "None", "-"})
 _NEVER_TEXT = list_fields(AMOUNT, COUNT, FLAG, TIME) - {"price", "received", "cases"}
@@ -58,7 +58,7 @@ class Row:
         self.filled["on_hand"] = [new if new in filled else old for new, old in pairs if {new, old} & filled]
 
     def copy_aside(self) -> "Row":
-        """Return the same cells with a line of their own: what is wrong or noted there does not count."""
+        """Return a scratch copy of the row. Reading from it adds no wrong cell or note to this row."""
         return Row(self._sheet, self._reader, self.number, self.cells)
 
     def raw(self, field: str) -> str:
@@ -70,7 +70,10 @@ class Row:
         return fold_name(self.raw(field)[:MAX_WORD])
 
     def get(self, field: str, column: int | None = None) -> Any:
-        """Return the value of a field, by default from its first filled column; None if it is empty or wrong."""
+        """Return the value of a field, by default from its first filled column; None if it is empty or wrong.
+
+        A wrong cell is also reported on the line.
+        """
         if field not in self.filled:
             return None
         column = self.filled[field][0] if column is None else column
@@ -113,8 +116,8 @@ class Row:
                 iter(self.filled.get(SOURCES.get(name, name), self.filled.get("name", ()) if name == "sku" else ())),
                 None,
             )
-        place = self._sheet.place_of(self.number, name) if column is None else f"{letter_of(column)}{self.number}"
-        wrong = WrongCell(place, fault.reason, fault.say(self._sheet.language))
+        cell = self._sheet.cell_name_of(self.number, name) if column is None else f"{letter_of(column)}{self.number}"
+        wrong = WrongCell(cell, fault.reason, fault.say(self._sheet.language))
         if wrong not in self.line.wrong:
             self.line.wrong.append(wrong)
         self.line.refused |= self._sheet.kind.name != kinds.PRODUCTS or name in _ESSENTIAL

@@ -20,7 +20,7 @@ class OfferReader(SupplierReader):
     def __init__(self, source: Source) -> None:
         super().__init__(source)
         self._present: dict[str, str] = {}
-        """By SKU: the identity of the supplier that the product has."""
+        """By SKU: the normalized name of the supplier that the product has."""
         if "supplier" not in self.layout.fields and not self.hints.supplier:
             raise Fault("supplier_missing")
 

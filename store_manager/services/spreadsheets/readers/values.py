@@ -93,14 +93,14 @@ class ValueReader:
             notes.append(Fault("still_garbled"))
         return cells.read_text(cell)
 
-    def _settle(self, number: numbers.Number | numbers.UnclearNumber, places: int | None = None) -> Decimal:
+    def _resolve(self, number: numbers.Number | numbers.UnclearNumber, places: int | None = None) -> Decimal:
         """Return a number. `places` are the decimal places of the currency, if it is an amount."""
         if isinstance(number, numbers.UnclearNumber):
             if places == 0 and not (self._given_sign or self._signs or self._layout.program.name):
-                return number.settle("," if number.sign == "." else ".")  # such a currency has no fractions
+                return number.resolve("," if number.sign == "." else ".")  # such a currency has no fractions
             expects_point = bool(self._layout.program.name) or (places or 0) >= DIGITS_OF_A_GROUP
             signs = self._signs or ({"."} if expects_point and number.sign == "." else set())
-            return number.settle(self._given_sign or (next(iter(signs)) if len(signs) == 1 else None))
+            return number.resolve(self._given_sign or (next(iter(signs)) if len(signs) == 1 else None))
         if not number.value.is_finite() or abs(number.value) > MAX_NUMBER:
             raise Fault("not_a_number", text=number.value)
         return number.value
@@ -108,13 +108,13 @@ class ValueReader:
     def _read_count(self, cell: Cell) -> Decimal:
         if isinstance(cell, str) and "=" in cell and len(cell) < cells.MAX_WORD and not _BY_LOCATION.sub("", cell):
             return Decimal(sum(map(int, _BY_LOCATION.findall(cell))))
-        return self._settle(cells.read_number(cell))
+        return self._resolve(cells.read_number(cell))
 
     def _read_amount(self, field: str, column: int, cell: Cell, notes: list[Fault]) -> str:
         currency, header = self._target.currency, read_header(self._layout.header.names[column])
         number = cells.read_number(self._without_tax_remark(column, split_amount(cell)[0], notes), currency)
         is_unclear = isinstance(number, numbers.UnclearNumber)
-        amount = self._settle(number, decimal_places(currency))
+        amount = self._resolve(number, decimal_places(currency))
         if header.currency:
             numbers.check_unit(header.currency, f"{amount:f} {header.currency}", currency)
         if sign := numbers.find_other_currency(self._layout.header.names[column], currency):

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from store_manager.cli.import_reports import count_rows, out
+from store_manager.cli.spreadsheets.import_reports import count_rows, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.errors import StoreError
 from store_manager.models.batches import PRODUCTS
@@ -43,7 +43,7 @@ def describe(sheet: Sheet, shown: int, currency: str) -> None:
 
 
 def ask(sheet: Sheet, options: dict[str, Any], currency: str) -> bool:
-    """Ask about the rows of a supplier's file that are open, and add the answers to the options. Tell if any came."""
+    """Ask about the open rows of a supplier's file, add the answers to the options, and tell whether there are any."""
     waiting = list(filter(_has_question, sheet.items)) if sheet.kind.name in FROM_SUPPLIERS else []
     if waiting and not (options["supplier"] or "supplier" in sheet.layout.fields or options.get("was_asked")):
         options["was_asked"] = True

@@ -56,7 +56,7 @@ def ask(error: SpreadsheetUnreadable, options: dict[str, Any], *, may_ask: bool)
 
 
 def refusal_error(error: SpreadsheetUnreadable) -> click.ClickException:
-    """Return a refusal with the options that lead on from it."""
+    """Return the error for a refused file, with the options that would get it read."""
     choices = _list_choices(error.details)
     lines = [error.message, *choices, *([NOTHING_IMPORTED] if choices else []), _describe_options(error.details)]
     return click.ClickException("\n".join(lines))
@@ -83,7 +83,7 @@ def _describe_options(details: dict[str, Any]) -> str:
 
 
 def _choose_answer(details: dict[str, Any], options: dict[str, Any], *, can_edit: bool) -> bool:
-    """Ask a question that has answers. Return whether the user took one of them."""
+    """Ask a question that has choices. Return whether the user took one of them."""
     if not (choices := details.get("choices")):
         return False
     if can_edit:

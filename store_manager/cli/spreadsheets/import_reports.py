@@ -24,7 +24,7 @@ _MAX_VALUE = 60
 
 
 def describe_file(sheet: Sheet, name: str, shown: int, surprises: list[Surprise]) -> None:
-    """Say what surprises in a file, how it was read, which rows are skipped, and which cells are wrong."""
+    """Print a file's unexpected changes, how it was read, its skipped rows and its wrong cells."""
     details = [f"{count_rows(sheet.cells.count)} of {sheet.kind.name}"]
     if documents := _DOCUMENTS.get(sheet.kind.name):
         details.append(f"{sheet.lines.count:,} {documents}; below, each counts as its first row")
@@ -91,7 +91,7 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
     if done.problem is not None:
         details = done.problem.details
         param = (details.get("errors") or [details])[0].get("param", key)
-        return f"{sheet.place_of(line.row, param)} {name}: {done.problem.message}"
+        return f"{sheet.cell_name_of(line.row, param)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
         if after.get("open_price") and not after.get("price"):

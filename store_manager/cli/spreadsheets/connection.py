@@ -1,0 +1,31 @@
+"""The connection to the store that `import` and `export` share."""
+
+from __future__ import annotations
+
+from contextlib import closing, contextmanager
+from typing import TYPE_CHECKING
+
+from store_manager import logs
+from store_manager.database import connections
+from store_manager.http.fields import DECIMAL_PLACES
+from store_manager.money import decimal_places
+from store_manager.services.indexes import legacy_search
+from store_manager.services.shop import regions
+from store_manager.services.upkeep import currency_changes
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from store_manager.settings import Settings
+
+
+@contextmanager
+def connected(settings: Settings) -> Iterator[None]:
+    """Connect to the database, and load the state of the search and the currency."""
+    logs.configure("WARNING", "console")
+    with closing(connections.connect(settings)) as database:
+        database.prepare()
+        legacy_search.read_state()
+        currency_changes.prepare(settings)
+        DECIMAL_PLACES.set(decimal_places(regions.currency_of(settings)))
+        yield

@@ -1,0 +1,361 @@
+"""`store-manager import`: options, progress and output."""
+
+from __future__ import annotations
+
+import codecs
+import re
+import sys
+from collections import Counter
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from datetime import UTC
+from functools import partial
+from pathlib import Path
+from shlex import quote
+from typing import TYPE_CHECKING, Any
+
+import click
+from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
+
+from store_manager.cli.spreadsheets import import_matches, import_questions
+from store_manager.cli.spreadsheets.connection import connected
+from store_manager.cli.spreadsheets.import_reports import count_rows, describe_file, describe_outcome, out
+from store_manager.controllers.batches.line_checks import check_line, read_lines
+from store_manager.errors import DatabaseUnavailable, KeyReused, OutcomeUnknown, SpreadsheetUnreadable
+from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
+from store_manager.models.suppliers import MAX_CASE_SIZE
+from store_manager.services.shop import locations, regions
+from store_manager.services.spreadsheets import corrections, imports, reading, sending, surprises
+from store_manager.services.spreadsheets.formats.encodings import ENCODINGS
+from store_manager.services.spreadsheets.layout.fields import FIELDS
+from store_manager.services.spreadsheets.layout.kinds import COSTS, KINDS
+from store_manager.services.spreadsheets.numbers import DECIMAL_SIGNS
+from store_manager.services.spreadsheets.options import COMMAND_LIMITS, DATE_ORDERS, GOODS, Hints
+from store_manager.settings import load
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from store_manager.services.batches import runs
+    from store_manager.services.spreadsheets.imports import Plan
+    from store_manager.services.spreadsheets.options import Target
+    from store_manager.services.spreadsheets.sheets import Line, Sheet
+    from store_manager.settings import Settings
+
+SHOWN = 20
+"""How many rows of each kind are shown without `--all`."""
+
+LIMITS = replace(COMMAND_LIMITS, guards_invoices=sys.platform != "win32")
+"""Windows can't limit the memory of a child process."""
+
+_OUTCOMES = {
+    CREATED: "new",
+    CHANGED: "changed",
+    UNCHANGED: "unchanged",
+    REFUSED: "refused",
+    UNKNOWN: "not answered",
+}
+
+
+@contextmanager
+def _progress(title: str, total: int | None) -> Iterator[Callable[[int], None]]:
+    """Show on a terminal how many rows are done; without a total, for how long the task has run."""
+    numbers = [TimeElapsedColumn()] if total is None else [MofNCompleteColumn(), TimeRemainingColumn()]
+    columns = TextColumn("{task.description}"), BarColumn(), *numbers
+    with Progress(*columns, transient=True, disable=not sys.stdout.isatty()) as bar:
+        task = bar.add_task(title, total=total)
+        yield lambda rows: bar.advance(task, rows)
+
+
+def _read_named(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
+    """Return the fields that people name for headers, as `Article=sku`; `Article=` leaves that column out."""
+    named = {}
+    for text in given:
+        header, sign, field = text.rpartition("=")
+        if not sign or (field and field not in FIELDS):
+            raise click.BadParameter(f"write HEADER=FIELD, with one of these fields: {', '.join(FIELDS)}")
+        named[header] = field
+    return named
+
+
+def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[str, ...]) -> dict[int, Any]:
+    """Return the answers that people give for rows, as `7=A1`."""
+    kind = click.IntRange(1, MAX_CASE_SIZE) if option.name == "case_sizes" else click.STRING
+    if not all(re.fullmatch(r"\d{1,9}=.+", text) for text in given):
+        raise click.BadParameter("write the number of the row, = and the answer")
+    return {int(row): kind(answer, option) for text in given for row, _, answer in [text.partition("=")]}
+
+
+@click.command("import")
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path), required=False)
+@click.option("--as", "kind", type=click.Choice(list(KINDS)), help="The kind of file, if its columns do not show it.")
+@click.option("--preview", is_flag=True, help="Change nothing, and show what would change.")
+@click.option("--undo", is_flag=True, help="Undo the import from FILE, or under --reference.")
+@click.option("--yes", is_flag=True, help="Do not ask. A file whose meaning is in doubt is then not imported.")
+@click.option("--all", "show_all", is_flag=True, help=f"Show every row, not only the first {SHOWN} of each kind.")
+@click.option(
+    "--reference", help="A name for the import; by default, the file's name. A delivery needs one, such as its number."
+)
+@click.option(
+    "--column",
+    "named",
+    multiple=True,
+    metavar="HEADER=FIELD",
+    callback=_read_named,
+    help="Assign a field to a column; @C names column C. An import remembers it.",
+)
+@click.option(
+    "--match", "matches", multiple=True, metavar="ROW=SKU", callback=_read_by_row, help="Choose the product of a row."
+)
+@click.option(
+    "--case-size",
+    "case_sizes",
+    multiple=True,
+    metavar="ROW=UNITS",
+    callback=_read_by_row,
+    help="Say how many units are in each thing that a row counts.",
+)
+@click.option("--leave-out", multiple=True, metavar="ROW", type=click.IntRange(1), help="Do not import this row.")
+@click.option("--decimal", type=click.Choice(DECIMAL_SIGNS), help="The decimal sign, if 1,234 is unclear.")
+@click.option("--dates", type=click.Choice(DATE_ORDERS), help="The order of day and month, if 01/02/2026 is unclear.")
+@click.option("--encoding", type=click.Choice(ENCODINGS), help="The encoding of a CSV file, if it can't be detected.")
+@click.option("--sheet", help="Which sheet of a workbook to read, if several have a table.")
+@click.option("--replace-stock", is_flag=True, help="Let the stock in a file of products replace existing counts.")
+@click.option(
+    "--counted-at",
+    type=click.DateTime(["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S"]),
+    metavar="'YYYY-MM-DD HH:MM'",
+    help="When the stock was counted, in the store's time: later sales stay. Implies --replace-stock.",
+)
+@click.option("--negative-as-zero", is_flag=True, help="Read negative counts as 0.")
+@click.option("--location", help="The location of the stock or goods, if the file names none; by default, main.")
+@click.option("--create-locations", is_flag=True, help="Create the locations that the file names and the store lacks.")
+@click.option("--supplier", help="The supplier, if the file names none. The store remembers your matches for it.")
+@click.option(
+    "--orders",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="A second file with a row for each purchase order, if FILE has only their lines.",
+)
+@click.option("--purchase-order", metavar="NUMBER", help="Book a delivery against this purchase order.")
+@click.option(
+    "--goods",
+    type=click.Choice(GOODS),
+    help="Whether a supplier's document adds its goods, corrects the costs of those that arrived, or returns them.",
+)
+@click.option("--allow-more", is_flag=True, help="Accept more than that purchase order expects.")
+@click.option(
+    "--refused", type=click.Path(dir_okay=False, path_type=Path), help="Write the rows to correct to this CSV file."
+)
+def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all: bool, **options: Any) -> None:
+    """Import FILE (CSV, .xlsx, .xls, .ods, or an electronic invoice): products, stock, deliveries, customers and more.
+
+    On a terminal, you confirm how a file with new headers is read. Then it shows what will change. The same file can be
+    imported again after an interruption: nothing is done twice. It exits with 1 if a row is wrong or refused.
+    """
+    settings, reference = load(), options["reference"]
+    if undo and (preview or options["refused"]):
+        raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
+    if file is None or (undo and reference):
+        if not (undo and reference):
+            raise click.UsageError("Name a file; `--undo` takes a --reference instead")
+        with connected(settings):
+            _undo(reference)
+        return
+    _check_refused(options["refused"], file)
+    options["create_locations"] &= not undo
+    options["matches"] |= dict.fromkeys(options["leave_out"], "")
+    options["can_confirm"] = import_questions.has_terminal() and not (yes or preview or undo)
+    options["is_unattended"], options["is_confirmed"] = yes and not undo, False
+    with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
+        reference = imports.reference_of(sheet, file.name)
+        if undo:
+            _undo(reference, file.name)
+            return
+        shown = sys.maxsize if show_all else SHOWN
+        with _progress("Checking prices and names", None):
+            unexpected = surprises.find(sheet, _target_of(settings))
+        describe_file(sheet, file.name, shown, unexpected)
+        import_matches.describe(sheet, shown, regions.currency_of(settings))
+        sender = sending.Sender(sheet, _plan(sheet, reference), read_lines, regions.currency_of(settings))
+        click.get_current_context().call_on_close(sender.close)
+        _preview(sender, shown)
+        if unexpected:
+            out.print(f"Check {count_rows(len({one.row for one in unexpected}))} at the top of this preview.")
+        try:
+            if not preview:
+                _confirm_and_run(sender, options, shown, yes=yes)
+        finally:
+            _offer_corrections(sender, options["refused"])
+        if sheet.has_new_costs:
+            out.print(f"To take its costs: store-manager import --as {COSTS} {_name_again(file, options)}")
+        raise SystemExit(sender.is_incomplete)
+
+
+def _check_refused(refused: Path | None, file: Path) -> None:
+    if refused and refused.resolve() == file.resolve():
+        raise click.UsageError("--refused would overwrite FILE")
+    if refused and refused.suffix.lower() in (".xlsx", ".xls", ".ods"):
+        raise click.UsageError("--refused writes CSV: name a .csv file")
+
+
+def _read_with_locations(file: Path, settings: Settings, options: dict[str, Any], *, preview: bool, yes: bool) -> Sheet:
+    """Read a file, after creating its locations if the user asks for that."""
+    sheet = _read(file, settings, options, may_ask=not yes)
+    if not (options["create_locations"] and sheet.new_locations):
+        return sheet
+    with sheet:
+        _create_locations(sheet.new_locations, preview=preview, yes=yes)
+    return _read(file, settings, options, may_ask=not yes)
+
+
+def _create_locations(names: dict[str, str], *, preview: bool, yes: bool) -> None:
+    """Create these locations. A preview ends here, because rows can't be compared with a location that is missing."""
+    out.print(f"New locations: {', '.join(f'{name} ({code})' for code, name in names.items())}")
+    if preview:
+        out.print("Nothing was created. The rows can be previewed once these locations exist.")
+        raise SystemExit(0)
+    if not yes:
+        click.confirm("Create them? A location can be closed later, but not deleted.", abort=True)
+    for code, name in names.items():
+        locations.create({"location": code, "name": name})
+
+
+def _name_again(file: Path, options: dict[str, Any]) -> str:
+    """Return the options and the file's name with which another command reads the file in the same way."""
+    words = [f"--{name}={options[name]}" for name in ("decimal", "encoding", "sheet", "supplier") if options[name]]
+    words += [f"--match={row}={sku}" if sku else f"--leave-out={row}" for row, sku in options["matches"].items()]
+    words += [f"--case-size={row}={size}" for row, size in options["case_sizes"].items()]
+    words += [f"--column={header}={field}" for header, field in options["named"].items()]
+    return " ".join(map(quote, [*words, str(file)]))
+
+
+def _read(file: Path, settings: Settings, options: dict[str, Any], *, may_ask: bool) -> Sheet:
+    """Read a file. The answers to the questions about it are added to the options."""
+    target = _target_of(settings)
+    while True:
+        try:
+            with file.open("rb") as source, ExitStack() as stack, _progress("Reading the file", None):
+                orders = options["orders"] and stack.enter_context(options["orders"].open("rb"))
+                sheet = reading.read(source, target, hints=_hints_of(options, settings), limits=LIMITS, orders=orders)
+        except SpreadsheetUnreadable as error:
+            if "columns" not in error.details:
+                raise
+            import_questions.ask(error, options, may_ask=may_ask)
+            continue
+        if not (options["can_confirm"] and import_matches.ask(sheet, options, regions.currency_of(settings))):
+            return sheet
+        sheet.close()
+
+
+def _target_of(settings: Settings) -> Target:
+    return imports.target_of(settings, check_line, read_lines, may=lambda _: True)
+
+
+def _plan(sheet: Sheet, reference: str) -> Plan:
+    try:
+        return imports.plan(sheet, reference, read_lines)
+    except SpreadsheetUnreadable as error:
+        raise import_questions.refusal_error(error) from error
+
+
+def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
+    local = options["counted_at"]
+    return Hints(
+        decimal_sign=options["decimal"],
+        dates=options["dates"],
+        can_confirm=options["can_confirm"] and not options["is_confirmed"],
+        is_unattended=options["is_unattended"],
+        counted_at=local and local.replace(tzinfo=regions.timezone_of(settings)).astimezone(UTC).replace(tzinfo=None),
+        **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
+        **{name: options[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
+        **{name: options[name] for name in ("matches", "case_sizes", "goods")},
+    )
+
+
+def _preview(sender: sending.Sender, shown: int) -> None:
+    """Show what would become of each row. Of those that were sent before, only the refused ones are shown."""
+    with _progress("Comparing with the store", sender.sheet.accepted) as advance:
+        sender.preview(partial(_show_row, sender, {CREATED, CHANGED, REFUSED}, shown), advance)
+    if begun := sender.sheet.accepted - sender.counts.total():
+        out.print(f"{count_rows(begun)} imported before as “{sender.plan.reference}”.")
+        advice = "" if sender.sheet.layout.invoice else " To book them again, give a new --reference."
+        out.print(f"They are not booked twice.{advice}")
+    _sum_up(sender, "Would be")
+
+
+def _confirm_and_run(sender: sending.Sender, options: dict[str, Any], shown: int, *, yes: bool) -> None:
+    if sender.is_partial_delivery:
+        raise click.ClickException("Correct these cells first: a delivery is booked as a whole.")
+    if sender.has_work and not yes:
+        click.confirm("Import these rows?", abort=True)
+    sender.check_reference()
+    if sender.refuses_all:
+        out.print("No row fits, so nothing is imported or remembered.")
+        out.print("If the file is misread, add --as KIND or --column HEADER=FIELD.")
+    sender.remember_choices(is_confirmed=options["is_confirmed"], has_named_columns=bool(options["named"]))
+    if sender.has_work:
+        _run(sender, shown)
+
+
+def _run(sender: sending.Sender, shown: int) -> None:
+    try:
+        with _progress("Importing", sender.sheet.accepted) as advance:
+            sender.run(partial(_show_row, sender, {REFUSED, UNKNOWN}, shown), advance)
+    except (KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown) as error:
+        why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
+        done = sender.rows_sent
+        raise click.ClickException(
+            f"{why} {count_rows(done)} done. Run the same command again to continue, or with --undo to undo them."
+        ) from error
+    except KeyReused as error:
+        advice = "Theirs stands. To book this one, undo that first."
+        raise click.ClickException(f"Somebody has just booked “{sender.plan.reference}”. {advice}") from error
+    _sum_up(sender, "Done, with what was imported before:" if sender.plan.begun else "Done:")
+    out.print(f"To undo it: store-manager import --undo --reference {quote(sender.plan.reference)}")
+
+
+def _offer_corrections(sender: sending.Sender, path: Path | None) -> None:
+    """Write the rows to correct, or say how to get them."""
+    if path is not None:
+        with click.open_file(path, "wb", lazy=True) as file:
+            rows = corrections.write(sender.sheet, sender.refusals, codecs.getwriter("utf-8")(file))
+        out.print(f"{count_rows(rows)} to correct written to {path}")
+    elif sender.is_incomplete:
+        out.print("To get the rows to correct as a file, add --refused FILE.csv")
+
+
+def _sum_up(sender: sending.Sender, title: str) -> None:
+    counts = [f"{count:,} {_OUTCOMES[outcome]}" for outcome, count in sender.counts.items() if count]
+    others = {"skipped": sender.sheet.skipped.count, "left out for a wrong cell": sender.sheet.refused}
+    counts += [f"{count:,} {what}" for what, count in others.items() if count]
+    out.print(f"{title} {', '.join(counts) or 'nothing'}")
+
+
+def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line, done: runs.Line) -> None:
+    """Show a row that is among the first with one of these outcomes, or that the store takes only in part."""
+    is_partial = done.problem is not None and done.outcome in (CREATED, CHANGED)
+    if is_partial or (done.outcome in outcomes and sender.counts[done.outcome] <= shown):
+        out.print(f"  {describe_outcome(sender.sheet, line, done)}")
+
+
+def _undo(reference: str, file_name: str = "") -> None:
+    """Undo all batches with a reference, the newest first."""
+    headers = list(imports.find_batches(reference))
+    if not headers:
+        others = imports.find_references(file_name)[:SHOWN] if file_name else []  # the file or its reading has changed
+        advice = "".join(f"\nTo undo an import of a file with this name: --reference {quote(one)}" for one in others)
+        raise click.ClickException(f"Nothing was imported as “{reference}”{advice}")
+    counts: Counter[str] = Counter()
+    earlier = 0
+    with _progress("Taking back", len(headers)) as advance:
+        for header in headers:
+            earlier += sending.count_undone(header)
+            for line in sending.undo(header.batch_id).lines:
+                if line.taken_back is not None:
+                    counts[line.taken_back] += 1
+                if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= SHOWN:
+                    out.print(f"  {sending.name_of(line)}: {line.problem.message}")
+            advance(1)
+    summary = f"{count_rows(counts[CHANGED] - earlier)} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused"
+    out.print(f"{summary}, {earlier:,} undone before" if earlier else summary)
+    raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
