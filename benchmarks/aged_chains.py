@@ -27,9 +27,8 @@ from store_manager.models.batches import COUNTS, MAX_LINES, BatchLine
 from store_manager.models.changes import KEPT_DAYS, STOCK, Change
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import HEAD, NO_OPERATION, stock_id_of
-from store_manager.services.indexes import periods, sales_totals
+from store_manager.services.indexes import periods
 from store_manager.services.indexes import sales_sums as sums
-from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.shop import locations
 from store_manager.services.stock import stock_lists
 from store_manager.settings import load
@@ -39,6 +38,14 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models import Product
+    from store_manager.services.indexes import sales_totals
+else:
+    try:  # up to version 1.3.0
+        from store_manager.services.indexes import tallies as sales_totals
+    except ImportError:
+        from store_manager.services.indexes import sales_totals
+
+Dimension = sales_totals.Dimension
 
 LINES_PER_PRODUCT = 0.6
 """Lines a day: a chain with 50,000 products has 10,000 sales of three lines."""

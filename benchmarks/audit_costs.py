@@ -20,24 +20,29 @@ import psutil
 
 from store_manager import clocks, logs
 from store_manager.database.connections import connect
-from store_manager.maintenance.audit import runs
-from store_manager.maintenance.audit.findings import Check, Finding, GracePeriod
 from store_manager.settings import load
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from store_manager.maintenance.audit import findings, runs
+else:
+    try:  # up to version 1.3.0
+        from store_manager.audit import findings, runs
+    except ImportError:
+        from store_manager.maintenance.audit import findings, runs
+
 LAST_MONTH = "sales_sums of last month"
 
 
-def _plan() -> Iterator[tuple[str, Check[Any, Any]]]:
+def _plan() -> Iterator[tuple[str, findings.Check[Any, Any]]]:
     """Yield the checks with their names. The days and quarter-hours of last month come first, as one check."""
     month = (clocks.now().date().replace(day=1) - timedelta(days=1)).replace(day=1)
 
     def name_of(place: Any) -> str:
         return LAST_MONTH if place[1] != "month" and place[2].replace(day=1) == month else "sales_sums"
 
-    checks = runs.plan(GracePeriod(timedelta(0)))
+    checks = runs.plan(findings.GracePeriod(timedelta(0)))
     [sums] = (one for one in checks if one.name == "sales_sums")
     pages = list(sums.pages())
     for name, check in ((LAST_MONTH, sums), *((one.name, one) for one in checks)):
@@ -61,7 +66,7 @@ def measure(max_s: float, node_pids: list[int]) -> dict[str, list[float]]:
         end_s = before[0] + max_s
         for name, check in _plan():
             for event in runs.run([check]):
-                if isinstance(event, Finding):
+                if isinstance(event, findings.Finding):
                     sys.exit(f"The chain is not sound: {event}")
                 if name != LAST_MONTH and time.perf_counter() > end_s:
                     break

@@ -24,7 +24,10 @@ BASELINE = "1b4ecfe"
 
 RUN_NODE = """
 from pathlib import Path
-from store_manager.hosting.lab.clusters import Cluster
+try:  # up to version 1.3.0
+    from store_manager.lab.clusters import Cluster
+except ImportError:
+    from store_manager.hosting.lab.clusters import Cluster
 cluster = Cluster(Path(sys.argv[1]), 1, name=sys.argv[2], network=sys.argv[3], owned=True)
 cluster.destroy()
 cluster.up()
@@ -57,7 +60,11 @@ def _git(*arguments: str) -> bytes:
 
 
 def cli_of(checkout: Path, code: str = CLI) -> str:
-    """Return Python code that runs with the modules of a checkout; by default, its `store-manager`."""
+    """Return Python code that runs with the modules of a checkout; by default, its `store-manager`.
+
+    Code for several versions must try a module's former name first. Python looks for a package that the checkout lacks
+    in this version, and would mix the two.
+    """
     return f"import os, sys; os.chdir({str(checkout)!r}); sys.path.insert(0, os.getcwd())\n{code}"
 
 

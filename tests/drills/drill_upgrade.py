@@ -1,6 +1,6 @@
-"""A shop that 1.2.0 set up is upgraded by the manual's steps, and then by `make upgrade` while a till sells.
+"""Shops that a release set up are upgraded, by the manual's steps or by `make upgrade`, while a till sells.
 
-The tests continue each other. They install packages, so they need the registries.
+The tests with the fixture `shop` continue each other. They install packages, so they need the registries.
 """
 
 import os
@@ -80,6 +80,14 @@ class Shop:
         self.type("git add . && git -c user.name=A -c user.email=a@b.c commit --allow-empty -m Next", self.origin)
         return self.type("git rev-parse --short=12 HEAD", self.origin)
 
+    def publish_this_version(self):
+        self.type("git rm -rq .", self.origin)
+        for name in self.type("git ls-files --cached --others --exclude-standard", ROOT).splitlines():
+            if (ROOT / name).is_file():
+                (self.origin / name).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(ROOT / name, self.origin / name)
+        return self.publish()
+
     def call(self, path, body=None):
         """Retry as a till does. A request that hangs fails."""
         headers = {"Authorization": f"Bearer {self.key}", "Idempotency-Key": uuid4().hex}
@@ -130,10 +138,10 @@ class Shop:
         assert all(self.call(f"/orders/{order_id}") for order_id in self.sold)
 
 
-@pytest.fixture(scope="module")
-def shop(tmp_path_factory):
-    shop = Shop(top := tmp_path_factory.mktemp("upgrade"))
-    shop.type(f"git clone -n '{ROOT}' origin; git -C origin checkout -B shops 0146a8d1", top)
+@contextmanager
+def set_up_by(release, top):
+    shop = Shop(top)
+    shop.type(f"git clone -n '{ROOT}' origin; git -C origin checkout -B shops {release}", top)
     shop.type(f"git clone file://{shop.origin} '{shop.folder}'", top)
     (shop.folder / ".lab/jars").mkdir(parents=True)
     for jar in jars.fetch(ROOT / ".lab/jars"):
@@ -153,13 +161,23 @@ def shop(tmp_path_factory):
         shop.type("systemctl stop")
 
 
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory):
+    with set_up_by("0146a8d1", tmp_path_factory.mktemp("upgrade")) as shop:
+        yield shop
+
+
+def test_version_1_3_0_upgrades_itself_although_its_audit_has_a_finding(tmp_path):
+    with set_up_by("a6b444c3", tmp_path) as shop:
+        shop.type("echo 'JournalDocument.objects.first().delete()' | .venv/bin/store-manager shell")
+        commit = shop.publish_this_version()
+        with shop.selling():
+            assert "older than this upgrade" in shop.type("make upgrade")
+        shop.require_all_sales_on(commit)
+
+
 def test_the_manuals_steps_upgrade_version_1_2_0(shop):
-    shop.type("git rm -rq .", shop.origin)
-    for name in shop.type("git ls-files --cached --others --exclude-standard", ROOT).splitlines():
-        if (ROOT / name).is_file():
-            (shop.origin / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(ROOT / name, shop.origin / name)
-    commit = shop.publish()
+    commit = shop.publish_this_version()
     shop.follow("By hand")
     shop.require_all_sales_on(commit)
 

@@ -26,6 +26,7 @@ from store_manager.services.catalogue import products
 from store_manager.settings import to_environment
 from tests.support.database.schemas import drop_tables, make_table
 from tests.support.shop import shops
+from tests.support.shop.sale_items import new_item
 
 SHELL = [sys.executable, str(Path(sys.executable).with_name("store-manager")), "shell"]
 
@@ -198,6 +199,18 @@ def test_the_shell_runs_a_script_until_its_first_error(settings):
     assert (ran.returncode, ran.stdout) == (1, "Crème\n")
     assert '"<stdin>", line 3' in ran.stderr
     assert "services.catalogue.products" in ran.stderr
+
+
+def test_the_shell_reads_products_stocks_and_orders(settings, api):
+    first, second = new_item("2.50"), new_item()
+    order_id, product_id = api.place(first, second)["order_id"], first["product_id"]
+    script = (
+        f"print(Product.objects.get(product_id='{product_id}').price)\n"
+        f"print(Stock.objects.get(product_id='{product_id}').reserved)\n"
+        f"print([row.status for row in Order.objects.filter(order_id='{order_id}')], Order is OrderRow)"
+    )
+    ran = run_shell(settings, input=script)
+    assert ran.stdout.splitlines() == ["2.50", "1", "['CONFIRMED', 'CONFIRMED'] True"], ran.stderr
 
 
 @pytest.mark.parametrize("price", ["-1.00", "1.234"])

@@ -75,7 +75,8 @@ def test_the_help_names_every_verb_and_imports_none() -> None:
 
 
 def test_every_file_of_verbs_is_reached_and_every_verb_is_there() -> None:
-    files = {path.stem for path in PACKAGE.glob("*.py") if "@click." in path.read_text(encoding="utf-8")} - {"__init__"}
+    paths = [path for path in PACKAGE.rglob("*.py") if "@click." in path.read_text(encoding="utf-8")]
+    files = {Path(path.relative_to(PACKAGE).parts[0]).stem for path in paths} - {"__init__"}
     assert {module for module, _ in cli.COMMANDS.values()} == files
     for name in cli.COMMANDS:
         command = cli.main.get_command(click.Context(cli.main), name)
