@@ -18,7 +18,7 @@ from store_manager import logs
 from store_manager.cli import checking
 from store_manager.database import connections
 from store_manager.maintenance.audit import runs as audits
-from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod, Severity
+from store_manager.maintenance.audit.findings import Finding, GracePeriod, Severity
 from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.maintenance.backups.saving import with_long_timeouts
 from store_manager.services.system import upgrades
@@ -36,8 +36,6 @@ REPAIRED = "repaired"
 out = Console(highlight=False)
 err = Console(stderr=True, highlight=False)
 
-_MISSING_ROWS = (Code.LISTING_MISSING, Code.WORD_MISSING)
-
 
 @dataclass
 class _AuditSummary:
@@ -48,12 +46,9 @@ class _AuditSummary:
     counts: Counter[str] = field(default_factory=Counter)
     unfinished_upgrades: list[str] = field(default_factory=list)
     started_s: float = field(default_factory=time.monotonic)
-    lacks_listings: bool = False
-    """Whether an index row is still missing. After the upgrade, reports and searches would omit what it lists."""
 
     def add(self, finding: Finding) -> None:
         self.counts[_state(finding)] += 1
-        self.lacks_listings |= finding.code in _MISSING_ROWS and _state(finding) == Severity.WRONG
         if len(self.shown) < MAX_SHOWN:
             self.shown.append(finding)
 
@@ -123,7 +118,7 @@ def audit(*, repair: bool, finish_upgrade: bool, accept: bool, as_json: bool) ->
                 else:
                     summary.looked_at[event.check] = event.looked_at
                     bars.update(event)
-        if finish_upgrade and not summary.lacks_listings:
+        if finish_upgrade and verdict.may_finish_upgrade:
             finishing_upgrades.finish()
         summary.unfinished_upgrades = [upgrade.release for upgrade in upgrades.list_unfinished()]
         advice = verdict.conclude(accept=accept)

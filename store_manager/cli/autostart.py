@@ -26,12 +26,7 @@ from store_manager.settings.names import NAMES
 def autostart(nodes: int | None, output: Path) -> None:
     """Write a systemd unit that starts the shop of this folder at boot, as the user who owns its data."""
     unit = systemd.describe(Path.cwd(), local_nodes.find_home().resolve(), local_nodes.choose_nodes(nodes))
-    try:
-        if output.exists() and not output.read_bytes().startswith(systemd.FIRST_LINE.encode()):
-            raise click.ClickException(f"{output} was not written by this command. Remove it, or use --output")
-        output.write_text(unit, encoding="utf-8")
-    except OSError as error:
-        raise click.ClickException(f"{output} can't be written ({error.strerror}). Use sudo, or --output") from error
+    systemd.write(unit, output)
     name = shlex.quote(output.name if output.parent == systemd.UNITS else str(output.resolve()))
     click.echo(f"Wrote {output}. Stop the store if it runs. Then start it, now and at every boot:\n")
     click.echo(f"    sudo systemctl daemon-reload && sudo systemctl enable --now {name}")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 from contextlib import closing
 from datetime import timedelta
@@ -89,7 +88,7 @@ def backup_key(file: Path | None) -> None:
     if file is None:
         click.echo(f"Your secret key is shown only now:\n\n    {secret}\n")
     else:
-        _write_key(file, f"# Decrypts the backups of Store Manager.\n# public key: {public}\n{secret}\n")
+        encryption.write_key_file(file, secret, public)
         click.echo(f"Your secret key is in {file}.\n")
     click.echo(
         "1. Keep two copies of it away from this machine, such as on paper and in a password manager.\n"
@@ -97,15 +96,3 @@ def backup_key(file: Path | None) -> None:
         "2. Put this line into .env, and restart the store:\n\n"
         f"    BACKUP_PUBLIC_KEYS={public}"
     )
-
-
-def _write_key(file: Path, text: str) -> None:
-    try:
-        with open(file, "x", encoding="utf-8", opener=lambda path, flags: os.open(path, flags, 0o600)) as stream:
-            stream.write(text)
-            stream.flush()
-            os.fsync(stream)
-    except FileExistsError as error:
-        raise click.ClickException(f"{file} exists, and older backups may need it. Name another file") from error
-    except OSError as error:
-        raise click.ClickException(f"{file} can't be written: {error.strerror or error}") from error

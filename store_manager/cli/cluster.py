@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import json
-import os
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import asdict
 from datetime import UTC, datetime
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
@@ -17,26 +15,21 @@ from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, T
 from rich.table import Column, Table
 
 from store_manager import clocks, logs
-from store_manager.dao import conditional
-from store_manager.dao import repairs as repair_records
 from store_manager.database import connections
-from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
+from store_manager.hosting.system import node_management
 from store_manager.maintenance.cluster import counters, management, repairs, replication, statuses
-from store_manager.maintenance.cluster.management import Endpoint
-from store_manager.services.system.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
-from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterator
 
     from store_manager.database.connections import Database
-    from store_manager.maintenance.cluster.management import Management
-    from store_manager.maintenance.cluster.statuses import ClusterStatus, NodeStatus
+    from store_manager.maintenance.cluster.statuses import ClusterStatus
     from store_manager.settings import Settings
 
 out = Console(highlight=False, soft_wrap=True)
 err = Console(stderr=True, highlight=False, soft_wrap=True)
+_managed = partial(node_management.connect, say=err.print)
 
 REPAIR_NOW = (
     "Now run `store-manager cluster repair` or, without Java, as in the service's image, `nodetool repair -full -pr "
@@ -83,23 +76,12 @@ def repair(*, paxos: bool, as_json: bool) -> None:
     Schedule it so that it runs more often than every gc_grace_seconds. It covers the store's keyspace and Cassandra's
     replicated keyspaces. Every node has to be up.
     """
-    kinds = (PAXOS,) if paxos else (FULL, PAXOS)
-    options = repairs.PAXOS_OPTIONS if paxos else repairs.FULL_OPTIONS
+    kinds = repairs.list_kinds(paxos_only=paxos)
     with _connected() as (database, settings), _managed(database, settings) as nodes:
-        addresses = [node.address for node, _ in nodes]
-        if _is_one_of_three():  # its node has every row, so its ranges are the whole ring
-            options, addresses = options | {"primaryRange": "false"}, [one.address for one in database.health().nodes]
-        for kind in kinds:
-            repair_records.find_repair(kind)  # if the table for the record is missing, fail before the repair
-        started_at = clocks.now()
-        with _progress_bar("Paxos repair" if paxos else "Full repair") as update:
-            for progress in repairs.repair(
-                nodes, (settings.cassandra_keyspace, *replication.SYSTEM_KEYSPACES), options
-            ):
-                update(progress)
-        finished_at = clocks.now()
-        _record_repair(kinds, started_at, len(addresses))
-    duration_s = round((finished_at - started_at).total_seconds(), 3)
+        bar = _progress_bar("Paxos repair" if paxos else "Full repair")
+        addresses, duration_s = repairs.repair_and_record(
+            database, nodes, kinds, bar, has_every_row=node_management.is_one_of_three()
+        )
     if as_json:
         document = {"kinds": kinds, "nodes": addresses, "duration_s": duration_s}
         click.echo(json.dumps(document, indent=2))
@@ -121,14 +103,7 @@ def note_repair(*, began: datetime, paxos: bool) -> None:
     if started_at > clocks.now():
         raise click.BadParameter("this time is in the future", param_hint="--began")
     with _connected() as (database, _settings):
-        _record_repair((PAXOS,) if paxos else (FULL, PAXOS), started_at, len(database.health().nodes))
-
-
-def _record_repair(kinds: Iterable[str], started_at: datetime, nodes: int) -> None:
-    """Record a repair; it may have taken hours, so try until the database responds."""
-    for kind in kinds:
-        write = partial(repair_records.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
-        conditional.retry_until_response(write, (DatabaseUnavailable, OutcomeUnknown))
+        repairs.record(repairs.list_kinds(paxos_only=paxos), started_at, len(database.health().nodes))
 
 
 @cluster.command()
@@ -240,45 +215,6 @@ def _connected() -> Iterator[tuple[Database, Settings]]:
     settings = load()
     with closing(connections.connect(settings)) as database:
         yield database, settings
-
-
-@contextmanager
-def _managed(
-    database: Database, settings: Settings, *, require_all: bool = True, timeout_s: int = management.RESPONSE_TIMEOUT_S
-) -> Iterator[Sequence[tuple[NodeStatus, Management]]]:
-    """Yield every node of the ring with its management; unless `require_all`, only those that respond.
-
-    A machine of `machines invite` reaches only the management of its own node.
-    """
-    found = statuses.read_status(database)
-    addresses = [node.address for node in found.nodes]
-    endpoints = [
-        Endpoint.parse(host) for host in settings.cassandra_jmx_hosts or _find_lab_hosts(addresses) or addresses
-    ]
-    user, password = settings.cassandra_jmx_username, settings.cassandra_jmx_password
-    with management.connect(endpoints, user, password, require_all=require_all, timeout_s=timeout_s) as managed:
-        if _is_one_of_three() and len(addresses) > 1:
-            err.print("This uses the node of this machine alone.")
-            require_all = False
-        yield repairs.match_all(found, managed) if require_all else repairs.match_reached(found, managed)
-
-
-def _is_one_of_three() -> bool:
-    return not os.environ.get("CASSANDRA_HOSTS") and (find_machines_folder() / CONNECTION_FILE).exists()
-
-
-def _find_lab_hosts(addresses: list[str]) -> list[str]:
-    """Return the management interfaces of these nodes if `run` or the lab has started them: each has its own port."""
-    home = Path(os.environ.get("LAB_HOME") or ".lab")
-    for record in sorted(home.glob("*/cluster.json")):
-        with suppress(ModuleNotFoundError, StoreError):
-            from store_manager.hosting.node.clusters import LocalCluster  # noqa: PLC0415 - it needs the extra `lab`
-
-            lab = LocalCluster.load(home, record.parent.name)
-            hosts = {node.address: host for node, host in zip(lab.nodes, lab.management_hosts, strict=True)}
-            if hosts.keys() >= set(addresses) and any(map(lab.process, lab.nodes)):
-                return [hosts[address] for address in addresses]
-    return []
 
 
 @contextmanager

@@ -19,7 +19,6 @@ from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff
 from store_manager.services.shop import locations
-from store_manager.services.system import upgrades
 from store_manager.settings import load
 
 if TYPE_CHECKING:
@@ -52,10 +51,8 @@ def _check(settings: Settings, name: str, role: str) -> str:
 
 def _read_limit(named: tuple[str, ...]) -> set[str]:
     """Return the codes of the locations to which a key is limited. Raises BadParameter and `UpgradeUnfinished`."""
-    if named:
-        upgrades.TO_1_1.require_finished("A limit to locations")
     try:
-        return {locations.resolve(text, allows_closed=True) for text in named}
+        return locations.resolve_limit(named)
     except RequestInvalid as error:
         raise click.BadParameter(error.fields[0].message, param_hint="--location") from error
 

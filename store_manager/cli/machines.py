@@ -18,12 +18,8 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network import root_certificate as shop_roots
 from store_manager.hosting.network.addresses import Addresses, parse_host
 from store_manager.maintenance.cluster import repair_schedule
-from store_manager.money import CURRENCIES
-from store_manager.services.shop import regions
-from store_manager.services.shop import shop as shop_settings
 from store_manager.services.system.repair_alarms import FULL
 from store_manager.settings import load
-from store_manager.settings.declarations import SETTINGS
 
 REPAIR_CHECK_S = 300
 FOLDER = click.Path(path_type=Path, file_okay=False)
@@ -74,17 +70,7 @@ def create(
 ) -> None:
     """Write a folder for each of three machines, with its settings, passwords and certificates."""
     addresses = Addresses.parse(own, shop_address, floating_address, load_balancer=load_balancer)
-    given = {"STORE_CURRENCY": currency.strip().upper(), "STORE_TIMEZONE": timezone.strip()}
-    settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if given.get(one.name)}
-    if "STORE_CURRENCY" in settings and settings["STORE_CURRENCY"] not in CURRENCIES:
-        raise DeploymentInvalid(
-            f"{settings['STORE_CURRENCY']} is not a currency of ISO 4217, such as EUR or USD. If you mean it, "
-            "omit --currency, and set STORE_CURRENCY in the .env of each machine."
-        )
-    authority = shop_roots.read(root) if root else shop_roots.create(addresses.shop)
-    if not shop_roots.is_limited_to(authority, addresses.shop):
-        raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
-    machine_folders.write(output, addresses, authority, settings)
+    authority = machine_folders.create(output, addresses, root, currency=currency, timezone=timezone)
     click.echo(f"Copy the contents of each folder in {output} into compose/machine/ on the machine of that address.")
     click.echo("There, run: docker compose up --build --detach")
     click.echo(f"Keep {output} safe: it has the passwords, and you need it to replace a machine.")
@@ -148,9 +134,7 @@ def schedule_repairs() -> None:
     while True:
         try:
             with closing(connections.connect(settings)) as database:
-                shop_settings.read()
-                if kind := repair_schedule.find_due(regions.timezone_of(settings)):
-                    repair_schedule.repair(database, settings, kind)
+                if kind := repair_schedule.repair_if_due(database, settings):
                     click.echo(f"The {kind} repair is complete.")
         except StoreError as error:
             click.echo(f"No repair now, next attempt in {REPAIR_CHECK_S} s: {error.message}", err=True)

@@ -25,9 +25,8 @@ def recover() -> None:
         database.prepare()
         limits = recovery.limits_of(settings.order_pending_limit_s, settings.order_unpaid_limit_s)
         left = 0
-        with watermark.advancing(limits.pending):
-            for one in recovery.recover(limits):
-                click.echo(f"{one.key}  {one.purpose}: {'finished' if one.finished else 'left for the next run'}")
-                left += not one.finished
+        for one in watermark.recover_and_advance(limits):
+            click.echo(f"{one.key}  {one.purpose}: {'finished' if one.finished else 'left for the next run'}")
+            left += not one.finished
     if left:
         raise click.ClickException(f"{left} orders could not be finished; run it again once the database responds")

@@ -23,10 +23,9 @@ from store_manager.database.connections import connect, open_database
 from store_manager.schema import advice, fills, locks, migrations, own_tables
 from store_manager.schema.comparisons import list_statements, plan
 from store_manager.schema.errors import ConfirmationMissing
-from store_manager.schema.own_tables import Checkpoints
 from store_manager.schema.runner import BackfillProgress, SyncOptions
 from store_manager.schema.steps import Plan, Safety
-from store_manager.schema.syncs import SyncResult, describe_progress, sync
+from store_manager.schema.syncs import SyncResult, describe_progress, join_results, sync
 from store_manager.settings import load
 from store_manager.utils import signals
 
@@ -234,13 +233,7 @@ def show_history(*, limit: int, as_json: bool) -> None:
     An event that stays `begun` was interrupted: the change may have happened.
     """
     with _connected() as (database, settings):
-        exist = own_tables.exist(database)
-        events = own_tables.find_newest_events(database, limit) if exist else []
-        begun = {
-            migration.name: Checkpoints(database, migration.name, migration.checksum).describe()
-            for migration in (own_tables.find_migrations(database) if exist else {}).values()
-            if not migration.has_ended
-        }
+        events, begun = own_tables.read_history(database, limit)
     if as_json:
         found = [_event_to_json(event) for event in events]
         click.echo(json.dumps({"keyspace": settings.cassandra_keyspace, "events": found, "begun": begun}, indent=2))
@@ -256,18 +249,13 @@ def unlock(*, yes: bool) -> None:
     If the process still works, it stops before its next statement. A statement that it has sent can't be stopped.
     """
     with _connected() as (database, settings):
-        lock = own_tables.find_lock(database, serial=True) if own_tables.exist(database) else None
-        if lock is None or lock.holder_id is None:
+        if (lock := locks.find_held(database)) is None:
             out.print(f"Nobody holds the lock of keyspace {settings.cassandra_keyspace}")
             return
         holder = locks.describe_lock(lock)
         if not yes:
             click.confirm(f"{holder}. Is that process gone, so that the lock can be freed?", abort=True, err=True)
-        if not locks.release(database, lock):
-            raise click.ClickException(
-                "The holder has just renewed the lock, so it is still working: nothing was changed"
-            )
-        own_tables.record_event(database, own_tables.UNLOCK, f"taken away: {holder}", locks.describe_process())
+        locks.take_away(database, lock)
         out.print(f"The lock of keyspace {settings.cassandra_keyspace} is free ({holder})")
 
 
@@ -322,7 +310,7 @@ def _sync_and_ask(
         ask = False  # each question once
         allowed = [str(step.destroys) for step in left if _ask_to_destroy(step)]
         if not allowed:
-            return _join(results)
+            return join_results(results)
         options = replace(options, allow=(*options.allow, *allowed))
 
 
@@ -335,16 +323,6 @@ def _add_confirmation(options: SyncOptions, missing: ConfirmationMissing) -> Syn
     if missing.details["option"] == "--allow":
         return replace(options, allow=(*options.allow, name))
     return replace(options, confirmed=(*options.confirmed, name))
-
-
-def _join(results: Sequence[SyncResult]) -> SyncResult:
-    return SyncResult(
-        steps=tuple(step for result in results for step in result.steps),
-        applied=tuple(name for result in results for name in result.applied),
-        not_needed=tuple(name for result in results for name in result.not_needed),
-        left=results[-1].left,
-        was_empty=any(result.was_empty for result in results),
-    )
 
 
 @contextmanager

@@ -68,6 +68,19 @@ def release(database: Database, seen: SchemaLock) -> bool:
     return own_tables.change_lock(database, seen, _next_version(seen, holder_id=None))
 
 
+def find_held(database: Database) -> SchemaLock | None:
+    """Return the lock if a process holds it."""
+    lock = own_tables.find_lock(database, serial=True) if own_tables.exist(database) else None
+    return None if lock is None or lock.holder_id is None else lock
+
+
+def take_away(database: Database, seen: SchemaLock) -> None:
+    """Free the lock of a dead process, and record that. Raises LockHeld if it was renewed since it was `seen`."""
+    if not release(database, seen):
+        raise LockHeld("The holder has just renewed the lock, so it is still working: nothing was changed")
+    own_tables.record_event(database, own_tables.UNLOCK, f"taken away: {describe_lock(seen)}", describe_process())
+
+
 def _next_version(lock: SchemaLock, **changes: Any) -> SchemaLock:
     return SchemaLock(**(vars(lock) | {"version": lock.version + 1} | changes))
 

@@ -331,6 +331,15 @@ class Checkpoints:
         ]
 
 
+def read_history(database: Database, limit: int) -> tuple[list[SchemaEvent], dict[str, list[str]]]:
+    """Return the newest events, and the progress of each migration that was begun and has not ended, by its name."""
+    if not exist(database):
+        return [], {}
+    events = find_newest_events(database, limit)
+    begun = [one for one in find_migrations(database).values() if not one.has_ended]
+    return events, {one.name: Checkpoints(database, one.name, one.checksum).describe() for one in begun}
+
+
 def _read(database: Database, statement: Query[RowT], **values: Any) -> list[RowT]:
     """Return every row; asks again for half a minute, or until the deadline."""
 

@@ -21,7 +21,7 @@ from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, declared_tables
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection
+    from collections.abc import Callable, Collection, Sequence
 
     from store_manager.database.connections import Database
     from store_manager.models import StoreModel
@@ -55,6 +55,17 @@ class SyncResult:
     def did_nothing(self) -> bool:
         """Whether there was nothing to do."""
         return not (self.steps or self.applied or self.not_needed)
+
+
+def join_results(results: Sequence[SyncResult]) -> SyncResult:
+    """Return the result of several syncs in a row as one."""
+    return SyncResult(
+        steps=tuple(step for result in results for step in result.steps),
+        applied=tuple(name for result in results for name in result.applied),
+        not_needed=tuple(name for result in results for name in result.not_needed),
+        left=results[-1].left,
+        was_empty=any(result.was_empty for result in results),
+    )
 
 
 def sync(

@@ -9,9 +9,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager.hosting.errors import DeploymentInvalid
-from store_manager.hosting.network import authorities
+from store_manager.hosting.network import authorities, root_certificate
 from store_manager.hosting.network.addresses import MACHINE_COUNT
 from store_manager.hosting.node import safe_settings
+from store_manager.money import CURRENCIES
+from store_manager.settings.declarations import SETTINGS
 from store_manager.utils.token_ring import FIRST_TOKEN, RING_SIZE
 
 if TYPE_CHECKING:
@@ -21,8 +23,20 @@ if TYPE_CHECKING:
     from store_manager.hosting.network.addresses import Addresses
 
 
-def write(target: Path, addresses: Addresses, root: authorities.Identity, settings: Mapping[str, str]) -> None:
-    """Create `target` with all folders, or nothing. Raises DeploymentInvalid if it exists or can't be written."""
+def create(
+    target: Path, addresses: Addresses, root: Path | None, *, currency: str, timezone: str
+) -> authorities.Identity:
+    """Create `target` with all folders, or nothing, and return the shop's root. Raises DeploymentInvalid."""
+    given = {"STORE_CURRENCY": currency.strip().upper(), "STORE_TIMEZONE": timezone.strip()}
+    settings = {one.name: str(one.parse(given[one.name])) for one in SETTINGS if given.get(one.name)}
+    if "STORE_CURRENCY" in settings and settings["STORE_CURRENCY"] not in CURRENCIES:
+        raise DeploymentInvalid(
+            f"{settings['STORE_CURRENCY']} is not a currency of ISO 4217, such as EUR or USD. If you mean it, "
+            "omit --currency, and set STORE_CURRENCY in the .env of each machine."
+        )
+    authority = root_certificate.read(root) if root else root_certificate.create(addresses.shop)
+    if not root_certificate.is_limited_to(authority, addresses.shop):
+        raise DeploymentInvalid(f"The root in {root} is not limited to {addresses.shop}: omit --root to get a new one.")
     if target.exists():
         raise DeploymentInvalid(
             f"{target} exists, and new passwords would not fit running machines: keep it, or choose another --output."
@@ -36,8 +50,8 @@ def write(target: Path, addresses: Addresses, root: authorities.Identity, settin
         "private/store/password": secrets.token_hex(24),
         "private/superuser/password": secrets.token_hex(24),
         "private/proxy/stores.crt": stores.certificate_pem,
-        "private/proxy/root.crt": root.certificate_pem,
-        "private/proxy/root.key": root.key_pem,
+        "private/proxy/root.crt": authority.certificate_pem,
+        "private/proxy/root.key": authority.key_pem,
     }
     try:
         with tempfile.TemporaryDirectory(dir=target.parent) as staging:
@@ -54,6 +68,7 @@ def write(target: Path, addresses: Addresses, root: authorities.Identity, settin
             Path(staging).rename(target)
     except OSError as error:
         raise DeploymentInvalid(f"{target} can't be written: {error.strerror}.") from error
+    return authority
 
 
 def _write_folder(folder: Path, files: Mapping[str, str]) -> None:

@@ -80,6 +80,16 @@ def is_active_for(folder: Path) -> bool:
     return _find_folder() == folder and _ask("is-active", "--quiet", NAME)
 
 
+def write(unit: str, output: Path) -> None:
+    """Write the unit into a file, but never over a unit of another program. Raises DeploymentInvalid."""
+    try:
+        if output.exists() and not output.read_bytes().startswith(FIRST_LINE.encode()):
+            raise DeploymentInvalid(f"{output} was not written by this command. Remove it, or use --output")
+        output.write_text(unit, encoding="utf-8")
+    except OSError as error:
+        raise DeploymentInvalid(f"{output} can't be written ({error.strerror}). Use sudo, or --output") from error
+
+
 def install(unit: str, folder: Path) -> None:
     """Install and enable the unit, and start it again. Raises DeploymentInvalid with the reason why it can't."""
     if not _ask("show", "--property=Version"):

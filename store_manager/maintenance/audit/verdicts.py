@@ -31,7 +31,7 @@ class Verdict:
         self._settings = settings
         self._accepted = set((alarms.read_note(_ACCEPTED) or "").splitlines())
         self.faults: set[str] = set()
-        self.is_repairable = True
+        self.is_repairable = self.may_finish_upgrade = True
         if settings.store_address:
             self._backups = kept_backups.read(NEWEST) or [*filter(None, backup_records.find_file_and_failure()[:1])]
             _write(BEFORE_AUDIT, self._backups)
@@ -40,6 +40,8 @@ class Verdict:
         """Count a finding that is wrong and not accepted. Similar SKUs are no damage: older versions allowed them."""
         fault = f"{finding.code} {finding.where!a}"
         is_wrong = finding.severity is Severity.WRONG and not finding.repaired and finding.code is not Code.SKU_ALIKE
+        if is_wrong and finding.code in (Code.LISTING_MISSING, Code.WORD_MISSING):
+            self.may_finish_upgrade = False  # afterwards, reports and searches would omit what the missing row lists
         if is_wrong and fault not in self._accepted:
             self.faults.add(fault)
             self.is_repairable &= finding.repairable and not finding.shows_loss

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 from types import SimpleNamespace
 from typing import IO, TYPE_CHECKING
@@ -11,10 +12,11 @@ import pyrage
 from pyrage.x25519 import Identity, Recipient
 
 from store_manager.errors import SettingError
-from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid, SecretKeyUnusable
+from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid, SecretKeyUnusable, StorageFailed
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+    from pathlib import Path
 
 SUFFIX = ".age"
 
@@ -26,6 +28,19 @@ def create_key() -> tuple[str, str]:
     """Return a new secret key and its public key."""
     identity = Identity.generate()
     return str(identity), str(identity.to_public())
+
+
+def write_key_file(file: Path, secret: str, public: str) -> None:
+    """Write a secret key into a new file that only its owner reads. Raises `StorageFailed`."""
+    try:
+        with open(file, "x", encoding="utf-8", opener=lambda path, flags: os.open(path, flags, 0o600)) as stream:
+            stream.write(f"# Decrypts the backups of Store Manager.\n# public key: {public}\n{secret}\n")
+            stream.flush()
+            os.fsync(stream)
+    except FileExistsError as error:
+        raise StorageFailed(f"{file} exists, and older backups may need it. Name another file") from error
+    except OSError as error:
+        raise StorageFailed(f"{file} can't be written: {error.strerror or error}") from error
 
 
 def parse_public_keys(keys: Sequence[str]) -> list[Recipient]:

@@ -13,6 +13,7 @@ from store_manager import clocks
 from store_manager.dao import repairs as records
 from store_manager.maintenance.cluster import management, repairs, replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed
+from store_manager.services.shop import regions, shop
 from store_manager.services.system.repair_alarms import FULL, PAXOS
 
 if TYPE_CHECKING:
@@ -30,6 +31,14 @@ PAXOS_INTERVAL = timedelta(hours=1)
 FULL_INTERVAL = timedelta(days=5)
 QUIET_HOUR = 3
 """A full repair that is due waits for this hour of the shop's day, but for one day at most."""
+
+
+def repair_if_due(database: Database, settings: Settings) -> str | None:
+    """Make the repair that is due in the shop's time zone, if any, and return its kind."""
+    shop.read()
+    if kind := find_due(regions.timezone_of(settings)):
+        repair(database, settings, kind)
+    return kind
 
 
 def find_due(timezone: tzinfo) -> str | None:

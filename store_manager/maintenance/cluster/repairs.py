@@ -6,13 +6,23 @@ Without it, rows that were deleted while a node was away come back after `gc_gra
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager import clocks
+from store_manager.dao import conditional
+from store_manager.dao import repairs as repair_records
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
+from store_manager.maintenance.cluster import replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
+from store_manager.services.system.repair_alarms import FULL, PAXOS
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from contextlib import AbstractContextManager
+    from datetime import datetime
 
+    from store_manager.database.connections import Database
     from store_manager.maintenance.cluster.management import Management
     from store_manager.maintenance.cluster.statuses import ClusterStatus, NodeStatus
 
@@ -80,3 +90,38 @@ def repair(
         except ManagementError as error:
             raise MaintenanceFailed(f"{error.message}; earlier ranges are repaired, run it again") from error
     yield RepairProgress("", "", 1.0)
+
+
+def list_kinds(*, paxos_only: bool) -> tuple[str, ...]:
+    """Return the kinds that a repair counts as: a full repair includes a Paxos repair."""
+    return (PAXOS,) if paxos_only else (FULL, PAXOS)
+
+
+def repair_and_record(
+    database: Database,
+    nodes: Sequence[tuple[NodeStatus, Management]],
+    kinds: Sequence[str],
+    showing_progress: AbstractContextManager[Callable[[RepairProgress], object]],
+    *,
+    has_every_row: bool,
+) -> tuple[list[str], float]:
+    """Repair the store's and Cassandra's keyspaces; return the repaired nodes' addresses, and the seconds it took."""
+    options, addresses = FULL_OPTIONS if FULL in kinds else PAXOS_OPTIONS, [node.address for node, _ in nodes]
+    if has_every_row:  # so the ranges of one node are the whole ring
+        options, addresses = options | {"primaryRange": "false"}, [one.address for one in database.health().nodes]
+    for kind in kinds:
+        repair_records.find_repair(kind)  # if the table for the record is missing, fail before the repair
+    started_at = clocks.now()
+    with showing_progress as update:
+        for progress in repair(nodes, (str(database.keyspace), *replication.SYSTEM_KEYSPACES), options):
+            update(progress)
+    finished_at = clocks.now()
+    record(kinds, started_at, len(addresses))
+    return addresses, round((finished_at - started_at).total_seconds(), 3)
+
+
+def record(kinds: Iterable[str], started_at: datetime, nodes: int) -> None:
+    """Record a repair; it may have taken hours, so try until the database responds."""
+    for kind in kinds:
+        write = partial(repair_records.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
+        conditional.retry_until_response(write, (DatabaseUnavailable, OutcomeUnknown))

@@ -19,6 +19,7 @@ from store_manager.errors import StoreError
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.services.access import callers
 from store_manager.services.recovery.intent_kinds import FENCES, KINDS
+from store_manager.services.recovery.recovery import Limits, Recovered, recover
 from store_manager.services.system import leases
 
 if TYPE_CHECKING:
@@ -52,6 +53,12 @@ def find_time() -> datetime | None:
 def find_lag_s() -> float | None:
     """Return how far the watermark is behind the present, or None if there is none."""
     return max((clocks.now() - at).total_seconds(), 0) if (at := find_time()) else None
+
+
+def recover_and_advance(limits: Limits, *, shares: bool = False) -> Iterator[Recovered]:
+    """Yield what a round of recovery yields, and then move the watermark."""
+    with advancing(limits.pending):
+        yield from recover(limits, shares=shares)
 
 
 @contextmanager

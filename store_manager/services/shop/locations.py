@@ -81,6 +81,13 @@ def resolve_allowed(text: str | None, param: str = "location", *, allows_closed:
     return location
 
 
+def resolve_limit(named: tuple[str, ...]) -> set[str]:
+    """Return the codes of the locations to which a key is limited. Raises `RequestInvalid` and `UpgradeUnfinished`."""
+    if named:
+        upgrades.TO_1_1.require_finished("A limit to locations")
+    return {resolve(text, allows_closed=True) for text in named}
+
+
 def timezone_of(location: str, default: tzinfo) -> tzinfo:
     """Return the time zone of a location's days. `default` is that of the store."""
     found = shop.current().find_location(location)

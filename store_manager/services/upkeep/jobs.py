@@ -115,9 +115,8 @@ def _watch_machine(settings: Settings) -> None:
 
 
 def _recover(limits: recovery.Limits) -> None:
-    with watermark.advancing(limits.pending):
-        for one in recovery.recover(limits, shares=True):
-            log.info("order_recovered", purpose=one.purpose, **{one.key_name: str(one.key)}, finished=one.finished)
+    for one in watermark.recover_and_advance(limits, shares=True):
+        log.info("order_recovered", purpose=one.purpose, **{one.key_name: str(one.key)}, finished=one.finished)
 
 
 class _SalesSums:
