@@ -11,7 +11,6 @@ IS_SUPPORTED := import sys; assert "%d.%d" % sys.version_info[:2] in "$(PYTHONS)
 PYTHON ?= $(shell for python in python3 $(PYTHONS:%=python%) $(BIN)/python; do \
   $$python -c '$(IS_SUPPORTED); import ensurepip' 2>/dev/null && echo $$python && exit; done; echo python3)
 NODES ?= 1
-DRILLS ?= backup increments sample clients crashes faults histories cassandra5 arm late_columns repair restore join five_nodes releases upgrade firefox camera invoices lost_store damage unattended alarms clock labs datacenters growth machines three_machines growth_faults replacement_faults large_growth rolling_upgrade stateful testcontainers
 VENV := .venv
 BIN := $(VENV)/bin
 RUNNABLE := $(VENV)/.installed-run
@@ -52,6 +51,15 @@ PYTEST := $(BIN)/python -m pytest --numprocesses=2
 .PHONY: test
 test: $(FOR_TESTS)  ## Run the quick tests on a real Cassandra (TESTS=… for any tests, quick or slow; ARGS=… for pytest)
 	@$(PYTEST) $(if $(TESTS),,--tier=quick) $(ARGS) $(TESTS)
+
+.PHONY: retest
+retest: $(INSTALLED)  ## Run TESTS=… within seconds, on a node that stays up until `make test-down`
+	@test -n "$(TESTS)" || { echo "error: name the tests, as in: make retest TESTS=tests/integration/stock" >&2; exit 2; }
+	@$(BIN)/python -m pytest --cassandra=kept $(ARGS) $(TESTS)
+
+.PHONY: test-down
+test-down: $(INSTALLED)  ## Stop the node of `make retest`, and delete its data
+	@$(BIN)/python -m tests.support.database.kept_node
 
 .PHONY: test-all
 test-all: $(FOR_TESTS) $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page and of nodes that fail
@@ -102,17 +110,16 @@ bench-million: $(INSTALLED)  ## Sell one product a million times, and measure wh
 schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults and under load (ARGS="--short")
 	@$(BIN)/python -m benchmarks.schema_drill $(ARGS)
 
-# It names the files of this checkout and the ARGS, so a drill that has passed runs again after any change.
-SOURCE = { git rev-parse HEAD^{tree} && git diff --binary HEAD && git ls-files -o --exclude-standard | git hash-object --stdin-paths \
-  || date; echo $(ARGS); } 2>/dev/null | cksum | tr ' ' -
+DRILL_STAMPS = $(BIN)/python -m tests.support.drill_stamps --options="$$DRILL_OPTIONS" $(DRILLS)
+drill drills-due: export DRILL_OPTIONS = $(ARGS)
 
 .PHONY: drill
-drill: $(INSTALLED) $(AXE)/node_modules  ## Practise what takes long, before a release (DRILLS=restore for one of tests/drills; AGAIN=1 repeats those that have passed)
-	@# A process has one connection to the database, so each drill gets its own process.
-	@trap 'exit 130' INT; failed=''; mkdir -p build/drills; for drill in $(DRILLS); do passed=build/drills/$$drill-$$($(SOURCE)); \
-	  if test -e $$passed -a -z "$(AGAIN)"; then echo "$$drill has passed on this source (AGAIN=1 repeats it)"; continue; fi; \
-	  rm -f $$passed; $(BIN)/python -m pytest --fail-on-skip $(ARGS) tests/drills/drill_$$drill.py && touch $$passed || failed+=" $$drill"; done; \
-	  test -z "$$failed" || { echo "error: these drills failed:$$failed" >&2; exit 1; }
+drill: $(INSTALLED) $(AXE)/node_modules  ## Run the long scenarios that are due (DRILLS=restore for one of tests/drills; AGAIN=1 repeats those that have passed)
+	@$(DRILL_STAMPS) $(if $(AGAIN),--again)
+
+.PHONY: drills-due
+drills-due: $(INSTALLED)  ## List the drills whose subjects have changed since they passed
+	@$(DRILL_STAMPS) --list
 
 .PHONY: containers
 containers:  ## Check compose/: three nodes, one that is replaced, a fourth that joins, a store that stops with a request under way

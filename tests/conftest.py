@@ -1,7 +1,7 @@
 """What all tests share: one Cassandra for each worker, one keyspace on it, and the connection of this process.
 
-`--cassandra=container|embedded|HOST[:PORT]` says where Cassandra comes from. With three nodes, `--replicas=3` and each
-of them in turn as HOST, the same tests pass. Helpers for the tests of one area stand beside them, not here.
+`--cassandra=container|embedded|kept|HOST[:PORT]` says where Cassandra comes from. With three nodes, `--replicas=3` and
+each of them in turn as HOST, the same tests pass. Helpers for one area stand beside its tests, not here.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import gc
 import logging
 import os
 import signal
+from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -19,7 +20,7 @@ import structlog
 from xdist.scheduler import LoadScopeScheduling
 
 from store_manager.dao import listings
-from tests.support.database import containers, java_options, keyspaces
+from tests.support.database import java_options, kept_node, keyspaces
 from tests.support.database.cassandra_fixtures import (
     SHARED_NODE_HEAP_MB,
     LocalhostCluster,
@@ -37,7 +38,8 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 pytest_plugins = (
-    "tests.support.plugins.durations",
+    "tests.support.plugins.costs",
+    "tests.support.plugins.seeded_ids",
     "tests.support.shop.locations",
     "tests.support.browser.order_pages",
     "tests.support.plugins.ordering",
@@ -63,7 +65,7 @@ NETWORK = "127.0.8{}"
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--cassandra",
-        metavar="container|embedded|HOST[:PORT]",
+        metavar="container|embedded|kept|HOST[:PORT]",
         help="the Cassandra of the run; by default a container if an engine has the image, else an embedded node",
     )
     parser.addoption("--replicas", type=int, default=1, help="how many copies of each row; 3 for a HOST of three nodes")
@@ -132,30 +134,46 @@ def _logs_as_they_were() -> Iterator[None]:
 @pytest.fixture(scope="session")
 def cassandra(request: pytest.FixtureRequest, worker: int) -> Iterator[Place]:
     """One node for all tests of a worker."""
-    chosen = request.config.getoption("--cassandra")
-    chosen = chosen or ("container" if containers.engine_has_image() else "embedded")
-    if chosen == "container":
-        with containers.start_container() as (host, port):
-            yield Place((host,), port, temporary=True)
-    elif chosen == "embedded":
+    chosen, stash = request.config.getoption("--cassandra"), request.config.stash
+    from tests.support.plugins.costs import CASSANDRA  # noqa: PLC0415 - pytest has to load its plugins first
+
+    if chosen in (None, "container"):
+        from tests.support.database import containers  # noqa: PLC0415 - its libraries are slow to import
+
+        if chosen or containers.engine_has_image():
+            stash[CASSANDRA] = f"a container of {containers.CASSANDRA_IMAGE}, started by testcontainers"
+            with containers.start_container() as (host, port):
+                yield Place((host,), port, temporary=True)
+            return
+    if chosen in (None, "embedded"):
+        reason = "" if chosen else f", because no container engine has {containers.CASSANDRA_IMAGE}"
+        stash[CASSANDRA] = f"an embedded node{reason}"
         network, options = NETWORK.format(worker % 10), java_options.DISPOSABLE
         with lab_cluster(f"test-{worker}", 1, network, options, SHARED_NODE_HEAP_MB, LocalhostCluster) as cluster:
             yield Place(tuple(cluster.addresses), cluster.node(1).cql_port, temporary=True)
+    elif chosen == "kept":
+        stash[CASSANDRA] = "the node that stays up until `make test-down`"
+        yield kept_node.find_or_start()
     else:
+        stash[CASSANDRA] = f"that at {chosen}"
         host, _, port_text = chosen.partition(":")
         yield Place((host,), int(port_text or 9042))
 
 
 @pytest.fixture(scope="session")
-def settings(request: pytest.FixtureRequest, cassandra: Place) -> Settings:
+def settings(request: pytest.FixtureRequest, cassandra: Place) -> Iterator[Settings]:
     """The settings of this run: its Cassandra, a keyspace of its own."""
-    return settings_for(cassandra, replicas=request.config.getoption("--replicas"))
+    fresh = settings_for(cassandra, replicas=request.config.getoption("--replicas"))
+    is_kept = request.config.getoption("--cassandra") == "kept"
+    with kept_node.borrowed_keyspace(fresh) if is_kept else nullcontext(fresh) as own:
+        yield own
 
 
 @pytest.fixture(scope="session")
 def _connection(settings: Settings, cassandra: Place) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and every statement prepared."""
-    with store_keyspace(settings, kept=cassandra.temporary) as database:
+    is_borrowed = settings.cassandra_keyspace.startswith(kept_node.PREFIX)
+    with store_keyspace(settings, kept=cassandra.temporary or is_borrowed, is_new=not is_borrowed) as database:
         yield database
 
 

@@ -64,11 +64,16 @@ def lab_cluster(
     try:
         yield cluster
     finally:
-        for node in cluster.nodes:  # a graceful stop would flush what is deleted next
-            if process := cluster.process(node):
-                lifecycle.kill(node, process)
-        cluster.down()
-        cluster.destroy()
+        kill_and_destroy(cluster)
+
+
+def kill_and_destroy(cluster: Cluster) -> None:
+    """End the nodes that run, and delete their data."""
+    for node in cluster.nodes:  # a graceful stop would flush what is deleted next
+        if process := cluster.process(node):
+            lifecycle.kill(node, process)
+    cluster.down()
+    cluster.destroy()
 
 
 def settings_for(place: Place, replicas: int) -> Settings:
@@ -105,11 +110,12 @@ def sync_new_keyspace(database: Database, settings: Settings, models: tuple[type
 
 
 @contextmanager
-def store_keyspace(settings: Settings, *, kept: bool = False) -> Iterator[Database]:
-    """Connect the Models to a new keyspace with all tables; drop it at the end, unless its cluster goes as a whole."""
+def store_keyspace(settings: Settings, *, kept: bool = False, is_new: bool = True) -> Iterator[Database]:
+    """Connect the Models to a keyspace, which gets all tables if it is new. Drop it at the end, unless it is `kept`."""
     database = connect(settings)
     try:
-        sync_new_keyspace(database, settings)
+        if is_new:
+            sync_new_keyspace(database, settings)
         database.prepare()
         upgrades.read()
         yield database
