@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Runs the benchmarks and fault drills briefly on three nodes. Their checks count; their figures do not.
 
+job_chaos() {
+    say 'One minute of chaos'
+    interruptible make --no-print-directory chaos ARGS='--seconds 60 --calm 5 --seed ci'
+}
+
 job_short_forms() {
     begin_short_forms
     run_short_benchmarks

@@ -3,8 +3,6 @@
 import os
 from uuid import UUID
 
-import pytest
-
 from store_manager import clocks
 from store_manager.http import csv as tables
 from store_manager.services.catalogue import products
@@ -13,7 +11,6 @@ from tests.support.browser.order_pages import items_of, save_file
 from tests.support.browser.sites import unique_word
 
 
-@pytest.mark.smoke
 def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_path):
     known, same, new, file = site.product(name="Cup"), site.product(), unique_word(), tmp_path / f"{unique_word()}.csv"
     rows = [f"{known['sku']};<b>Mug</b>;4,35", f"{same['sku']};{same['name']};4,35", f"{new};Lampe;1 234,50 $;7"]

@@ -3,7 +3,6 @@
 import base64
 import re
 
-import pytest
 from PIL import Image
 from selenium.webdriver import Keys
 
@@ -14,7 +13,6 @@ def url_of(product):
     return f"/products/{product['product_id']}"
 
 
-@pytest.mark.smoke
 def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     word, barcode, taken = unique_word(), unique_barcode(), site.product(quantity=None)
     page.open("/office#/products")

@@ -2,7 +2,6 @@
 
 from datetime import timedelta
 
-import pytest
 from selenium.webdriver import Keys
 
 from store_manager import clocks
@@ -187,7 +186,6 @@ def test_the_margin_is_shown_by_product_and_category(page, site, seller):
     page.check("report-margins")
 
 
-@pytest.mark.smoke
 def test_the_best_sellers_are_plotted_and_saved(page, site, seller, tmp_path):
     tea = site.product(quantity=90_000, price="1.00")
     seller.sell(tea, 90_000)

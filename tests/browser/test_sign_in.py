@@ -254,7 +254,6 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     assert wait_for_sellers(page, team, product_id) == {"Ada (OK: Marie)"}
 
 
-@pytest.mark.smoke
 def test_a_link_signs_a_guest_in_and_leads_on(page, team):
     link = team.owner.post("/keys/links", json={"name": "Guest", "role": "clerk"}).json["url"]
     page.open(f"/sign-in#{link.partition('#')[2]}")

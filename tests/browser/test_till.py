@@ -27,7 +27,7 @@ from tests.support.shop.tills import configured_shop
 SOLD = "Paid and handed over"
 
 
-@pytest.mark.smoke
+@pytest.mark.quick
 def test_a_clerk_scans_and_takes_a_card_without_a_mouse(page, site):
     tea = site.product(name=f"Tea <b>{unique_word()}</b>")
     page.sign_in("clerk")

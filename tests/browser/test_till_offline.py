@@ -68,7 +68,6 @@ def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
         page.see_no("This browser may delete")
 
 
-@pytest.mark.smoke
 def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, site):
     word = unique_word()
     tea = site.product(4, name=f"Thé {word}", price="10.00")

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 STORE_IMAGE = os.environ.get("STORE_IMAGE", "store-manager")
-LIST_MODULES = "import pathlib, store_manager as s; print(*(p.name for p in pathlib.Path(s.__file__).parent.iterdir()))"
+LIST_HOSTING = "import os, store_manager.hosting as hosting; print(*os.listdir(*hosting.__path__))"
 FIND_MIGRATIONS = (
     "from store_manager.schema.migrations import find_directory; from store_manager.settings import Settings; "
     "print(find_directory(Settings()))"
@@ -49,8 +49,8 @@ def run_in(engine: docker.DockerClient, image: str, *command: str) -> str:
 
 
 def test_the_service_image_has_nothing_of_the_lab(engine: docker.DockerClient, store_image: str) -> None:
-    packages = run_in(engine, store_image, "python", "-c", LIST_MODULES).split()
-    assert "services" in packages
+    packages = run_in(engine, store_image, "python", "-c", LIST_HOSTING).split()
+    assert "server" in packages
     assert "lab" not in packages
     listed = run_in(engine, store_image, "python", "-c", LIST_DISTRIBUTIONS).split()
     assert "cassandra-driver" in listed

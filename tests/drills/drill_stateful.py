@@ -156,6 +156,6 @@ def test_the_clerk_finds_a_guard_that_was_removed(module, name, result, finding,
 def test_the_books_of_many_products_close_after_every_action(database, settings, seed):
     [client] = sign_in(create_app(settings, database), "Ada")
     with chain_of_shops():
-        keeper = books.Heartbeat(client, Random(seed))
-        keeper.work(rounds=3, ending=(books.Heartbeat.retire, books.Heartbeat.stop_tracking)[seed % 2])
+        keeper = books.Keeper(client, Random(seed))
+        keeper.work(rounds=3, ending=(books.Keeper.retire, books.Keeper.stop_tracking)[seed % 2])
         assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(keeper.key)) == []

@@ -154,4 +154,4 @@ def test_after_a_power_cut_and_with_a_damaged_filter_all_rows_are_back(node, tmp
 
 def test_a_shop_needs_no_lab(tmp_path):
     code = "import sys; sys.modules['store_manager.hosting.lab'] = None; from store_manager.cli import setup, run"
-    subprocess.run([sys.executable, "-c", f"{code}; own_nodes.find_cluster(1)"], cwd=tmp_path, check=True)
+    subprocess.run([sys.executable, "-c", f"{code}; run.startup.deployments.choose(1)"], cwd=tmp_path, check=True)

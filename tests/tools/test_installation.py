@@ -58,6 +58,7 @@ def test_an_installed_package_has_preact_and_the_texts_of_its_pages(built: Path)
     assert (built / "store_manager/web/texts/areas/ui.fr.json").is_file()
 
 
+@pytest.mark.slow
 def test_two_builds_of_one_version_are_told_apart(built: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     describe = "from store_manager.utils.build_id import describe_build; print(describe_build())"
     commit = build_id.read_commit(ROOT)

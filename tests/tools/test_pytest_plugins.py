@@ -6,32 +6,28 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.support.plugins.tiers import COSTLY_HELPERS
+import pytest
+
+pytestmark = pytest.mark.slow  # each test starts pytest
 
 ROOT = Path(__file__).parents[2]
 
 OF_BOTH_TIERS = """
-def own_keyspace(): pass
-def prepare(): own_keyspace()
-@pytest.fixture
-def store(): prepare()
-@pytest.fixture
-def shop(store): pass
 def test_plain(): pass
-def test_skipped(): pytest.skip("needs a till")
-def test_by_fixture(shop): pass
-def test_by_call(): (lambda: prepare())()
 @pytest.mark.slow
-def test_by_mark(): pass
-@pytest.mark.smoke
-def test_smoke(shop): pass
+def test_slow(): pass
+@pytest.mark.quick
+def test_quick(): pass
 """
 
 
 def run_pytest(directory, source, *options, folder="unit"):
     (directory / "tests" / folder).mkdir(parents=True, exist_ok=True)
     (directory / "tests" / folder / "test_sample.py").write_text(f"import pytest\n{source}")
-    plugins = ["-pxdist.plugin", *(f"-ptests.support.{name}" for name in ("durations", "ordering", "skips", "tiers"))]
+    plugins = [
+        "-pxdist.plugin",
+        *(f"-ptests.support.plugins.{name}" for name in ("costs", "ordering", "skips", "tiers")),
+    ]
     return subprocess.run(
         [
             sys.executable,
@@ -87,35 +83,33 @@ def test_only_an_unexpected_skip_fails_the_run(tmp_path):
     assert re.findall(r"UNEXPECTED SKIP .*::(\w+)", failed.stdout) == ["test_shop"]
 
 
-def test_each_test_is_in_one_tier_and_the_quick_one_says_what_it_did_not_run(tmp_path):
-    def run(*options):
-        output = run_pytest(tmp_path, OF_BOTH_TIERS, *options, folder="integration").stdout
-        return output, {
-            name for line in output.splitlines() if "PASSED" in line for name in re.findall(r"::test_(\w+)", line)
-        }
+@pytest.mark.parametrize(
+    ("folder", "file_mark", "quick"),
+    [
+        ("unit", "", {"plain", "quick"}),
+        ("unit", "pytestmark = pytest.mark.slow", {"quick"}),
+        ("integration", "", {"quick"}),
+        ("integration", "pytestmark = pytest.mark.quick", {"plain", "quick"}),
+    ],
+)
+def test_each_test_is_in_exactly_one_tier(tmp_path, folder, file_mark, quick):
+    def passed(tier):
+        output = run_pytest(tmp_path, file_mark + OF_BOTH_TIERS, f"--tier={tier}", folder=folder).stdout
+        return set(re.findall(r"::test_(\w+) PASSED", output))
 
-    assert run("--tier=slow")[1] == {"by_fixture", "by_call", "by_mark"}
-    output, passed = run("--tier=quick", "-n1", "--file-durations=build/seconds.txt")
-    assert passed == {"plain", "smoke"}
-    last_lines = "\n".join(output.splitlines()[-4:])
+    assert (passed("quick"), passed("slow")) == (quick, {"plain", "slow", "quick"} - quick)
+
+
+def test_the_last_lines_say_what_was_skipped_what_it_cost_and_which_cassandra_the_workers_chose(tmp_path):
+    source = """
+from tests.support.plugins.costs import CASSANDRA
+def test_skipped(): pytest.skip("needs a till")
+def test_chooses(request): request.config.stash[CASSANDRA] = "a toy"
+"""
+    output = run_pytest(tmp_path, source, "--tier=quick", "-n1", "--file-durations=build/seconds.txt").stdout
+    last_lines = "\n".join(output.splitlines()[-6:])
     assert "Skipped 1 in test_sample.py: needs a till" in last_lines
-    assert "left out: 3 in integration.\n`make test-all`" in last_lines
-    assert re.fullmatch(
-        r" +\d+\.\d s  tests/integration/test_sample.py\n", (tmp_path / "build/seconds.txt").read_text()
-    )
-
-
-def test_the_costly_helpers_still_have_these_names():
-    support = "".join(path.read_text("utf-8") for path in (ROOT / "tests/support").glob("*.py"))
-    assert [name for name in COSTLY_HELPERS if not re.search(rf"\b{name}[(.]", support)] == []
-
-
-def test_the_quick_tier_has_every_area_on_cassandra_and_a_sale_in_a_browser():
-    options = ["--collect-only", "-q", "--tier=quick", "-mcassandra", "tests/integration", "tests/browser/test_till.py"]
-    listed = subprocess.run(
-        [sys.executable, "-m", "pytest", *options], cwd=ROOT, capture_output=True, text=True, check=True
-    ).stdout
-    files = [*ROOT.glob("store_manager/controllers/*/*.py"), *ROOT.glob("tests/integration/*/test_*.py")]
-    areas = {file.parent.name for file in files if not file.name.startswith(("my_", "_"))}
-    assert areas - set(re.findall(r"^tests/integration/(\w+)/", listed, re.MULTILINE)) == set()
-    assert "tests/browser/test_till.py::" in listed
+    assert "Cassandra: a toy." in last_lines
+    assert re.search(r"CPU time: \d+ s", last_lines)
+    assert "`make test-all` runs all" in last_lines
+    assert re.fullmatch(r" +\d+\.\d s  tests/unit/test_sample.py\n", (tmp_path / "build/seconds.txt").read_text())

@@ -29,7 +29,7 @@ class BackgroundTask:
 
     def __init__(self, child: BaseProcess, messages: Connection) -> None:
         self._child, self._messages = child, messages
-        self._reason = f"{child.name} has ended with an error, which is in the log."
+        self._reason = f"The task {child.name.strip('_')} has ended with an error, which is in the log."
         self.progress = 0.0
 
     def has_ended(self) -> bool:

@@ -13,6 +13,8 @@ from store_manager.services.money import card_bookings
 from tests.support.shop import shops
 from tests.support.shop.owners import sign_in
 
+pytestmark = pytest.mark.quick
+
 ID = "0f8fad5b-d9cb-469f-a165-70867728950e"
 ITEM = {"product_id": ID, "quantity": 2}
 

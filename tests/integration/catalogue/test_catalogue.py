@@ -35,7 +35,7 @@ from tests.support.shop import shops
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 FIRST_DAY = datetime(2026, 1, 1, tzinfo=UTC).replace(tzinfo=None)

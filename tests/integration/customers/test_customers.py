@@ -23,7 +23,7 @@ from tests.support.crashes import crash_in
 from tests.support.races import follow_once
 from tests.support.shop import shops
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 def test_a_sign_up_that_was_refused_is_forgotten_and_refused_again_under_its_key() -> None:

@@ -117,7 +117,6 @@ def test_recovery_deletes_a_mail_that_the_erasure_has_overtaken(customer, databa
     assert customer.find_tables(database) == set()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "step", [(accounts, "close"), (indexes, "remove"), (claims, "release")], ids=lambda one: one[1]
 )

@@ -27,10 +27,10 @@ from store_manager.schema.comparisons import plan
 from store_manager.schema.steps import Plan
 from store_manager.services.system import backup_records
 from tests.support import backups
-from tests.support.database.column_types import CASES, Address, Point, Shelf, Specimen, Totals
+from tests.support.database.column_types import CASES, Address, Point, Shelf, Specimen, Tally
 from tests.support.database.keyspaces import own_keyspace, used
 
-ADDED = (Specimen, Totals, Shelf)
+ADDED = (Specimen, Tally, Shelf)
 ABSTRACT = {"Column", "BaseFloat", "BaseCollectionColumn", "BaseContainerColumn", "_PartitionKeysToken"}
 SPECIMEN = {"name": "full", **{name: value for name, (_, value, _) in CASES.items()}}
 TALLY = {"door": "l'entrée", "place": ["2026-11-22", "AP8="], "guests": 2**62 + 1, "dogs": -3}
@@ -70,7 +70,7 @@ def store(database, settings, cassandra, tmp_path_factory):
         prepare(Specimen.objects.insert(), at_start=False).run(Specimen.get(name="full").replace(name="prepared"))
         Specimen.create(name="empty")
         Specimen.create(name="odd", precise=math.nan, rough=-math.inf)
-        Totals(**read(Totals, TALLY)[0]).update()
+        Tally(**read(Tally, TALLY)[0]).update()
         Shelf.create(aisle="without levels", sign="Soon")
         Shelf.ttl(9999).create(aisle="expiring", level=1, size=(1, 2))
         with pytest.MonkeyPatch.context() as patch:
@@ -96,7 +96,7 @@ def test_callers_read_what_they_sent():
     assert show(Specimen.get(name="full")) == SPECIMEN
     assert show(find.one(name="prepared")) == SPECIMEN | {"name": "prepared"}
     assert not any(show(find.one(name="empty"))[name] for name in CASES)
-    assert show(Totals.get(door=TALLY["door"])) == TALLY
+    assert show(Tally.get(door=TALLY["door"])) == TALLY
 
 
 @pytest.mark.usefixtures("store")

@@ -28,6 +28,8 @@ from tests.support.database.schemas import drop_tables, make_table
 from tests.support.shop import shops
 from tests.support.shop.sale_items import new_item
 
+pytestmark = pytest.mark.quick
+
 SHELL = [sys.executable, str(Path(sys.executable).with_name("store-manager")), "shell"]
 
 
@@ -192,6 +194,7 @@ def run_shell(settings, **source):
     return subprocess.run(SHELL, env=environment, capture_output=True, text=True, check=False, timeout=120, **source)
 
 
+@pytest.mark.slow
 def test_the_shell_runs_a_script_until_its_first_error(settings):
     product = shops.new_product(name="Crème")
     script = f"\ufeffone = Product.get(product_id='{product.product_id}')\nprint(one.name)\none.delete()\nprint('on')"
@@ -201,6 +204,7 @@ def test_the_shell_runs_a_script_until_its_first_error(settings):
     assert "services.catalogue.products" in ran.stderr
 
 
+@pytest.mark.slow
 def test_the_shell_reads_products_stocks_and_orders(settings, api):
     first, second = new_item("2.50"), new_item()
     order_id, product_id = api.place(first, second)["order_id"], first["product_id"]
@@ -222,6 +226,7 @@ def test_the_service_that_the_shell_names_refuses_a_wrong_price(price):
     assert products.get(product.product_id).price == product.price
 
 
+@pytest.mark.slow
 def test_on_a_terminal_the_shell_shows_values_and_goes_on_after_an_error(settings):
     product = shops.new_product()
     keyboard, terminal = pty.openpty()

@@ -7,8 +7,6 @@ from tests.support.faults.servers import repeatable_server
 from tests.support.faults.sweeps import assert_no_breach, sweep
 from tests.support.faults.wires import Fault
 
-QUICK = ("make_sale", "write_off_debt", "revoke_key")
-
 
 @pytest.fixture(scope="module")
 def server(settings, database):
@@ -17,7 +15,7 @@ def server(settings, database):
 
 
 @pytest.mark.parametrize(
-    "case", [one if one in QUICK else pytest.param(one, marks=pytest.mark.slow) for one in sorted(CASES)]
+    "case", [pytest.param(one, marks=pytest.mark.quick) if one == "make_sale" else one for one in sorted(CASES)]
 )
 def test_the_database_goes_down_after_each_write(server, case):
     assert_no_breach(sweep(server, case, [Fault.DOWN]))

@@ -47,7 +47,6 @@ def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_o
     assert audits.find_wrong() == []
 
 
-@pytest.mark.slow
 def test_a_rewritten_table_has_every_value_and_takes_later_writes(database):
     run, old, new = database.raw.execute, f"old_{uuid4().hex}", f"new_{uuid4().hex}"
     future_s = int(clocks.system_time().timestamp()) + 10**7

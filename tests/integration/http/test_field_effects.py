@@ -17,8 +17,6 @@ from tests.support.effect_operations import OPERATIONS, assert_documented, prepa
 from tests.support.effects import CASES, Refused
 from tests.support.effects.shop import Shop
 
-pytestmark = pytest.mark.slow  # it sends each request once for each of its fields
-
 
 def set_field(body, field, value):
     *path, last = field.split(".")
@@ -80,7 +78,6 @@ def test_every_field_has_an_effect(app, operation):
     assert not missing, f"{operation} needs a case in tests/support/effects for {missing}"
 
 
-@pytest.mark.smoke
 def test_a_field_that_is_dropped_is_found(app, monkeypatch):
     create = users.create
     monkeypatch.setattr(users, "create", lambda values, *more: create(values | {"phone": None}, *more))

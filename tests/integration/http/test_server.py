@@ -351,9 +351,7 @@ def test_a_service_whose_schema_is_behind_says_so_until_a_sync_has_been(
     until(lambda: get(port, "/readyz")[0] == get(port, "/users?email=a@example.ca")[0] == 200)
 
 
-@pytest.mark.parametrize(
-    ("running", "ending"), [("lonely", signal.SIGTERM), pytest.param("patient", signal.SIGINT, marks=pytest.mark.smoke)]
-)
+@pytest.mark.parametrize(("running", "ending"), [("lonely", signal.SIGTERM), ("patient", signal.SIGINT)])
 def test_a_service_that_is_told_to_end_finishes_what_is_under_way(
     request: pytest.FixtureRequest, running: str, ending: int
 ) -> None:

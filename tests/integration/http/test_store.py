@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from store_manager.database.connections import Database
     from store_manager.settings import Settings
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(scope="module")
 def store_app(settings: Settings, database: Database) -> Flask:

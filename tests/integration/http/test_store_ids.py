@@ -1,4 +1,4 @@
-"""Only a till's own store carries out its requests. The id after a restore is in `backups/test_till_records.py`."""
+"""Only a till's own store carries out its requests. The id after a restore is in `test_till_records.py`."""
 
 from datetime import timedelta
 from uuid import uuid4

@@ -232,7 +232,6 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     erasures.erase(john.user_id, None)
 
 
-@pytest.mark.smoke
 def test_a_store_in_which_everything_was_done_audits_clean_however_small_its_pages(
     plants: Plants, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -454,7 +453,6 @@ OPERATION_ROW = "product_id = %s AND kind = 1 AND sequence = 0 AND operation_id 
         ("version = 4", {Code.MOVEMENT_MISSING}),
     ],
 )
-@pytest.mark.smoke
 def test_a_balance_that_does_not_add_up_is_found_and_left_alone(plants: Plants, change: str, found: set[Code]) -> None:
     _, product_id = place_one()
     plants.run(f"UPDATE @stocks SET {change} WHERE {HEAD_ROW}", product_id)

@@ -613,12 +613,10 @@ def _in_the_restored_store(restored):
 
 
 @pytest.mark.parametrize("name", STORIES)
-@pytest.mark.smoke
 def test_the_restored_store_adds_up(restored, name):
     assert next(restored.stories[name], None) is None
 
 
-@pytest.mark.smoke
 def test_the_audit_is_clean_and_the_revoked_keys_are_named(restored):
     assert audits.find_wrong() == []
     assert "were revoked: Former owner (owner), Lost phone (device)" in restored.output

@@ -26,8 +26,6 @@ from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.ledgers import balance
 from tests.support.shop.tills import TillClient, configured_shop
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def counter(database):  # noqa: ARG001

@@ -25,8 +25,6 @@ if TYPE_CHECKING:
 
 ORDERS = 12
 
-pytestmark = pytest.mark.slow  # each test records a whole history
-
 
 def nothing(_: pytest.MonkeyPatch) -> None:
     pass
@@ -48,7 +46,6 @@ def test_the_store_as_it_is_keeps_every_rule_while_many_shop(app: Flask, tmp_pat
     assert check(record(app, tmp_path / "history.jsonl", shop_until_each_kind_succeeded, nothing)) == []
 
 
-@pytest.mark.smoke
 def test_the_store_as_it_is_keeps_every_rule_where_each_bug_would_break_one(app: Flask, tmp_path: Path) -> None:
     history = record(app, tmp_path / "history.jsonl", act_by_script, nothing)
     assert check(history) == []
@@ -63,7 +60,6 @@ def test_a_planted_bug_is_found(plant: Plant, rule: Rule, app: Flask, tmp_path: 
     assert rule in {breach.rule for breach in check(record(app, tmp_path / "history.jsonl", act_by_script, plant))}
 
 
-@pytest.mark.smoke
 def test_the_store_as_it_is_keeps_every_rule_for_money(app, tmp_path):
     history = money.record(app, tmp_path / "history.jsonl", money.act_by_script, nothing)
     assert check(history) == []

@@ -81,7 +81,6 @@ def test_stray_backups_in_the_mount_point_do_not_pass_for_the_disk(shop, monkeyp
     assert shop.alarms() == ["BACKUP_DISK_MISSING"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("number", "damage"), [(1, "bit"), (2, "empty")])
 def test_a_broken_chain_is_followed_by_a_full_backup(shop, number, damage):
     chain = [shop.save(backup_increments="always") for _ in range(3)]
@@ -99,7 +98,6 @@ def test_a_broken_chain_is_followed_by_a_full_backup(shop, number, damage):
         assert files.verify(backup).rows
 
 
-@pytest.mark.slow
 def test_a_failed_audit_repairs_nothing_keeps_its_backups_and_can_be_accepted(shop, database, travel):
     def change(statement):
         database.raw.execute(statement.format(database.keyspace, shop.product.product_id))
@@ -123,7 +121,6 @@ def test_a_failed_audit_repairs_nothing_keeps_its_backups_and_can_be_accepted(sh
     assert [one.exists() for one in (*sound, between, last)] == [True, True, False, True]
 
 
-@pytest.mark.slow
 def test_a_lost_index_heals_without_an_alarm(shop, app, database, travel, monkeypatch):
     monkeypatch.setattr(runs.backup_records, "announce_repair", Mock())  # its future time would end all increments
     database.raw.execute(f"TRUNCATE {database.keyspace}.search_terms")
@@ -135,7 +132,6 @@ def test_a_lost_index_heals_without_an_alarm(shop, app, database, travel, monkey
     assert shop.alarms() == []
 
 
-@pytest.mark.slow
 def test_the_traces_of_a_lost_customer_are_not_repaired_unattended(shop, database, travel, monkeypatch):
     monkeypatch.setattr(runs.backup_records, "announce_repair", Mock())
     database.raw.execute(f"DELETE FROM {database.keyspace}.users WHERE user_id = {shops.new_user().user_id}")

@@ -24,18 +24,17 @@ FEEDING_THE_BOOKS = ("orders", "stocks", "stock_books")
 def new_keeper(settings, database):
     [client] = sign_in(create_app(settings, database), "Ada")
     with chain_of_shops():
-        yield lambda seed=1: books.Heartbeat(client, Random(seed))
+        yield lambda seed=1: books.Keeper(client, Random(seed))
 
 
 def audit(keeper, grace_s=-1):
     return StockBooksCheck(GracePeriod(timedelta(seconds=grace_s))).inspect(UUID(keeper.key))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_the_books_close_after_every_action(new_keeper, seed):
     keeper = new_keeper(seed)
-    keeper.work(rounds=2, ending=(books.Heartbeat.retire, books.Heartbeat.stop_tracking)[seed % 2])
+    keeper.work(rounds=2, ending=(books.Keeper.retire, books.Keeper.stop_tracking)[seed % 2])
     assert audit(keeper) == []
 
 
@@ -44,7 +43,7 @@ def test_a_planted_leak_is_found(new_keeper, monkeypatch, plant, action, words, 
     keeper = new_keeper()
     plant(monkeypatch)
     with pytest.raises(AssertionError, match=words):
-        keeper.act(getattr(books.Heartbeat, action))
+        keeper.act(getattr(books.Keeper, action))
     assert code is None or [one.code for one in audit(keeper)] == [code]
     checks = [one for one in runs.plan(GracePeriod(timedelta(seconds=-1))) if one.name in FEEDING_THE_BOOKS]
     assert set(audit(keeper)) <= {one for one in runs.run(checks) if isinstance(one, Finding)}
@@ -79,7 +78,7 @@ def test_the_repair_finishes_an_interrupted_undo(new_keeper, monkeypatch):
 def test_a_return_at_a_location_that_the_settings_lack_is_no_finding(settings, database):
     [client] = sign_in(create_app(settings, database), "Ada")
     with chain_of_shops():
-        keeper = books.Heartbeat(client, Random(1))
+        keeper = books.Keeper(client, Random(1))
         keeper.location = "main"
         order_id = keeper.sell(2)["order_id"]
         assert keeper.send("POST", f"/orders/{order_id}/returns", items=keeper.items(1), location="north")

@@ -116,7 +116,7 @@ def shop_for(seed, tills):
     return configured_shop(tills=[{"till": till} for till in tills], prices_include_tax=seed % 3 == 0)
 
 
-@pytest.mark.parametrize("seed", [*SEEDS[:3], *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS[3:])])
+@pytest.mark.parametrize("seed", SEEDS)
 def test_a_sale_gives_the_same_books_online_and_offline(api, seed):
     tills = uuid4().hex, uuid4().hex
     with shop_for(seed, tills):

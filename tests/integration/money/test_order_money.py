@@ -15,7 +15,7 @@ from tests.support.shop import shops
 from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
 from tests.support.shop.tills import configured_shop
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 @pytest.fixture

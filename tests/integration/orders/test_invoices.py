@@ -197,7 +197,6 @@ def test_callers_at_once_share_no_number_and_leave_no_gap(api, item):
     assert audit(results[0][0].series) == []
 
 
-@pytest.mark.slow
 def test_the_invoicers_of_chaos_keep_their_rules_when_responses_are_lost(api, item, travel):
     sales = [api.sell(item)["order_id"] for _ in range(3)]
     with travel.to(datetime(2030, 6, 5)):  # noqa: DTZ001

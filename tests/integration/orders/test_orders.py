@@ -52,7 +52,7 @@ from tests.support.database.statements import counted
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 def place(user_id: UUID, *items: tuple[UUID, int]) -> Order:

@@ -106,7 +106,6 @@ PUT_BACK = [*TAKING, ("RELEASED", 2, 0)]
 
 
 @pytest.mark.parametrize("meanwhile", ["a count", "a second caller"])
-@pytest.mark.smoke
 def test_a_sale_dies_before_each_write(database, meanwhile):
     counted, other, (card, code) = new_product(), new_product(), gift_cards.issue()
     sales.sell(Basket([], "CAD", gift_cards=[CardLoad(code, Decimal(100))]), [CARD])
@@ -154,7 +153,6 @@ def test_a_sale_that_is_plainly_short_leaves_its_other_products_alone():
     assert of_sales(plenty) == []
 
 
-@pytest.mark.smoke
 def test_a_sale_puts_back_what_it_took_when_another_till_was_faster(before):
     plenty, last = new_product(), new_product(2)
     before(sold_units, "take", Sale(last).send)

@@ -23,8 +23,6 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
-pytestmark = pytest.mark.slow  # each test starts processes that make a keyspace
-
 
 @pytest.fixture
 def own(settings: Settings) -> Settings:

@@ -30,8 +30,6 @@ ABOVE = '    created_at = shown(columns.DateTime(), "When it was created, UTC")\
 MODELS = "MODELS: tuple[type[StoreModel], ...] = (\n"
 PRODUCTS = 5
 
-pytestmark = pytest.mark.slow  # each command of the page is a process
-
 
 @dataclass
 class Reader:

@@ -28,8 +28,6 @@ if TYPE_CHECKING:
 
 LEASE_S = 3.0
 
-pytestmark = pytest.mark.slow  # each test makes a keyspace, and some wait for a lease
-
 
 @pytest.fixture(scope="module")
 def own(settings: Settings) -> Iterator[Settings]:

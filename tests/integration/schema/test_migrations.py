@@ -187,7 +187,6 @@ def test_a_birth_that_was_interrupted_still_needs_no_migration(own: Settings, cl
     assert (again.was_empty, again.applied) == (False, ())
 
 
-@pytest.mark.smoke
 def test_pending_migrations_are_run_in_order_after_what_the_models_add_and_once(
     own: Settings, cluster: Database, folder: Path
 ) -> None:

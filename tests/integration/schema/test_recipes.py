@@ -6,7 +6,6 @@ from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 
-import pytest
 from cassandra.cqlengine import columns
 
 from store_manager.cli import schema as cli
@@ -20,8 +19,6 @@ from tests.support.database.schemas import new_keyspace, run_cli
 from tests.support.documents import find_unsaid, read_blocks
 
 PAGE = Path(__file__).parents[3] / "docs" / "how-to" / "change-a-column.md"
-
-pytestmark = pytest.mark.slow
 
 
 def declare(*lines):

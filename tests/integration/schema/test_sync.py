@@ -120,7 +120,6 @@ def test_the_keyspace_is_replicated_as_the_settings_say(own: Settings, cluster: 
     )
 
 
-@pytest.mark.smoke
 def test_a_column_added_by_one_line_is_planned_and_after_the_sync_usable(own: Settings, cluster: Database) -> None:
     sync(cluster, own, SMALL)
     changed = (ColouredClaim, *SMALL[1:])

@@ -33,7 +33,7 @@ from tests.support.shop import shops
 if TYPE_CHECKING:
     from store_manager.database.connections import Database
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 def sums(product_id: UUID) -> tuple[int, int]:

@@ -73,7 +73,7 @@ Specimen = type(
 )
 
 
-class Totals(StoreModel):
+class Tally(StoreModel):
     __table_name__ = "tallies"
 
     door = on_create(columns.Text(partition_key=True, required=True), "The door")

@@ -26,7 +26,7 @@ PACE_S = 0.05
 """Readers leave most of the processors to the nodes that start meanwhile."""
 
 
-class Discovery(StoreModel):
+class Beacon(StoreModel):
     """A row that is there whenever a node is."""
 
     __table_name__ = "beacons"
@@ -35,15 +35,15 @@ class Discovery(StoreModel):
     version = columns.BigInt()
 
 
-ONE = Discovery.objects.filter(beacon_id=param("key"))
+ONE = Beacon.objects.filter(beacon_id=param("key"))
 FIND = prepare(ONE, at_start=False)
-INSERT = prepare(Discovery.objects.if_not_exists().insert(), at_start=False)
+INSERT = prepare(Beacon.objects.if_not_exists().insert(), at_start=False)
 CHANGE = prepare(ONE.iff(version=param()).update(version=param()), at_start=False)
 
 
 def light(database: Database) -> None:
     """Make the beacons."""
-    make_table(database, Discovery)
+    make_table(database, Beacon)
     for key in KEYS:
         assert INSERT.run(beacon_id=key, version=0)
     assert version_of(KEYS[0]) == 0

@@ -46,7 +46,7 @@ def judge(get, product_id, *, sku=None):
     return total
 
 
-class Heartbeat:
+class Keeper:
     """Works with one new product, whose own `cost` is not what it is bought for."""
 
     def __init__(self, client, random):

@@ -375,7 +375,7 @@ def test_only_webhooks_have_a_client_for_addresses_that_callers_name() -> None:
     )
     package = ROOT / "store_manager"
     allowed = ("services/events/http_sender.py", "services/printers/connections.py")  # only a setting names a printer
-    for layer in ("controllers", "http", "services", "dao", "models", "ring"):
+    for layer in ("controllers", "http", "services", "dao", "models"):
         for path in (package / layer).rglob("*.py"):
             has_client = bool(clients.search(path.read_text(encoding="utf-8")))
             assert has_client == (path.relative_to(package).as_posix() in allowed), path

@@ -39,6 +39,7 @@ def test_a_png_of_16_bits_keeps_its_greys_and_its_transparency(width):
     assert [photo.getpixel((x, 5)) for x in (0, photo.width - 1)] == pytest.approx([255, 128], abs=2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "size", "kind"),
     [("RGB", (8160, 6120), "JPEG"), ("RGBA", (5760, 4320), "PNG"), ("RGB", (3360, 2520), "WEBP")],

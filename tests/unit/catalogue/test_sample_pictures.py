@@ -2,6 +2,7 @@
 
 from io import BytesIO
 
+import pytest
 from PIL import Image
 
 from store_manager.services.catalogue.sample_products import PRODUCTS
@@ -9,6 +10,7 @@ from store_manager.services.samples import pictures
 from store_manager.services.samples.catalogue import list_articles
 
 
+@pytest.mark.slow
 def test_each_sample_product_has_a_small_picture_that_only_its_variants_share():
     owners = {}
     for values, _ in (*PRODUCTS, *list_articles()):

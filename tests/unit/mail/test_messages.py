@@ -21,6 +21,7 @@ PIECES = ["Roy, Zoé", "\r\nBcc: x@example.org", '"', "<a@b.ca>", "=?utf-8?q?=0D
 PIECES += ["\u2028", "\x00", " ", "Ann", "李", "a" * 90, "\n\n"]
 
 
+@pytest.mark.slow
 def test_any_name_stays_text_in_its_header():
     chance = random.Random(1)
     for _ in range(200):

@@ -54,6 +54,7 @@ def test_a_backup_with_a_wrong_clock_deletes_no_more_than_another():
         assert set(Retention(4, thins=True).choose_expired(named(hours), earlier)) <= {named(0)}
 
 
+@pytest.mark.slow
 @given(st.text(min_size=1).filter(lambda text: text != ".age"))
 def test_a_file_with_any_other_name_is_not_ours(text):
     names = [named(0) + text, text + named(0), named(0, "store_2"), named(1) + ".age"]

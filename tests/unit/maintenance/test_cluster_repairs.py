@@ -209,6 +209,7 @@ for port in sys.argv[1:]:
 """
 
 
+@pytest.mark.slow
 def test_a_host_that_refuses_or_drops_packets_is_given_up_soon_and_told_with_where_it_was_sought() -> None:
     with socket.create_server(("127.0.0.1", 0)) as former:
         refusing = former.getsockname()[1]

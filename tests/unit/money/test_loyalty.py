@@ -81,6 +81,7 @@ def test_points_follow_the_net_amount_and_go_back_in_whole_steps(customer):
         assert customer.value == (2 - taken_back) * CENT
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("includes_tax", [False, True])
 def test_a_customer_who_returns_everything_has_gained_nothing(customer, includes_tax):
     for seed in range(100):

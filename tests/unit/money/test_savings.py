@@ -266,6 +266,7 @@ def draw_line(rng):
     return drawn | {"product": None} if rng.random() < 0.05 else drawn
 
 
+@pytest.mark.slow
 @needs_node
 def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     rng = random.Random(1)
@@ -291,6 +292,7 @@ def test_the_till_and_the_server_agree_on_10_000_random_baskets():
     assert sum(bool(one["savings"]) for one in results) > 5000
 
 
+@pytest.mark.slow
 def test_entering_a_code_never_raises_the_total():
     rng = random.Random(3)
     offers = [offer_of(number, draw_promotion(rng)) for number in range(300)]

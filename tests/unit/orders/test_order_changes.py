@@ -118,6 +118,7 @@ def check_money(order: Order) -> None:
     assert (units, amount) == (sum(one.units for one in by_product), sum(one.revenue for one in by_product))
 
 
+@pytest.mark.slow
 @given(st.integers())
 @example(296610652)  # a handover arrives after the fulfilment
 def test_stock_and_money_add_up_whatever_is_changed_handed_over_returned_and_cancelled(seed: int) -> None:

@@ -67,6 +67,7 @@ def sell_and_take_back(seed):
     return order
 
 
+@pytest.mark.slow
 def test_any_sequence_of_refunds_ends_at_what_was_paid_by_each_method_and_for_each_tax():
     for seed in range(150):
         order = sell_and_take_back(seed)

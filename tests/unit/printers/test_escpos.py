@@ -87,6 +87,7 @@ def test_a_job_cannot_end_inside_a_command_for_the_next_job_to_finish():
                 escpos.check(b"".join(commands)[: -chance.randint(1, len(commands[-1]) - 1)])
 
 
+@pytest.mark.slow
 def test_whatever_passes_after_random_damage_has_just_the_pulses_that_are_reported():
     splinters = [PULSE, PULSE[:2], b"p", b"\x14", b"\x10\x14\x01\x00\x01", *(bytes([byte]) for byte in BEGINS_COMMAND)]
     verdicts = []

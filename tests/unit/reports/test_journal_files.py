@@ -128,6 +128,7 @@ def test_long_journal_numbers_are_shortened_and_stay_apart():
     assert [len(number) for number in numbers] == [21, 21]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("layout", "a_day", "last"), [("xero", 30, 5), ("quickbooks", 100, 5), ("sage", 1500, 3)])
 def test_a_file_that_is_too_large_is_refused_with_the_last_day_that_fits(layout, a_day, last):
     lines = [line for day in range(6) for one in range(a_day) for line in sale(DAY + timedelta(day), f"order/{one:09}")]

@@ -52,9 +52,12 @@ COLUMNS = """
     orders.terms orders.transfers products.copied_json products.details_json shop_versions.document
 """
 """`before` and `after` of a batch only copy columns. So do the sealed records of tills."""
-STORED_DUMPS = "handovers journal order_money column_choices records records records tallies pending"
-OTHER_DUMPS = "machine_states copies copies copies runs http_sender promotions backup_downloads"
-"""The module of each call of `dumps` below the controllers. The other calls make digests, sizes and messages."""
+STORED_DUMPS = "handovers journal order_money column_choices records records records sales_totals pending"
+OTHER_DUMPS = (
+    "machine_states table_copies table_copies table_copies runs http_sender promotions backup_downloads "
+    "sales_folders sales_folders sheets sheets stored stored writing writing"
+)
+"""The module of each call of `dumps` below the controllers. The other calls make digests, sizes, messages and files."""
 
 
 def subclasses_of(base):

@@ -162,6 +162,7 @@ def test_a_refusal_names_its_reason(reason):
     assert refusal_of(REFUSALS[reason]) == reason
 
 
+@pytest.mark.slow
 def test_the_server_parses_an_invoice_in_a_process_with_little_memory():
     attributes = b"<b " + b" ".join(b"a%d=''" % number for number in range(100)) + b"/>"
     assert refusal_of(XML.replace(b"<a:ID>", attributes * 20_000 + b"<a:ID>", 1), limits=LIMITS) == "no_memory"

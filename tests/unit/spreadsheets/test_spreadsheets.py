@@ -375,6 +375,7 @@ ODD = some.sampled_from(
 )
 
 
+@pytest.mark.slow
 @repeatable
 @given(some.lists(some.tuples(TEXT | ODD, some.decimals(0, 10**9, places=2), some.none() | some.integers(0, 10**9))))
 @pytest.mark.parametrize("is_workbook", [False, True])

@@ -55,6 +55,7 @@ def test_a_formula_may_give_a_code_that_begins_with_a_number_sign_and_a_hidden_s
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rows", "reason"),
     [
@@ -86,6 +87,7 @@ def test_the_server_reads_a_workbook_in_a_child_process():
     assert (first.values, second.wrong[0].reason) == ({"sku": "A1", "price": "5"}, "formula_error")
 
 
+@pytest.mark.slow
 @needs_linux
 def test_the_server_refuses_what_a_library_needs_too_much_memory_for():
     source = zipfile.ZipFile(io.BytesIO(workbook(["sku", "price"], ["A1", 5])))

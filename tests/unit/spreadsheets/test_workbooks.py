@@ -31,6 +31,7 @@ def test_a_column_far_to_the_right_is_read():
     assert values_of(workbook(["sku", *[None] * 200, "price"], ["A1", *[None] * 200, 2]))[0]["price"] == "2"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("row", "times", "reason"),
     [

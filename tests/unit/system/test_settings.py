@@ -339,6 +339,7 @@ def test_a_certificate_with_a_key_that_is_too_short_is_refused(certified: Callab
         Settings(http_tls_cert=certified(-1, 1, key_of="rsa:1024"))
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 def test_a_certificate_with_a_key_that_the_server_can_not_use_is_refused_at_the_start(
     certified: Callable[..., str],

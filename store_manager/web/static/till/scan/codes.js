@@ -1,4 +1,4 @@
-// Reads what a scanner or a hand has typed. Codes are compared as in `services/text/barcodes.py` and `texts.py`.
+// Reads what a scanner or a hand has typed. Codes are compared as in `services/text/barcodes.py` and `normalization.py`.
 
 const GS1_LABELS = [
   /^(?:00\d{18}|1[1-7]\d{6})*01(\d{14})/, // GS1 element strings
