@@ -332,7 +332,10 @@ class Checkpoints:
 
 
 def read_history(database: Database, limit: int) -> tuple[list[SchemaEvent], dict[str, list[str]]]:
-    """Return the newest events, and the progress of each migration that was begun and has not ended, by its name."""
+    """Return the newest events, and the progress of each migration that was begun and has not ended, by its name.
+
+    Consistency: the read level. Idempotent. Partitions: the history, the migrations, and their checkpoints.
+    """
     if not exist(database):
         return [], {}
     events = find_newest_events(database, limit)

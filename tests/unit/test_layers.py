@@ -18,7 +18,6 @@ from store_manager.models import MODELS
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from store_manager.models import StoreModel
 
 PACKAGE = Path(store_manager.__file__).parent
 DAOS = [*sorted((PACKAGE / "dao").glob("*.py")), PACKAGE / "schema" / "own_tables.py"]
@@ -97,13 +96,13 @@ def test_only_daos_have_querysets() -> None:
 
 
 @pytest.mark.usefixtures("store_app")
-@pytest.mark.parametrize("model", MODELS)
-def test_a_model_with_conditional_writes_names_its_service(model: type[StoreModel]) -> None:
-    if model.__table_name__ == "store_facts":  # the key of the tills' records is a partition without plain writes
-        return
-    if any(one.kind is Kind.CONDITIONAL and f" {model.table_name()} " in one.cql for one in STATEMENTS):
-        assert model.__written_by__, "set __written_by__ to the module of the service"
-    assert not model.__written_by__ or find_spec(model.__written_by__)
+def test_a_model_with_conditional_writes_names_its_service() -> None:
+    conditional = [one.cql for one in STATEMENTS if one.kind is Kind.CONDITIONAL]
+    # The key of the tills' records, in `store_facts`, is a partition without plain writes.
+    for model in (one for one in MODELS if one.__table_name__ != "store_facts"):
+        if any(f" {model.table_name()} " in cql for cql in conditional):
+            assert model.__written_by__, f"set __written_by__ of {model.__name__} to the module of the service"
+        assert not model.__written_by__ or find_spec(model.__written_by__), model.__name__
 
 
 def test_no_statement_filters_or_counts_what_all_nodes_have() -> None:
@@ -115,11 +114,11 @@ def test_no_statement_filters_or_counts_what_all_nodes_have() -> None:
             assert "SELECT COUNT" not in text, path.name
 
 
-@pytest.mark.parametrize("path", [path for path in DAOS if path.name not in SHARED], ids=lambda path: path.stem)
-def test_who_sends_a_statement_says_its_consistency_its_idempotence_and_its_partition(path: Path) -> None:
-    for name, function in senders_in(path).items():
-        said = " ".join((ast.get_docstring(function) or "").split())
-        assert name.startswith("_") or all(any(one in said for one in fact) for fact in FACTS), name
+def test_who_sends_a_statement_says_its_consistency_its_idempotence_and_its_partition() -> None:
+    for path in (one for one in DAOS if one.name not in SHARED):
+        for name, function in senders_in(path).items():
+            said = " ".join((ast.get_docstring(function) or "").split())
+            assert name.startswith("_") or all(any(one in said for one in fact) for fact in FACTS), (path.name, name)
 
 
 def test_whoever_sends_a_statement_is_known() -> None:
@@ -132,15 +131,13 @@ def test_whoever_sends_a_statement_is_known() -> None:
     assert not found["chunks"]
 
 
-@pytest.mark.parametrize("model", MODELS)
-def test_every_model_says_which_query_it_serves(model: type[StoreModel]) -> None:
-    assert "Serves: " in (inspect.getdoc(model) or "")
+def test_every_model_says_which_query_it_serves() -> None:
+    assert [model.__name__ for model in MODELS if "Serves: " not in (inspect.getdoc(model) or "")] == []
 
 
-@pytest.mark.parametrize("table", sorted({model.__table_name__ for model in MODELS}))
-def test_every_table_says_how_large_a_partition_grows(table: str) -> None:
-    sharing = [model for model in MODELS if model.__table_name__ == table]
-    assert any(states_size(model.__doc__ or "", vars(inspect.getmodule(model))) for model in sharing), (
+def test_every_table_says_how_large_a_partition_grows() -> None:
+    stated = {one.__table_name__ for one in MODELS if states_size(one.__doc__ or "", vars(inspect.getmodule(one)))}
+    assert {model.__table_name__ for model in MODELS} - stated == set(), (
         'the docstring needs a sentence like "Partition size: at most 300 rows."'
     )
 

@@ -9,7 +9,7 @@ from contextlib import closing, contextmanager
 from dataclasses import replace
 from itertools import count
 
-from store_manager.database.connections import connect
+from store_manager.database.connections import open_database
 from store_manager.schema.comparisons import list_statements
 from store_manager.schema.packaged import PACKAGED
 from store_manager.settings import Settings
@@ -60,7 +60,7 @@ def _free_slot():
 
 
 def _replace_keyspace(settings, prefix):
-    with closing(connect(settings)) as database:
+    with closing(open_database(settings)) as database:
         for name in [one for one in database.cluster.metadata.keyspaces if one.startswith(prefix)]:
             database.raw.execute(f"DROP KEYSPACE IF EXISTS {name}", timeout=PATIENCE_S)
         sync_new_keyspace(database, settings)

@@ -84,35 +84,35 @@ def anchors(path: Path) -> set[str]:
     return {re.sub(r"[^\w\- ]", "", title.lower()).strip().replace(" ", "-") for title in titles}
 
 
-@pytest.mark.parametrize("document", DOCUMENTS, ids=named)
-def test_no_document_shows_both_sides_of_a_merge(document: Path) -> None:
-    assert re.findall(r"^(?:<{7}|>{7}) .*", document.read_text(encoding="utf-8"), re.MULTILINE) == []
+def test_no_document_shows_both_sides_of_a_merge() -> None:
+    marker = re.compile(r"^(?:<{7}|>{7}) ", re.MULTILINE)
+    assert [named(one) for one in DOCUMENTS if marker.search(one.read_text(encoding="utf-8"))] == []
 
 
-@pytest.mark.parametrize("document", DOCUMENTS, ids=named)
-def test_every_link_leads_somewhere(document: Path) -> None:
+def test_every_link_leads_somewhere() -> None:
     dead = []
-    for target in LINK.findall(document.read_text(encoding="utf-8")):
-        if target.startswith("https://"):
-            continue
-        name, _, anchor = target.partition("#")
-        path = document.parent / name if name else document
-        if not path.exists() or (anchor and anchor not in anchors(path)):
-            dead.append(target)
+    for document in DOCUMENTS:
+        for target in LINK.findall(document.read_text(encoding="utf-8")):
+            if target.startswith("https://"):
+                continue
+            name, _, anchor = target.partition("#")
+            path = document.parent / name if name else document
+            if not path.exists() or (anchor and anchor not in anchors(path)):
+                dead.append((named(document), target))
     assert dead == []
 
 
-@pytest.mark.parametrize("document", DOCUMENTS, ids=named)
-def test_every_file_that_a_document_names_exists(document: Path) -> None:
+def test_every_file_that_a_document_names_exists() -> None:
     known = {path.name for folder in ("store_manager", "tests", "compose") for path in (ROOT / folder).rglob("*")}
     missing = []
-    text = re.sub(r"^(?:Create `.*`|Créez `.*` ):$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE)
-    for code in IN_CODE.findall(text):
-        if not FILE_NAME.fullmatch(code) or code in LATER or "://" in code or code.startswith("application/"):
-            continue
-        places = (ROOT / code, ROOT / "store_manager" / code, document.parent / code)
-        if not code.startswith("/") and code not in known and not any(place.exists() for place in places):
-            missing.append(code)
+    for document in DOCUMENTS:
+        text = re.sub(r"^(?:Create `.*`|Créez `.*` ):$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE)
+        for code in IN_CODE.findall(text):
+            if not FILE_NAME.fullmatch(code) or code in LATER or "://" in code or code.startswith("application/"):
+                continue
+            places = (ROOT / code, ROOT / "store_manager" / code, document.parent / code)
+            if not code.startswith("/") and code not in known and not any(place.exists() for place in places):
+                missing.append((named(document), code))
     assert missing == []
 
 

@@ -49,7 +49,8 @@ def list_mentions() -> list[tuple[Path, str]]:
     prose = PAGE
     for section, parent in FOLDER_OF_SECTION.items():
         for row in ROW.finditer(SECTIONS[section]):
-            mentions += [(parent / row[1] / path, name) for path, name in PATH.findall(row[2])]
+            for path, name in PATH.findall(row[2]):
+                mentions.append(((SOURCE if path.startswith("services/") else parent / row[1]) / path, name))
             prose = prose.replace(row[0], "")
     for path, name in PATH.findall(prose):
         is_in_repository = (ROOT / Path(path).parts[0]).exists() and not (SOURCE / path).exists()

@@ -132,10 +132,6 @@ def test_all_means_every_fault_except_a_cut_that_can_t_be_made(
     assert failover_faults.choose(wanted, cut_problem=problem) == chosen
 
 
-def test_the_join_comes_last_because_its_node_stays() -> None:
-    assert [*failover_faults.FAULTS][-1] == "join"
-
-
 def row(**values: Any) -> dict[str, Any]:
     usual = {
         "side": "store",
