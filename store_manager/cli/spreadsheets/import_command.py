@@ -153,13 +153,14 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     imported again after an interruption: nothing is done twice. It exits with 1 if a row is wrong or refused.
     """
     settings, reference = load(), options["reference"]
+    shown = sys.maxsize if show_all else SHOWN
     if undo and (preview or options["refused"]):
         raise click.UsageError("--undo changes the store at once: it takes neither --preview nor --refused")
     if file is None or (undo and reference):
         if not (undo and reference):
             raise click.UsageError("Name a file; `--undo` takes a --reference instead")
         with connected(settings):
-            _undo(reference)
+            _undo(reference, shown)
         return
     _check_refused(options["refused"], file)
     options["create_locations"] &= not undo
@@ -169,9 +170,8 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
         reference = imports.reference_of(sheet, file.name)
         if undo:
-            _undo(reference, file.name)
+            _undo(reference, shown, file.name)
             return
-        shown = sys.maxsize if show_all else SHOWN
         with _progress("Checking prices and names", None):
             unexpected = surprises.find(sheet, _target_of(settings))
         describe_file(sheet, file.name, shown, unexpected)
@@ -338,7 +338,7 @@ def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line
         out.print(f"  {describe_outcome(sender.sheet, line, done)}")
 
 
-def _undo(reference: str, file_name: str = "") -> None:
+def _undo(reference: str, shown: int, file_name: str = "") -> None:
     """Undo all batches with a reference, the newest first."""
     headers = list(imports.find_batches(reference))
     if not headers:
@@ -353,7 +353,7 @@ def _undo(reference: str, file_name: str = "") -> None:
             for line in sending.undo(header.batch_id).lines:
                 if line.taken_back is not None:
                     counts[line.taken_back] += 1
-                if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= SHOWN:
+                if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= shown:
                     out.print(f"  {sending.name_of(line)}: {line.problem.message}")
             advance(1)
     summary = f"{count_rows(counts[CHANGED] - earlier)} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused"

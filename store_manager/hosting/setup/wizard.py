@@ -89,8 +89,14 @@ def setup(
         _start(questions, settings, nodes, choice)
     else:
         backup_step.hand_over_sheet(questions)
-        verb = "Restart the store to use it" if is_running else "`make run` or `store-manager run` starts the store"
+        verb = "Restart the store to use it" if is_running else f"{_name_run_commands(nodes)} starts the store"
         click.echo(f"The shop is set up. {verb}{', which then makes a backup' if choice and choice.is_due else ''}.")
+
+
+def _name_run_commands(nodes: int) -> str:
+    if nodes == 1:
+        return "`make run` or `store-manager run`"
+    return f"`make run NODES={nodes}` or `store-manager run --nodes {nodes}`"
 
 
 def _require_owner_on_linux() -> None:

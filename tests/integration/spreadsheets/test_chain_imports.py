@@ -204,3 +204,12 @@ def test_exported_purchase_orders_come_in_with_their_quantities_but_never_twice(
     assert content.count(",4,") == 1
     command("import", "--yes", content=content.replace(order["number"], f"{word}2").replace(",4,", ",0,"))  # unordered
     assert held(client, mug) == (9, "22.50")
+
+
+def test_a_second_file_gives_the_orders_their_supplier_and_their_status(client, command, mug, word, tmp_path):
+    supplier_id = client.post("/suppliers", json={"name": word}).json["supplier_id"]
+    (orders := tmp_path / "orders.csv").write_text(f"Order,Supplier,Status\n{word},{word},Complete")
+    lines = f"Order,SKU,Ordered,Unit cost,Received¶{word},{word},4,2.50,3"
+    command("import", "--yes", "--orders", str(orders), content=lines)
+    [order] = client.get(f"/purchase-orders?supplier_id={supplier_id}").json["purchase_orders"]
+    assert (order["status"], held(client, mug)) == ("CLOSED", (3, "7.50"))

@@ -13,8 +13,10 @@ from uuid import uuid4
 
 import click
 import pytest
+from openpyxl import Workbook
 
 from store_manager.app import create_app
+from store_manager.cli.spreadsheets import import_command
 from store_manager.dao import batches
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.batches import runs
@@ -189,8 +191,10 @@ def test_a_file_without_anything_to_import_is_no_success(run):
     assert (done.exit_code, "1 row skipped" in done.stdout) == (1, True)
 
 
-def test_all_shows_more_wrong_cells_than_the_file_has_rows(run):
-    assert "D2: " in bring(run, "SKU,Name,Price,Minimum¶A1,#REF!,x,y", "--all").stdout
+def test_all_shows_more_wrong_cells_than_the_file_has_rows(run, monkeypatch):
+    monkeypatch.setattr(import_command, "SHOWN", 1)
+    content = "SKU,Name,Price,Minimum¶A1,#REF!,x,y"
+    assert ["D2: " in bring(run, content, *option).stdout for option in ((), ("--all",))] == [False, True]
 
 
 def test_a_catalogue_replaces_a_count_only_on_request(run):
@@ -327,3 +331,52 @@ def test_a_resumed_file_with_credit_previews_the_rows_that_it_tries_again(run, m
     assert "1 row imported before" in again
     assert run("import", "file.csv", "--yes").exit_code == 0
     assert users.get(line.user_id).name == "Anna"
+
+
+@pytest.mark.parametrize(
+    ("content", "option", "field", "value"),
+    [
+        ("SKU;Name;Price¶{};Mug;1,250", "--decimal .", "price", "1250.00"),
+        ("SKU;Name;Price¶{};Mug;1,250", "--decimal ,", "price", "1.25"),
+        ("SKU;Name;Price;Sale price;Sale start¶{};Mug;9;5;9/10/26", "--dates day-first", "sale_from", "2026-10-09"),
+        ("SKU;Name;Price;Sale price;Sale start¶{};Mug;9;5;9/10/26", "--dates month-first", "sale_from", "2026-09-10"),
+        ("SKU;Name;Price¶{};crème;9", "--encoding cp850", "name", "crème"),
+    ],
+)
+def test_an_option_says_how_an_unclear_cell_is_read(run, content, option, field, value):
+    sku = shops.new_key()
+    Path("file.csv").write_text(content.format(sku).replace("¶", "\n"), "cp850")
+    done = run("import", "file.csv", "--yes", *option.split())
+    assert done.exit_code == 0, done.output
+    assert str(getattr(find_product(sku), field)).split()[0] == value
+
+
+def test_only_the_named_sheet_of_a_workbook_is_imported(run):
+    book, skus = Workbook(), {"Spring": shops.new_key(), "Autumn": shops.new_key()}
+    for name, sku in skus.items():
+        sheet = book.create_sheet(name)
+        sheet.append(["SKU", "Name", "Price"])
+        sheet.append([sku, "Mug", 5])
+    book.save("file.xlsx")
+    run("import", "file.xlsx", "--yes", "--sheet", "Autumn")
+    assert [is_sold(sku) for sku in skus.values()] == [False, True]
+
+
+def test_a_negative_count_empties_the_stock_only_on_request(run):
+    mug = shops.new_product(5)
+    for options, units in (((), 5), (("--negative-as-zero",), 0)):
+        bring(run, f"SKU,Stock¶{mug.sku},-2", *options)
+        assert balances.get(mug.product_id).on_hand == units
+
+
+@pytest.mark.parametrize(("options", "shown"), [((), 1), (("--all",), 2)])
+@pytest.mark.parametrize("named_by", ["file", "reference"])
+def test_all_shows_every_row_that_an_undo_refuses(run, monkeypatch, named_by, options, shown):
+    monkeypatch.setattr(import_command, "SHOWN", 1)
+    mugs = shops.new_product(), shops.new_product()
+    reference = ("--reference", shops.new_key()) if named_by == "reference" else ()
+    bring(run, "¶".join(["SKU,Price", *(f"{mug.sku},8" for mug in mugs)]), *reference)
+    for mug in mugs:
+        products.change(mug.product_id, {"price": Decimal(9)}, None)
+    said = run("import", "--undo", *(reference or ["file.csv"]), *options).stdout
+    assert (sum(mug.sku in said for mug in mugs), said.splitlines()[-1]) == (shown, "0 rows undone, 2 refused")

@@ -7,6 +7,7 @@ import subprocess
 from contextlib import suppress
 from datetime import datetime, timedelta
 from pathlib import Path
+from unittest.mock import Mock
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -16,9 +17,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from store_manager.cli import main
+from store_manager.database import connections
 from store_manager.hosting.errors import DeploymentInvalid
-from store_manager.hosting.network import authorities, root_certificate
+from store_manager.hosting.high_availability import member_state, peer_api
+from store_manager.hosting.network import authorities, presence, root_certificate
 from store_manager.hosting.network.addresses import parse_host
+from store_manager.hosting.setup import invitations
 from store_manager.maintenance.cluster import repair_schedule
 from store_manager.services.system.repair_alarms import FULL, PAXOS
 from store_manager.settings import load
@@ -173,3 +177,24 @@ def test_the_store_accepts_the_settings_of_kubernetes_and_then_needs_access_keys
     shutil.copy(COMPOSE / "kubernetes" / "base" / "settings.env", ".env")
     assert not load().is_local
     assert ".env" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("option", "kind"), [("", "repair"), ("--survivors", "repair_survivors")])
+def test_a_repair_leaves_out_a_dead_node_only_on_request(monkeypatch, option, kind):
+    repairs = Mock()
+    monkeypatch.setattr(connections, "connect", Mock())
+    monkeypatch.setattr(repair_schedule, "repair", repairs.repair)
+    monkeypatch.setattr(repair_schedule, "repair_survivors", repairs.repair_survivors)
+    run(f"repair {option}")
+    assert [name for name, *_ in repairs.mock_calls] == [kind]
+
+
+@pytest.mark.parametrize(("option", "replaced"), [("", None), ("--replace 2", 2)])
+def test_an_invitation_names_the_machine_that_goes(monkeypatch, option, replaced):
+    monkeypatch.setattr(invitations, "_require_shop_that_grows", Mock())
+    monkeypatch.setattr(member_state, "exists", lambda: True)
+    monkeypatch.setattr(presence, "find_host", Mock())
+    monkeypatch.setattr(peer_api, "make_context", Mock())
+    monkeypatch.setattr(peer_api, "call", call := Mock(return_value={"code": "K7QM"}))
+    assert "--join K7QM" in run(f"invite {option}")
+    assert call.call_args.args[2] == {"call": "invite", "replace": replaced}

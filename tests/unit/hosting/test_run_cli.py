@@ -4,16 +4,24 @@ from __future__ import annotations
 
 import socket
 import threading
+from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import TYPE_CHECKING
+from unittest.mock import MagicMock, Mock
 
 import pytest
 from click.testing import CliRunner
 
 from store_manager import readiness
 from store_manager.cli import main
-from store_manager.hosting.node import clusters, jars
+from store_manager.database import connections
+from store_manager.hosting.node import clusters, jars, parent_watch
+from store_manager.hosting.run import clock_guard, scheduled_backups, startup
 from store_manager.hosting.server import main as server
+from store_manager.hosting.system import version_switch
+from store_manager.maintenance.backups import fetching, files, restoring
+from store_manager.maintenance.cluster import replication
+from store_manager.services.system import upgrades
 from store_manager.settings import Settings
 
 if TYPE_CHECKING:
@@ -62,29 +70,84 @@ def test_a_reset_that_is_not_confirmed_removes_nothing(home: Path) -> None:
     assert (home / "store-1").is_dir()
 
 
-def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(
-    home: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    used: list[Settings] = []
+@pytest.fixture
+def steps(home, monkeypatch):
+    """Let `run` start neither nodes nor a server, and record its steps between these two."""
+    steps = Mock()
+    monkeypatch.chdir(home)
     monkeypatch.delenv("CASSANDRA_HOSTS", raising=False)
     monkeypatch.setattr(jars, "fetch", lambda *_, **__: [])
     monkeypatch.setattr(clusters.LocalCluster, "up", lambda *_: None)
     monkeypatch.setattr(server, "find_address", lambda *_: None)
     monkeypatch.setattr(server, "serve", lambda _: None)
     monkeypatch.setattr("signal.signal", lambda *_: None)
-    monkeypatch.setattr("store_manager.hosting.run.startup._announce", lambda *_: None)
-    monkeypatch.setattr("store_manager.hosting.run.startup.sync_schema", lambda _, settings, __: used.append(settings))
+    monkeypatch.setattr(startup, "_announce", lambda *_: None)
+    monkeypatch.setattr(clock_guard, "reset_after_rollback", lambda *_: None)
+    monkeypatch.setattr(startup, "sync_schema", steps.sync_schema)
+    monkeypatch.setattr(scheduled_backups, "save_before_upgrade", steps.save_before_upgrade)
+    monkeypatch.setattr(parent_watch, "die_with_parent", steps.die_with_parent)
+    return steps
+
+
+def test_settings_of_another_cassandra_do_not_apply_to_the_store_s_own(home, steps):
     (home / ".env").write_text("CASSANDRA_TLS=true\nCASSANDRA_USERNAME=u\nCASSANDRA_PASSWORD=p\n", encoding="utf-8")
-    monkeypatch.chdir(home)
     (home / "store-1").mkdir()
 
     done = CliRunner().invoke(main, ["run", "--nodes", "2", "--no-upgrade-backup"])
 
     assert done.exit_code == 0, done.output
     assert f"Another shop, a 1-node one, is in {home}/store-1" in done.output
-    (own,) = used
+    _, own, _ = steps.sync_schema.call_args.args
     assert (own.cassandra_hosts, own.cassandra_replication_factor) == (("127.0.0.1", "127.0.0.2"), 2)
     assert (own.cassandra_tls, own.cassandra_username, own.cassandra_password) == (False, "", "")
+
+
+@pytest.mark.parametrize(
+    ("options", "taken", "confirmed"),
+    [
+        ("", ["save_before_upgrade", "sync_schema"], ()),
+        ("--no-upgrade-backup", ["sync_schema"], ()),
+        ("--die-with-parent", ["die_with_parent", "save_before_upgrade", "sync_schema"], ()),
+        ("--confirm one --confirm two", ["save_before_upgrade", "sync_schema"], ("one", "two")),
+    ],
+)
+def test_the_options_of_run_choose_its_steps(steps, options, taken, confirmed):
+    done = CliRunner().invoke(main, ["run", *options.split()])
+
+    assert done.exit_code == 0, done.output
+    assert [name for name, *_ in steps.mock_calls] == taken
+    assert steps.sync_schema.call_args.args[2] == confirmed
+
+
+@pytest.mark.parametrize("command", ["run --restore", "restore --yes"])
+@pytest.mark.parametrize(
+    ("options", "chosen"),
+    [
+        ("", (False, (), ())),
+        ("--keep-keys --confirm 0001_mine --skip table:old", (True, ("0001_mine",), ("table:old",))),
+    ],
+)
+@pytest.mark.usefixtures("steps")
+def test_a_restore_gets_the_backup_its_key_and_the_operator_s_choices(home, monkeypatch, command, options, chosen):
+    restore = MagicMock()
+    restore.return_value.manifest = files.Manifest("store", "2026-01-01T00:00:00")
+    restore.return_value.run.return_value = restoring.Restored(keys=[], staff=[], wrong=[])
+    monkeypatch.setattr(restoring, "Restore", restore)
+    monkeypatch.setattr(fetching, "fetch", lambda address, _, read_key: nullcontext((address, read_key())))
+    monkeypatch.setattr(files, "verify", Mock())
+    monkeypatch.setattr(connections, "connect", Mock())
+    monkeypatch.setattr(replication, "plan", lambda *_: [])
+    monkeypatch.setattr(upgrades, "list_unfinished", list)
+    monkeypatch.setattr(version_switch, "restart_variables", {})
+    (home / "key").write_text("secret")
+
+    done = CliRunner().invoke(main, f"{command} monday.backup --key key {options}", catch_exceptions=False)
+
+    assert done.exit_code == 0, done.output
+    keep_keys, confirmed, skipped = chosen
+    assert restore.call_args.args[2:] == (("monday.backup", b"secret"), skipped)
+    assert restore.call_args.kwargs["confirmed"] == confirmed
+    assert restore.return_value.run.call_args.kwargs == {"keep_keys": keep_keys, "confirmed": confirmed}
 
 
 def test_a_proxy_is_not_asked_about_this_machine(monkeypatch: pytest.MonkeyPatch) -> None:

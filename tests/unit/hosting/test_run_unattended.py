@@ -91,6 +91,15 @@ def test_systemd_accepts_the_unit(home, monkeypatch, name):
     assert (checked.returncode, unit.name in checked.stderr) == (0, False), checked.stderr
 
 
+def test_the_unit_starts_the_chosen_one_of_two_shops(home):
+    for shop in ("store-1", "store-3"):
+        (home / shop).mkdir()
+    unit = home / "shop.service"
+    assert "choose with --nodes" in CliRunner().invoke(main, ["autostart", "--output", str(unit)]).stderr
+    assert CliRunner().invoke(main, ["autostart", "--output", str(unit), "--nodes", "3"]).exit_code == 0
+    assert " run --nodes 3\n" in unit.read_text()
+
+
 def test_another_unit_is_not_replaced(home):
     unit = home / "store-manager.service"
     unit.write_text("[Unit]")

@@ -289,3 +289,10 @@ def test_a_terminal_of_24_lines_shows_the_whole_second_code(capsys):
     qr_codes.show(load(), f"{load().store_url}/sign-in#K7QM-2XPD-9RTA")
     after_title = capsys.readouterr().err.partition("owner, once.\n")[2].splitlines()
     assert len(after_title) <= 23, "the prompt takes a line"
+
+
+def test_the_unit_is_installed_only_with_autostart_and_starts_the_chosen_number_of_nodes(systemd):
+    done = set_up("--name", "Léa", "--yes", "--no-autostart", "--nodes", 3)
+    assert ("`store-manager run --nodes 3` starts the store" in done.output, systemd()) == (True, [])
+    assert set_up("--yes", "--autostart", "--nodes", 3).exit_code == 0
+    assert " run --nodes 3\n" in (units.UNITS / units.NAME).read_text()

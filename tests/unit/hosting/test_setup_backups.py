@@ -4,6 +4,7 @@ import gzip
 import re
 from contextlib import nullcontext
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -112,3 +113,11 @@ def test_a_shop_that_may_have_sales_makes_way_only_if_the_owner_says_so(lost, di
     assert (set_up(*arguments, *QUIET).exit_code, read_files(tmp_path / "new")) == (1, before)
     assert set_up(*arguments, "--no-autostart", typed="y\n").exit_code == 0
     assert [path.read_text() for path in tmp_path.glob("new/.lab/store-1.until-*/rows")] == ["sales"]
+
+
+def test_the_restore_gets_the_operator_s_choices(lost, disk, monkeypatch):
+    monkeypatch.setattr(startup, "restore_shop", restore := Mock())
+    choices = ("--keep-keys", "--confirm", "0001_mine", "--skip", "table:old")
+    assert set_up("--restore", disk, "--key", lost[2], *choices, *QUIET).exit_code == 0
+    assert restore.call_args.args[3:] == (("0001_mine",), ("table:old",))
+    assert restore.call_args.kwargs == {"keep_keys": True}

@@ -6,6 +6,9 @@ import json
 import socket
 import subprocess
 import sys
+from contextlib import nullcontext
+from dataclasses import replace
+from datetime import datetime
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, cast
 from unittest.mock import Mock
@@ -14,12 +17,14 @@ import pytest
 from click.testing import CliRunner
 
 from store_manager.cli import main
+from store_manager.dao import repairs as repair_records
 from store_manager.database.node_settings import UnsafeSetting
 from store_manager.maintenance.cluster import management, repairs, replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
 from store_manager.maintenance.cluster.management import Endpoint, RepairEvent, RepairMessage
 from store_manager.maintenance.cluster.statuses import ClusterStatus, NodeStatus
 from store_manager.schema.errors import NodeAway
+from store_manager.services.system.repair_alarms import FULL, PAXOS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -224,3 +229,60 @@ def test_a_host_that_refuses_or_drops_packets_is_given_up_soon_and_told_with_whe
     assert told.stdout.splitlines() == [
         f"No management interface (JMX) responds at 127.0.0.1:{port}: see CASSANDRA_JMX_HOSTS" for port in ports
     ]
+
+
+@pytest.fixture
+def ring(monkeypatch):
+    """Two nodes for the commands, of which the second is in another data centre. They share one management."""
+    ring = Mock()
+    ring.database.health().nodes = [node(ONE), node(TWO)]
+    ring.management.repair.return_value = []
+    managed = [(node(ONE), ring.management), (replace(node(TWO), datacenter="east"), ring.management)]
+    monkeypatch.setattr("store_manager.database.connections.connect", lambda _: ring.database)
+    monkeypatch.setattr("store_manager.cli.cluster._managed", lambda *_, **__: nullcontext(managed))
+    monkeypatch.setattr(repair_records, "find_repair", Mock())
+    monkeypatch.setattr(repair_records, "note_repair", ring.note_repair)
+    return ring
+
+
+def run(words):
+    done = CliRunner().invoke(main, f"cluster {words}", catch_exceptions=False)
+    assert done.exit_code == 0, done.output
+    return done.stdout
+
+
+@pytest.mark.parametrize(("option", "kinds", "paxos_only"), [("", [FULL, PAXOS], None), ("--paxos", [PAXOS], "true")])
+def test_a_repair_of_paxos_repairs_and_records_nothing_else(ring, option, kinds, paxos_only):
+    told = json.loads(run(f"repair --json {option}"))
+    assert (told["kinds"], told["nodes"]) == (kinds, [ONE, TWO])
+    assert {call.args[1].get("paxosOnly") for call in ring.management.repair.call_args_list} == {paxos_only}
+    assert [call.args[0] for call in ring.note_repair.call_args_list] == kinds
+
+
+@pytest.mark.parametrize(("option", "kinds"), [("", [FULL, PAXOS]), ("--paxos", [PAXOS])])
+def test_a_noted_repair_has_its_kinds_and_its_beginning_in_utc(ring, option, kinds):
+    run(f"note-repair --began 2020-11-22T03:00:00+02:00 {option}")
+    noted = [(call.args[0], call.kwargs["started_at"]) for call in ring.note_repair.call_args_list]
+    assert noted == [(kind, datetime.fromisoformat("2020-11-22T01:00")) for kind in kinds]
+
+
+def test_the_counters_of_each_node_are_printed_as_json(ring):
+    ring.management.read_counter.side_effect = range(8)
+    told = json.loads(run("healing --json"))
+    assert told[TWO] == {"hints_stored": 4, "hints_replayed": 5, "hints_failed": 6, "read_repairs": 7}
+
+
+def test_a_new_data_centre_gets_the_chosen_number_of_replicas(ring, monkeypatch):
+    monkeypatch.setattr(replication, "add_datacenter", ring.add_datacenter)
+    assert "at least 3 nodes" in CliRunner().invoke(main, "cluster extend east").stderr
+    assert run("extend east --replicas 1").startswith(f"{TWO}: rebuilt")
+    assert ring.add_datacenter.call_args.args[2:] == ("east", 1)
+
+
+def test_a_dry_run_prints_the_cql_and_changes_no_replication(ring, monkeypatch):
+    changes = [replication.ReplicationChange("system_auth", "ALTER KEYSPACE system_auth", "")]
+    monkeypatch.setattr(replication, "plan", lambda *_: changes)
+    monkeypatch.setattr(replication, "apply", ring.apply)
+    assert (run("replicate-system --dry-run"), ring.apply.called) == ("ALTER KEYSPACE system_auth;\n", False)
+    run("replicate-system")
+    assert ring.apply.call_args.args[1] == changes

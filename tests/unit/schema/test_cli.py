@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
 import click
 import pytest
@@ -12,6 +14,9 @@ from click.testing import CliRunner
 
 from store_manager import cli
 from store_manager.errors import StoreError
+from store_manager.schema.runner import SyncOptions
+from store_manager.schema.syncs import SyncResult
+from store_manager.settings import Settings
 
 PACKAGE = Path(cli.__file__).parent
 
@@ -98,3 +103,26 @@ def test_no_back_fill_is_written_that_could_not_run(options, reason, tmp_path):
     result = CliRunner().invoke(cli.main, ["schema", "new", "Fill", "--migrations", str(tmp_path), *options.split()])
     assert reason in result.stderr
     assert not list(tmp_path.iterdir())
+
+
+def test_a_back_fill_is_written_that_copies_the_named_column(tmp_path):
+    options = ["--migrations", str(tmp_path), "--fill", "products.description", "--from", "name"]
+    assert CliRunner().invoke(cli.main, ["schema", "new", "Fill", *options]).exit_code == 0
+    written = (tmp_path / "0001_fill.py").read_text()
+    assert 'step.fill("products", "description", columns=["name"]' in written
+    assert 'return row["name"]' in written
+
+
+@pytest.mark.parametrize(
+    ("option", "chosen"),
+    [
+        ("--without 10.0.0.2 --without 10.0.0.3", {"without": ("10.0.0.2", "10.0.0.3")}),
+        ("--servers-stopped", {"servers_stopped": True}),
+        ("--wait-s 2.5", {"wait_s": 2.5}),
+    ],
+)
+def test_a_sync_gets_the_options_about_other_nodes_and_processes(monkeypatch, option, chosen):
+    monkeypatch.setattr("store_manager.cli.schema._connected", lambda **_: nullcontext((Mock(), Settings())))
+    monkeypatch.setattr("store_manager.cli.schema.sync", sync := Mock(return_value=SyncResult()))
+    assert CliRunner().invoke(cli.main, f"schema sync {option}").exit_code == 0
+    assert sync.call_args.kwargs["options"] == SyncOptions(**chosen)

@@ -235,3 +235,28 @@ def test_healing_a_cluster_without_a_cut_is_no_error(cluster: Cluster) -> None:
     _record_cluster(cluster)
     result = CliRunner().invoke(main, ["lab", "--home", str(cluster.home), "heal"])
     assert (result.exit_code, result.stderr) == (0, "The cluster is not cut.\n")
+
+
+def test_up_starts_the_cluster_that_the_options_describe(tmp_path, monkeypatch):
+    started = []
+    monkeypatch.setattr(Cluster, "up", lambda cluster, _: started.append(cluster))
+    options = ["--name", "mine", "up", "--nodes", "2", "--network", NETWORK, "--heap-mb", "300"]
+    told = CliRunner().invoke(main, ["lab", "--home", str(tmp_path), *options])
+    assert "CASSANDRA_HOSTS=127.0.77.1,127.0.77.2\n" in told.stderr
+    [cluster] = started
+    assert (cluster.directory, [node.heap_mb for node in cluster.nodes]) == (tmp_path / "mine", [300, 300])
+
+
+def test_a_second_data_centre_is_refused_only_if_its_nodes_are_too_many(cluster):
+    _record_cluster(cluster)
+    add = ["lab", "--home", str(cluster.home), "add-datacenter", "--nodes"]
+    assert "at most 9 nodes, and this one has 2" in CliRunner().invoke(main, [*add, "8"]).stderr
+    assert "only while all others are running" in CliRunner().invoke(main, [*add, "7"]).stderr
+
+
+@pytest.mark.parametrize(("options", "stays"), [([], True), (["--remove"], False)])
+def test_down_deletes_the_data_only_on_request(cluster, monkeypatch, options, stays):
+    _record_cluster(cluster)
+    monkeypatch.setattr(Cluster, "down", lambda _: None)
+    done = CliRunner().invoke(main, ["lab", "--home", str(cluster.home), "down", *options])
+    assert (done.exit_code, cluster.directory.exists()) == (0, stays)
