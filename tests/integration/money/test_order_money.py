@@ -9,7 +9,7 @@ import pytest
 from store_manager import clocks
 from store_manager.services.indexes import sales_totals
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import crash_recovery, lifecycle
+from store_manager.services.orders import corrections, crash_recovery, lifecycle, payment_entries
 from store_manager.services.shop import shop
 from tests.support.shop import shops
 from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of, taxes_of
@@ -89,14 +89,27 @@ def test_changed_items_keep_the_rates_and_discounts_of_the_order(api, monkeypatc
     assert [pick(line, "line discount payable") for line in changed["lines"]] == [(1, "90.00", "11.50")]
     assert api.on(order, verb="GET") == changed
 
+    dent = [{"amount": 30, "line": 1, "reason": "Dent"}]
+    for items, discounts in (
+        ([one(second, unit_price=100), one(second, unit_price=40)], {"100.00": "0.00", "40.00": "30.00"}),
+        ([one(second, unit_price=40), one(second, unit_price=100)], {"100.00": "30.00", "40.00": "0.00"}),
+    ):
+        lines = api.on(order, "items", "PUT", items=items, discounts=dent)["lines"]
+        assert dict(pick(line, "unit_price discount") for line in lines) == discounts
+    on_two_lines = api.on(order, "items", "PUT", items=[first, one(second, quantity=2)], discounts=dent, status=400)
+    assert [error["param"] for error in on_two_lines["errors"]] == ["discounts[0].line"]
 
-def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api):
+
+def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api, monkeypatch):
+    monkeypatch.setattr(payment_entries, "MAX_PAYMENTS", 3)
     item, code, key = new_item(), api.new_card("3.00"), uuid4().hex
     order = api.place(item)
     api.on(order, "payment", gift_card=code)
     for _ in range(2):
         partly = api.on(order, "payment", **CARD, amount="4.00", key=key)
         assert pick(partly, "status paid due") == ("CONFIRMED", "7.00", "3.00")
+    [last_payment] = api.on(order, "payment", **CARD, amount="1.00", status=400)["errors"]
+    assert last_payment["message"] == "must be 3.00: an order has at most 3 payments"
     api.on(order, "items", "PUT", items=[item, item], status=409)
     api.on(order, "payment", gift_card=code, status=409)
     crash_recovery.expire(UUID(order["order_id"]), placed_before=clocks.now() + timedelta(days=1))
@@ -148,7 +161,9 @@ def test_a_refund_without_units_leaves_the_rest_for_a_return(api):
 @pytest.mark.parametrize(("taken", "status", "paid_back"), [(1, "FULFILLED", "20.00"), (0, "CANCELLED", "30.00")])
 def test_units_that_were_not_handed_over_can_be_given_up(api, taken, status, paid_back):
     item = new_item(quantity=3)
-    order = api.on(api.place(item), "payment", **CARD)
+    order = api.place(item)
+    assert "it must be PAID" in api.on(order, "cancellations", items=[one(item)], status=409)["detail"]
+    api.on(order, "payment", **CARD)
     assert pick(api.on(order, "cancellations", items=[one(item)]), "status paid_back") == ("PAID", "10.00")
     assert stock_of(item) == (50, 2)
     if taken:
@@ -158,10 +173,15 @@ def test_units_that_were_not_handed_over_can_be_given_up(api, taken, status, pai
     assert (stock_of(item), ended["lines"][0]["handed_over"]) == ((50 - taken, 0), taken)
 
 
-def test_a_corrected_method_is_listed_and_gets_the_refund(api):
-    order = api.on(api.place(new_item()), "payment", **CARD)
-    for _ in range(2):
-        corrected = api.on(order, "payment", "PATCH", method="CASH")
+def test_a_corrected_method_is_listed_and_gets_the_refund(api, monkeypatch):
+    monkeypatch.setattr(corrections, "MAX_CORRECTIONS", 1)
+    order = api.place(new_item())
+    assert "no payment" in api.on(order, "payment", "PATCH", method="CASH", status=409)["detail"]
+    api.on(order, "payment", **CARD)
+    api.on(order, "payment", "PATCH", entry=2, method="CASH", status=400)
+    for spelling in ("CASH", "cash"):
+        corrected = api.on(order, "payment", "PATCH", method=spelling)
+    assert "can't have more" in api.on(order, "payment", "PATCH", method="CHEQUE", status=409)["detail"]
     moved = [pick(entry, "method amount") for entry in corrected["entries"]]
     assert (corrected["payment_method"], moved) == ("CASH", [("CARD", "10.00"), ("CARD", "-10.00"), ("CASH", "10.00")])
     assert "payment_method: CARD → CASH" in [
@@ -182,21 +202,36 @@ def test_an_exchange_moves_only_the_difference(api, price, body, refunds, paid):
     sale = api.sell(old)
     api.on(sale, "exchanges", returned=[old], items=[new_item(on_hand=0)], status=409)
     api.on(sale, "exchanges", returned=[old], items=[new, new], status=400)
+    covered = api.on(sale, "exchanges", returned=[old], items=[old], payments=[CARD], status=400)
+    assert [error["param"] for error in covered["errors"]] == ["payments"]
+    api.request("DELETE", f"/products/{old['product_id']}")  # retired goods come back, but are not sold again
+    api.on(sale, "exchanges", returned=[old], items=[old], status=422)
     for _ in range(2):
         done = api.on(sale, "exchanges", returned=[old], items=[new], key=key, **body)
     assert (refunds_of(done["returned"]), [entry["amount"] for entry in done["sale"]["entries"]]) == (refunds, paid)
     assert (stock_of(old), stock_of(new)) == ((50, 0), (49, 0))
 
 
-def test_a_return_without_an_order_gives_credit_that_is_spent_once(api, till):
-    item, key = new_item(), uuid4().hex
+@pytest.mark.parametrize(
+    ("named", "price", "with_taxes"),
+    [({}, 5 + 10, "17.25"), ({"unit_price": 10}, 10 + 10, "23.00")],
+    ids=["promoted", "one named price ends all promotions"],
+)
+def test_a_return_without_an_order_also_of_retired_goods_gives_credit_that_is_spent_once(
+    api, till, named, price, with_taxes
+):
+    item, retired, key = new_item(), new_item(), uuid4().hex
+    api.call("POST", "/promotions", name="Half", kind="each", products=[item["product_id"]], percent=50)
+    api.request("DELETE", f"/products/{retired['product_id']}")
+    returned = [item, one(retired, restock=False, **named)]
     for _ in range(2):
-        back = api.call("POST", "/returns", items=[item], method="store_credit", till=till, key=key)
-    assert (*pick(back, "total refunded"), stock_of(item), revenue_of(back)) == ("0.00", "11.50", (51, 0), (-1, -10))
+        back = api.call("POST", "/returns", items=returned, method="store_credit", till=till, key=key)
+    assert (*pick(back, "total refunded"), revenue_of(back)) == ("0.00", with_taxes, (-2, -price))
+    assert (stock_of(item), stock_of(retired)) == ((51, 0), (50, 0))
     assert api.call("GET", f"/orders?search={back['number']}")["orders"]
     api.on(back, "returns", items=[item], status=422)
     credit = [{"store_credit": back["entries"][0]["reference"]}]
-    assert api.sell(item, payments=credit, till=till)["receipt_number"] == 2
+    assert api.sell(new_item(price), payments=credit, till=till)["receipt_number"] == 2
     api.sell(item, payments=credit, status=409)
 
 

@@ -65,10 +65,12 @@ def test_a_chosen_refund_is_paid_in_full_up_to_what_an_offline_till_took(api):
     assert money_of(api.on(sale, "returns", items=[item])) == {}
 
 
-def test_an_exchange_credits_what_an_offline_till_took(api):
-    item, other = new_item("100.00"), new_item("100.00")
-    sale = sell_offline(api, item, "60.00")
-    done = api.on(sale, "exchanges", returned=[item], items=[other], payments=[CARD])
+def test_an_exchange_credits_what_an_offline_till_took_and_may_sell_only_a_restocked_unit_again(api):
+    last = new_item("100.00", on_hand=1)
+    sale = sell_offline(api, last, "60.00")
+    broken = api.on(sale, "exchanges", returned=[one(last, restock=False)], items=[last], payments=[CARD], status=409)
+    assert (broken["code"], money_of(sale)) == ("STOCK_SHORT", {"CARD": "60.00"})
+    done = api.on(sale, "exchanges", returned=[last], items=[last], payments=[CARD])
     assert money_of(done["sale"]) == {"STORE_CREDIT": "60.00", "CARD": "40.00"}
     assert gift_cards.get_credit(UUID(sale["order_id"])).balance == 0
 
@@ -164,10 +166,15 @@ def test_the_refund_of_a_cancellation_or_of_a_return_without_an_order_can_be_cor
     assert stock_of(item) == (51, 0)
 
 
-def test_a_refund_onto_a_card_is_not_corrected(api):
+def test_neither_a_payment_from_a_card_nor_a_refund_onto_one_is_corrected(api):
     item = new_item()
-    order = api.on(api.sell(item), "returns", items=[item], method="STORE_CREDIT")
-    api.on(order, "payment", "PATCH", entry=2, method="CASH", status=409)
+    sale = api.sell(item, payments=[{"gift_card": api.new_card("4.00")}, CARD])
+    order = api.on(sale, "returns", items=[item], method="STORE_CREDIT")
+    assert [entry["method"] for entry in order["entries"]] == ["GIFT_CARD", "CARD", "STORE_CREDIT", "STORE_CREDIT"]
+    for entry in (1, 3):
+        api.on(order, "payment", "PATCH", entry=entry, method="CASH", status=409)
+    [which_payment] = api.on(order, "payment", "PATCH", method="CASH", status=400)["errors"]
+    assert which_payment["param"] == "entry"
 
 
 @pytest.mark.usefixtures("during_upgrade")

@@ -61,8 +61,18 @@ def test_each_location_has_its_own_units_and_average(api, monkeypatch):
         for report, is_listed in (("overview-stocks", True), ("low-stock", not units)):
             lines = api.call("GET", f"/stocks/reports/{report}?location={location}&limit=100")["stocks"]
             assert [one["available"] for one in lines if one["product_id"] == key] == [units] * is_listed
-    assert "quantity at north: 20 -> 19" in api.send("GET", f"/changes?id={key}").text
     assert audit(item, "north") == []
+
+    monkeypatch.setattr(low_stock, "remove_after_rise", lambda *_: None)  # now main may rise too
+    api.adjust(item, 2)
+    for location in ("main", "north"):
+        api.call("POST", f"{url}/revaluations?location={location}", unit_cost=0)
+    for location, details in (
+        ("main", ["value", "quantity: 0 -> 2"]),
+        ("north", ["value at north", *(f"quantity at north: {step}" for step in ("20 -> 19", "0 -> 20", "0 -> 0"))]),
+    ):
+        limit_caller(monkeypatch, location)
+        assert [one["details"] for one in api.get(f"/changes?id={key}&kind=STOCK")["changes"]] == details
 
 
 @pytest.mark.usefixtures("chain")

@@ -75,12 +75,18 @@ def test_what_was_never_counted_is_not_found_and_short() -> None:
     assert [short.available for short in reservations.reserve(uuid4(), {product.product_id: 1})] == [0]
 
 
-def test_a_stock_needs_a_product_on_sale() -> None:
-    product = shops.new_product()
-    products.retire(product.product_id, None)
-    for product_id in (uuid4(), product.product_id):
-        with pytest.raises(ReferenceInvalid):
-            balances.count(product_id, 5, None)
+def test_a_stock_needs_a_tracked_product_on_sale() -> None:
+    retired, untracked = shops.new_product(0), shops.new_product(tracked=False)
+    products.retire(retired.product_id, None)
+    for product_id, cause in (
+        (uuid4(), "no product"),
+        (retired.product_id, "no product"),
+        (untracked.product_id, "not tracked"),
+    ):
+        with pytest.raises(ReferenceInvalid, match=cause):
+            balances.count(product_id, 0, None)
+        with pytest.raises(ReferenceInvalid, match=cause):
+            balances.adjust(product_id, {"delta": 5, "reason": "FOUND"})
 
 
 def test_an_adjustment_answers_its_movement() -> None:
@@ -148,12 +154,25 @@ def test_many_at_once_leave_a_ledger_that_adds_up_version_by_version() -> None:
     assert versions(product_id) == list(range(stock.version, 0, -1))
 
 
-def test_an_operation_happens_once_however_often_it_is_asked_for() -> None:
+def test_an_operation_happens_once_however_often_it_is_asked_for(before: Any) -> None:
     product, order_id = shops.new_product(5), uuid4()
     shops.at_once(10, lambda _: reservations.reserve(order_id, {product.product_id: 2}))
     assert balances.get(product.product_id).reserved == 2
     shops.at_once(10, lambda _: reservations.release(order_id, [product.product_id]))
     assert balances.get(product.product_id).reserved == 0
+
+    def overtaken(change: Any, *arguments: Any) -> Any:
+        """Return the result of a call that its own repeat overtakes just before the write."""
+        before(balances.GROUP_COMMITS, "submit", lambda: change(product.product_id, *arguments))
+        return change(product.product_id, *arguments)
+
+    count_key, loss_key = (IdempotencyKey(uuid4(), "digest", timedelta(0)) for _ in range(2))
+    stock, is_first_count = overtaken(balances.count, 9, None, count_key)
+    assert (stock.on_hand, is_first_count) == (9, False)
+    assert overtaken(balances.adjust, {"delta": -2, "reason": "LOST"}, None, loss_key).delta == -2
+    line_of_batch = Operation(Action.ADJUST, uuid4(), 3, reason="FOUND", digest="digest")
+    assert overtaken(balances.change_units, line_of_batch) == balances.UnitsChange(before=7, after=10)
+    assert balances.get(product.product_id).on_hand == 9 - 2 + 3
 
 
 def test_two_processes_that_write_one_product_lose_nothing() -> None:

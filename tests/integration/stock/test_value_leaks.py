@@ -336,6 +336,7 @@ def test_what_is_left_of_a_retired_or_untracked_product_has_one_value_and_can_be
         assert [line["at_cost"] for line in lines if line["category"] == category] == ["24.00"]
     api.adjust(item, 1, status=404)
     api.count(item, 7, status=404)
+    api.count(item, 6)
     api.adjust(item, -2, reason="DAMAGED")
     api.count(item, 0)
     assert (api.report("inventory", item, "value"), api.report("write-offs", item, "value")) == ([], [("24.00",)])

@@ -67,11 +67,14 @@ def test_a_release_after_fulfilment_is_refused() -> None:
 def test_fulfilment_takes_from_hand_and_from_what_is_reserved() -> None:
     decision = decide(Balance(on_hand=5, reserved=3), Operation(Action.FULFIL, IDS[0]), Reservation(2, HELD))
     assert decision.after == Balance(on_hand=3, reserved=1, version=1)
+    repeated = decide(decision.after, decision.operation, Reservation(2, FULFILLED))
+    assert (repeated.refusal, repeated.after) == (None, decision.after)
 
 
+@pytest.mark.parametrize("action", [Action.FULFIL, Action.HAND_OVER])
 @pytest.mark.parametrize("reservation", [None, Reservation(0, VOID), Reservation(2, RELEASED)])
-def test_nothing_is_fulfilled_that_is_not_held(reservation: Reservation | None) -> None:
-    decision = decide(Balance(on_hand=5, version=1), Operation(Action.FULFIL, IDS[0]), reservation)
+def test_nothing_is_fulfilled_that_is_not_held(action: Action, reservation: Reservation | None) -> None:
+    decision = decide(Balance(on_hand=5, version=1), Operation(action, IDS[0]), reservation)
     assert decision.refusal is Refusal.NOT_HELD
 
 
@@ -85,7 +88,8 @@ def test_units_that_a_reservation_no_longer_holds_are_free_or_gone(action: Actio
     assert decide(before, operation, Reservation(3, HELD, 3)).after == after
     assert not decide(before, operation, Reservation(3, HELD, 4)).changes, "this version has said so before"
     assert not decide(before, operation, Reservation(3, HELD, 5)).changes, "a later version has said something else"
-    assert decide(before, operation, Reservation(3, RELEASED)).refusal
+    for ended in (RELEASED, VOID, FULFILLED):
+        assert decide(before, operation, Reservation(3, ended)).refusal
 
 
 def test_a_reservation_grows_if_there_is_enough_and_comes_to_be_if_there_was_none() -> None:
@@ -102,8 +106,9 @@ def test_nothing_or_less_can_not_be_reserved(quantity: int) -> None:
 
 
 def test_a_count_below_what_is_reserved_is_refused() -> None:
-    decision = decide(Balance(on_hand=5, reserved=3), Operation(Action.COUNT, IDS[0], 2), None)
-    assert (decision.refusal, decision.after.on_hand) == (Refusal.BELOW_RESERVED, 5)
+    counts = [Operation(Action.COUNT, uuid4(), units) for units in (2, 3)]
+    decisions = decide_all(Balance(on_hand=5, reserved=3), counts, {})
+    assert [(one.refusal, one.after.on_hand) for one in decisions] == [(Refusal.BELOW_RESERVED, 5), (None, 3)]
 
 
 def test_a_count_records_the_difference() -> None:
@@ -111,18 +116,19 @@ def test_a_count_records_the_difference() -> None:
 
 
 def test_an_adjustment_below_zero_is_refused_not_clamped() -> None:
-    decision = decide(Balance(on_hand=5), Operation(Action.ADJUST, IDS[0], -6), None)
-    assert (decision.refusal, decision.after.on_hand) == (Refusal.BELOW_ZERO, 5)
+    decisions = decide_all(Balance(on_hand=5), [Operation(Action.ADJUST, uuid4(), delta) for delta in (-6, -5)], {})
+    assert [(one.refusal, one.after.on_hand) for one in decisions] == [(Refusal.BELOW_ZERO, 5), (None, 0)]
 
 
 def test_a_stock_has_a_most() -> None:
-    decision = decide(Balance(on_hand=MAX_QUANTITY), Operation(Action.ADJUST, IDS[0], 1), None)
-    assert decision.refusal is Refusal.TOO_MUCH
+    decisions = decide_all(Balance(on_hand=MAX_QUANTITY - 1), [Operation(Action.ADJUST, key, 1) for key in IDS[:2]], {})
+    assert [one.refusal for one in decisions] == [None, Refusal.TOO_MUCH]
 
 
-def test_an_operation_on_a_version_that_has_passed_is_refused() -> None:
+def test_an_operation_on_another_version_is_refused() -> None:
     operation = Operation(Action.COUNT, IDS[0], 5, expected_version=3)
-    assert decide(Balance(version=4), operation, None).refusal is Refusal.STALE
+    refusals = [decide(Balance(version=version), operation, None).refusal for version in (2, 3, 4)]
+    assert refusals == [Refusal.STALE, None, Refusal.STALE]
 
 
 NEED_UNITS = [Action.RESERVE, Action.TAKE]
