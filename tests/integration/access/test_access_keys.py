@@ -80,8 +80,11 @@ def test_a_revoked_key_lets_nobody_in_and_the_store_stays_closed(client: Any) ->
     assert client.get("/orders").status_code == 401
 
 
-def test_a_name_has_two_keys_at_a_time(client: Any) -> None:
+def test_a_name_has_two_keys_at_a_time(client: Any, travel: Any) -> None:
     owner = make(client, "", role="owner").json["secret"]
+    access_keys.create("till", "clerk", days=1)
+    travel.by(days=1)  # a key that has ended does not count, and neither does a link
+    access_keys.create_link("till", "clerk")
     first, second, third = (make(client, owner, name=name) for name in ("till", "Till", "TILL "))
     assert (first.status_code, second.status_code, third.json["code"]) == (201, 201, "ACCESS_KEY_LIMIT")
     client.delete(f"/keys/{first.json['key_id']}", headers=bearer(owner))

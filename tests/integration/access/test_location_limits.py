@@ -46,14 +46,23 @@ def test_a_limited_owner_can_not_widen_any_limit(app, team):
 
 @pytest.mark.usefixtures("chain")
 def test_an_approval_holds_only_where_the_manager_works(team):
-    manager, till = team.add("Max", "manager"), team.till_of(team.add("Ada"))
+    manager, ada = team.add("Max", "manager"), team.add("Ada")
+    till = team.till_of(ada)
     team.owner.patch(f"/staff/{manager}", json={"locations": [NORTH]})
     items = [{"product_id": team.product(), "quantity": 1}]
-    for location, status in ((SOUTH, 403), (NORTH, 201)):
+    for of_clerk, location, status in (
+        ([], SOUTH, 403),
+        ([], NORTH, 201),
+        ([NORTH, SOUTH], SOUTH, 403),
+        ([NORTH, SOUTH], NORTH, 201),
+        ([SOUTH], SOUTH, 403),
+    ):
+        assert team.owner.patch(f"/staff/{ada}", json={"locations": of_clerk}).status_code == 200
         body = {"items": items, "method": "CASH", "location": location}
         request = till.post("/returns", json=body).json["approval_request"]
         approval = till.post("/session/approvals", json={"request": request, "staff_id": manager, "pin": PIN}).json
-        assert till.post("/returns", json=body, headers={"Approval": approval["approval_id"]}).status_code == status
+        approved = till.post("/returns", json=body, headers={"Approval": approval["approval_id"]})
+        assert approved.status_code == status, (of_clerk, location)
 
 
 @pytest.mark.usefixtures("during_upgrade")

@@ -2,7 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 
@@ -167,6 +167,8 @@ def test_a_new_pin_ends_the_other_sessions(team):
     assert [code_of(sign_in(phone, ada, pin)) for pin in (PIN, OTHER_PIN)] == ["PIN_WRONG", 201]
     assert team.owner.patch(f"/staff/{ada}", json={"pin": PIN}).status_code == 200
     assert (till.get("/orders").status_code, sign_in(till, ada).status_code) == (401, 201)
+    staff.remove_pin(UUID(ada))
+    assert sign_in(till, ada).json["detail"] == "Ada has no PIN."
 
 
 def test_another_server_heeds_a_new_role_a_removed_person_and_a_revoked_device(team, servers):
@@ -182,7 +184,9 @@ def test_another_server_heeds_a_new_role_a_removed_person_and_a_revoked_device(t
     assert [till.get("/changes").status_code for till in tills] == [403, 401, 401]
     assert code_of(sign_in(tills[1], bob)) == "STAFF_MEMBER_NOT_FOUND"
     assert code_of(sign_in(tills[2], eve)) == "DEVICE_NOT_ENROLLED"
-    assert len(team.owner.get("/devices").json["devices"]) == 3
+    key_id = team.owner.post("/keys", json={"name": "Web shop", "role": "viewer"}).json["key_id"]
+    assert code_of(team.owner.delete(f"/devices/{key_id}")) == "ACCESS_KEY_NOT_FOUND", "a key is no device"
+    assert [one["name"] for one in team.owner.get("/devices").json["devices"]] == ["Till", "Till", "Office"]
 
 
 def test_the_last_owner_stays_even_if_two_owners_remove_each_other_at_once(team, monkeypatch):
@@ -220,6 +224,27 @@ def test_a_locked_owner_without_a_device_gets_back_in_with_the_recovery_code(tea
     assert [code_of(recover(code)) for code in (former, new)] == ["RECOVERY_CODE_INVALID", 201]
 
 
+def test_a_recovery_code_ends_with_a_new_pin_or_a_lesser_role_but_not_with_a_new_name(team, app):
+    ada = team.add("Ada", "owner")
+    till = team.enrol()
+
+    def ask_for_code():
+        sign_in(till, ada)
+        return till.post("/session/recovery-code", json={"pin": PIN})
+
+    def recover_after(*changes):
+        recovery = {"code": ask_for_code().json["recovery_code"], "pin": PIN, "device": "Phone"}
+        for change in changes:
+            assert team.owner.patch(f"/staff/{ada}", json=change).status_code == 200
+        return code_of(new_browser(app).post("/session/recovery", json=recovery))
+
+    assert recover_after({"pin": PIN}) == "RECOVERY_CODE_INVALID"
+    assert recover_after({"role": "manager"}, {"role": "owner"}) == "RECOVERY_CODE_INVALID"
+    assert recover_after({"name": "Ada L.", "role": "owner"}) == 201
+    team.owner.patch(f"/staff/{ada}", json={"role": "manager"})
+    assert code_of(ask_for_code()) == "OPERATION_NOT_ALLOWED", "only owners have one"
+
+
 def test_nobody_manages_a_person_whose_role_has_more_than_their_own(team, app, monkeypatch):
     roles = app.extensions[EXTENSION].roles
     hiring = {"create_staff_member", "change_staff_member", "remove_staff_member", "unlock_staff_member"}
@@ -250,13 +275,19 @@ def test_an_approval_allows_one_request_of_one_person_once(team, travel):
     assert code_of(approve(till, refused, manager, WRONG_PIN)) == "PIN_WRONG"
     assert code_of(approve(till, refused, bob)) == "OPERATION_NOT_ALLOWED"
     approved, late, orphaned = ({"Approval": approve(till, refused, manager).json["approval_id"]} for _ in range(3))
+    assert code_of(till.put(url, json=count, headers={"Approval": "yes"})) == "REQUEST_INVALID"
     others = [
         till.put(url, json={"quantity": 300}, headers=approved),
         till.put(f"/stocks/{team.product()}", json=count, headers=approved),
         till.get("/changes", headers=approved),
-        team.till_of(bob).put(url, json=count, headers=approved),
+        till.put(f"{url}?location=main", json=count, headers=approved),
+        till.put(url, json=count, headers=approved | {"If-Match": till.get(url).headers["ETag"]}),
+        team.till_of(ada).put(url, json=count, headers=approved),  # the same person on another device
     ]
-    assert [code_of(one) for one in others] == ["APPROVAL_INVALID"] * 4
+    sign_in(till, bob)
+    others.append(till.put(url, json=count, headers=approved))  # another person on the same device
+    sign_in(till, ada)
+    assert [code_of(one) for one in others] == ["APPROVAL_INVALID"] * 7
     copies = [copy_browser(till, team.app) for _ in range(3)]
     with ThreadPoolExecutor(3) as pool:
         answers = pool.map(lambda copy: copy.put(url, json=count, headers=approved).status_code, copies)
@@ -313,11 +344,17 @@ def test_a_typed_code_enrols_one_browser_at_any_server_until_it_expires(team, se
     def enrol(code, path="/session/device"):
         return code_of(new_browser(servers[1]).post(path, json={"code": code}))
 
+    def list_devices():
+        return {one["name"]: one["is_enrolled"] for one in team.owner.get("/devices").json["devices"]}
+
     first, second = (team.owner.post("/devices", json={"name": name}).json for name in ("One", "Two"))
     assert enrol(first["code"], "/session") == "SIGN_IN_LINK_SPENT", "it signs nobody in"
     assert enrol(first["code"][:-1] + ("2" if first["code"].endswith("3") else "3")) == "SIGN_IN_LINK_SPENT"
     assert enrol(f" {first['code'].lower().replace('-', ' ').replace('0', 'o').replace('1', 'l')} ") == 201
     assert {enrol(first["code"]), enrol(first["url"].partition("=")[2])} == {"SIGN_IN_LINK_SPENT"}
     assert enrol(team.owner.post("/keys/links", json={"name": "Eve", "role": "clerk"}).json["code"], "/session") == 201
-    travel.by(minutes=keys.LINK_MINUTES + 1)
+    travel.by(minutes=keys.LINK_MINUTES - 1)
+    assert list_devices() == {"Office": True, "One": True, "Two": False}
+    travel.by(minutes=2)
     assert enrol(second["code"]) == "SIGN_IN_LINK_SPENT"
+    assert list_devices() == {"Office": True, "One": True}
