@@ -128,6 +128,8 @@ def test_a_mask_chooses_fields_at_every_level(client, monkeypatch):
     masked = client.get(ORDER_PATH, headers={"X-Fields": "{total, lines{sku}}"})
     assert masked.json == {"total": "59.98", "lines": [{"sku": "A"}]}
     assert client.get(ORDER_PATH, headers={"X-Fields": "lines{sku},*"}).json == whole | {"lines": [{"sku": "A"}]}
+    longest = "total," + "status".rjust(2000 - len("total,"))
+    assert client.get(ORDER_PATH, headers={"X-Fields": longest}).json.keys() == {"total", "status"}
     assert client.get(ORDER_PATH).json == whole
 
 
@@ -152,8 +154,9 @@ def test_a_table_of_orders_without_their_lines_has_one_row_for_each_order(client
         ("total{cents}", "inside total"),
         ("*{sku}", "inside *"),
         ("lines{sku},lines{name}", "more than once"),
+        ("lines{sku,sku}", "more than once"),
         ("lines{sku", "missing closing bracket"),
-        pytest.param("a," * 1001, "at most 2000", id="long"),
+        pytest.param("a" * 2001, "at most 2000", id="long"),
         *((mask, "must be field names") for mask in ("", " ", "{}", "lines{}", "lines.total", "-total", ",total")),
     ],
 )

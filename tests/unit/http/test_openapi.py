@@ -24,6 +24,27 @@ def test_files_tables_and_problems_have_their_media_types(document):
     responses = document["paths"]["/products"]["get"]["responses"]
     found = [list(responses[status].get("content", ())) for status in ("200", "304", "400")]
     assert found == [["application/json", "text/csv"], [], ["application/problem+json"]]
+    assert responses["200"]["content"] == {
+        "application/json": {"schema": {"$ref": "#/components/schemas/ProductPage"}},
+        "text/csv": {"schema": {"type": "string"}},
+    }
+    assert document["paths"]["/backup"]["get"]["responses"]["200"]["content"] == {
+        "application/octet-stream": {"schema": {"type": "string", "format": "binary"}}
+    }
+    assert "content" not in document["paths"]["/products/{product_id}"]["delete"]["responses"]["204"]
+
+
+def test_parameters_of_the_path_the_query_the_body_and_the_response_keep_their_rules(document):
+    def find(path, name):
+        [found] = [one for one in document["paths"][path]["get"]["parameters"] if one["name"] == name]
+        return found
+
+    product_id, limit = find("/products/{product_id}", "product_id"), find("/products", "limit")
+    assert (product_id["in"], product_id["required"], product_id["schema"]["format"]) == ("path", True, "uuid")
+    assert (limit["in"], limit["required"], limit["schema"]["maximum"]) == ("query", False, 100)
+    create = document["paths"]["/products"]["post"]
+    assert create["requestBody"]["required"]
+    assert create["responses"]["201"]["headers"]["Location"]["schema"] == {"type": "string"}
 
 
 def test_null_is_allowed_where_a_response_has_it(document):
