@@ -20,7 +20,7 @@ from store_manager.services.shop import shop
 from store_manager.services.system import backup_records, restores
 from tests.support import backups, crashes
 from tests.support.database.keyspaces import own_keyspace, used
-from tests.support.increments import SECRET, Chain
+from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.ledgers import balance
@@ -47,7 +47,7 @@ def sell(product, till, **more):
     return sales.sell(Basket([Item(product.product_id, 1)], "CAD", **more), [Tender("CASH")], till).head.order_id
 
 
-def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatch):
+def test_additions_changes_and_deletions_are_followed(chain, counter, app, monkeypatch):
     shop.change(SELLER)
     product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
     untouched, sold = sell(new_product(), counter), sell(product, counter)
@@ -63,6 +63,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, monkeypatc
     invoices.cancel(invoices.issue(sold, UTC, buyer=Party(**BUYER))[0].number, UTC)
     invoices.issue(sold, UTC, buyer=Party(**BUYER))
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
+    offline = {"sold_at": (clocks.system_time() - timedelta(days=2)).isoformat(), "payments": [{"method": "CARD"}]}
+    TillClient(app).post("/sales", {"items": [{"product_id": str(product.product_id), "quantity": 1}], **offline})
     shops.drain(monkeypatch, product.product_id)
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
@@ -115,8 +117,11 @@ def test_what_intents_do_not_tell_causes_a_full_backup(chain, database, travel):
     assert [chain.save(), chain.save(backup_increments="auto")] == [False, False]
     backup_records.record_duration(timedelta(minutes=6))
     assert chain.save(backup_increments="auto")
-    travel.by(days=7)
-    assert not chain.save()
+    travel.by(days=6, hours=23)
+    assert chain.save()
+    travel.by(hours=1)
+    assert not chain.save(), "the full backup is a week old, although the last increment is new"
+    assert not chain.save(backup_public_keys=(PUBLIC, encryption.create_key()[1])), "a new key can't read the chain"
 
 
 def test_a_missing_or_damaged_increment_is_named_with_the_last_state(chain):

@@ -7,7 +7,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao.table_copies import RowCopy
-from store_manager.maintenance.backups import files, generations, saving, tables
+from store_manager.maintenance.backups import files, generations, recent_intents, saving, tables
 from store_manager.maintenance.backups.errors import BackupFailed, BackupInvalid
 from store_manager.models import MODELS
 from store_manager.schema.tables import declared_tables
@@ -51,6 +51,14 @@ def test_a_full_disk_leaves_the_last_backup_and_nothing_else(path):
 def test_the_files_of_the_folder_decide_whether_a_backup_is_due(hours_ago, is_due):
     name = f"store-{clocks.system_time() - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
     assert generations.is_due([name], "store", timedelta(hours=24)) == is_due
+
+
+@pytest.mark.parametrize(
+    ("now", "days"), [("2026-01-01T22:59", [1]), ("2026-01-01T23:00", [1, 2]), ("2026-01-03T08:00", [1, 2, 3])]
+)
+def test_an_increment_reads_each_day_since_the_last_backup_and_allows_a_clock_to_be_an_hour_ahead(travel, now, days):
+    travel.to(datetime.fromisoformat(now))
+    assert [one.day for one in recent_intents.list_days_since(datetime.fromisoformat("2026-01-01T12:00"))] == days
 
 
 def test_a_backup_warns_only_of_tables_and_columns_that_no_model_declares(monkeypatch):

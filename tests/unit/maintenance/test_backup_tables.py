@@ -12,3 +12,8 @@ def test_a_backup_leaves_out_only_the_tables_that_describe_the_cluster():
         "repairs",
         "backup_chains",
     }
+
+
+def test_a_backup_before_an_upgrade_has_only_the_declared_tables_and_columns_that_exist():
+    copiers = list_copiers({"products": {"product_id", "name", "undeclared"}, "undeclared": {"id"}})
+    assert {name: set(one.columns) for name, one in copiers.items()} == {"products": {"product_id", "name"}}
