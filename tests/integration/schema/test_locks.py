@@ -77,8 +77,9 @@ def test_of_many_at_once_one_holds_it_at_a_time(cluster: Database) -> None:
 
 
 def test_whoever_waits_is_told_for_whom_and_for_what(cluster: Database) -> None:
+    named = r"process \d+.* holds it since [\d-]{10} [\d:]{8} UTC for a test.* unlock"
     told: list[str] = []
-    with holding(cluster), pytest.raises(LockHeld, match=r"process \d+.* for a test.* unlock"):  # noqa: SIM117
+    with holding(cluster), pytest.raises(LockHeld, match=named):  # noqa: SIM117
         with holding(cluster, wait_s=1, on_progress=told.append):
             pytest.fail("two hold it")
     assert [sentence.startswith("Waiting for the schema lock: ") for sentence in told] == [True]

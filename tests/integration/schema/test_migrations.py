@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import socket
 import threading
+import time
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -309,7 +310,7 @@ def test_rows_owned_by_conditional_writes_are_changed_by_them_and_no_change_of_o
     assert {row["box_id"]: row["version"] for row in found} == {box: 2 + times for box, times in renamed.items()}
 
 
-def test_a_back_fill_that_was_interrupted_goes_on_where_it_was(
+def test_an_interrupted_back_fill_goes_on_where_it_was_at_the_allowed_speed(
     synced: Settings, cluster: Database, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     options = SyncOptions(migrations=folder)
@@ -332,10 +333,14 @@ def test_a_back_fill_that_was_interrupted_goes_on_where_it_was(
     assert "Migration 0001_copy was begun and has not ended" in shown.stdout
     assert "labels: 62%" in shown.stdout
     told: list[SyncProgress] = []
-    assert sync(cluster, synced, NEW, options=options, on_progress=told.append).applied == ("0001_copy",)
+    slowly, began_s = replace(options, rows_per_s=20), time.monotonic()
+    assert sync(cluster, synced, NEW, options=slowly, on_progress=told.append).applied == ("0001_copy",)
+    duration_s = time.monotonic() - began_s
     assert filled == [*range(21), *range(20, 32)]
     progress = [news for news in told if isinstance(news, BackfillProgress)]
     assert (progress[0].done, progress[-1].done, progress[-1].rows) == (20, 32, BOXES)
+    assert 0 < progress[-1].rows_per_s <= slowly.rows_per_s
+    assert 1 <= len(progress[1:-1]) <= 1 + duration_s, "after the first page, then at most once a second"
     assert len(run(cluster, f"SELECT * FROM {synced.cassandra_keyspace}.boxes_by_label")) == BOXES
 
 

@@ -11,6 +11,7 @@ from store_manager.schema import own_tables
 from store_manager.schema.migrations import read_migrations
 from store_manager.schema.packaged import PACKAGED
 from store_manager.services.catalogue import products, suppliers
+from store_manager.services.customers import users
 from store_manager.services.purchasing import purchases, queries
 from store_manager.services.purchasing.steps import Item
 from store_manager.services.stock import stock_lists
@@ -25,6 +26,7 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
     [applied] = read_migrations(tmp_path)
     with own_keyspace(database, settings, kept=cassandra.temporary) as own, used(own):
         product = shops.new_product(name="Kettle")
+        customer = shops.new_user(name="Gaston")
         cheese = shops.new_product(500, unit="g")
         supplier = suppliers.create({"name": "Brie Ltd"})
         ordered = purchases.create(
@@ -48,6 +50,8 @@ def test_a_store_with_its_own_first_migration_gets_all_packaged_ones(database, s
         assert json.loads(synced.stdout)["applied"] == list(PACKAGED)
         [found] = products.find_page(search="kettle", cursor=None, limit=5).items
         assert found.product_id == product.product_id
+        [found] = users.find_page(search="gaston", cursor=None, limit=5).items
+        assert found.user_id == customer.user_id
         low = stock_lists.find_low(below=None, limit=5, cursor=None).items
         assert [line.product.product_id for line in low] == [cheese.product_id, product.product_id]
         [listed] = queries.list_open(PURCHASE_ORDER, "main")

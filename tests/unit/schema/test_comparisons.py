@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 from uuid import uuid4
 
+import pytest
 from cassandra.cqlengine import columns
 from cassandra.metadata import ColumnMetadata, IndexMetadata, NetworkTopologyStrategy, TableMetadataV3
 
@@ -16,7 +18,7 @@ from store_manager.schema.comparisons import compare
 from store_manager.schema.replications import ClusterTopology
 from store_manager.schema.steps import Plan, Safety, Step
 from store_manager.schema.table_options import DEFAULTS
-from store_manager.schema.tables import declared_tables, table_id
+from store_manager.schema.tables import Column, declared_tables, table_id
 from store_manager.settings import Settings
 from tests.support.database.drifts import DRIFTS, KEYSPACE_DRIFTS, describe_as_markdown
 
@@ -40,14 +42,14 @@ def table(name: str, *more: str) -> ExistingTable:
     return ExistingTable(metadata, table_id("store", name), dict(DEFAULTS))
 
 
-def plan_of(*tables: ExistingTable, **more: Any) -> Plan:
+def plan_of(*tables: ExistingTable, model: type[StoreModel] = Shelf, **more: Any) -> Plan:
     parts = {"views": {}, "user_types": {}, "functions": {}, "aggregates": {}} | more
     metadata = SimpleNamespace(
         name="store", durable_writes=True, replication_strategy=NetworkTopologyStrategy({"dc1": 3}), **parts
     )
     keyspace = ExistingKeyspace(metadata, {one.metadata.name: one for one in tables})
     ring = ClusterTopology(tuple(SimpleNamespace(datacenter="dc1") for _ in range(3)), None)
-    return compare(SETTINGS, declared_tables((Shelf,)), ClusterState(keyspace, ring, frozenset(DEFAULTS)))
+    return compare(SETTINGS, declared_tables((model,)), ClusterState(keyspace, ring, frozenset(DEFAULTS)))
 
 
 def test_what_is_as_declared_needs_no_step_and_no_remark() -> None:
@@ -115,6 +117,7 @@ def test_a_destructive_step_runs_only_if_it_is_named_and_a_blocked_one_never() -
     planned = Plan((add, move, change, drop))
     assert planned.runnable == (add,)
     assert planned.allowing({"column:a.b", "table:none"}) == (add, drop)
+    assert planned.allowing({"column:a.c"}) == (add,)
     assert planned.destructive == (drop,)
     assert planned.blocked == (move, change)
     assert not planned.is_in_line
@@ -138,3 +141,37 @@ def test_a_changed_type_names_a_new_column_and_the_command_that_fills_it():
     declare, copy = plan_of(shelves).blocked[0].advice
     assert declare.endswith('label = columns.Text(…, db_field="label_text")')
     assert copy.endswith("--fill shelves.label_text --from label")
+
+
+def shelf_with(**declared: columns.Column) -> type[StoreModel]:
+    return type("Shelf", (Shelf,), {"__table_name__": "shelves", **declared})
+
+
+FILL = 'To fill them: store-manager schema new "Fill size" --fill shelves.size'
+
+
+@pytest.mark.parametrize(
+    ("column", "advice"),
+    [
+        (columns.Text(), ()),
+        (columns.List(columns.Text), ()),
+        (columns.Text(default="M"), ("Old rows will show null: the default applies only to new rows.", FILL)),
+        (columns.Text(required=True), ("Old rows will show null: `required` applies only to new rows.", FILL)),
+    ],
+    ids=["optional", "list", "default", "required"],
+)
+def test_a_new_column_warns_of_null_only_where_its_declaration_promises_a_value(column, advice):
+    [step] = plan_of(table("shelves"), model=shelf_with(size=column)).steps
+    assert step.advice == advice
+
+
+def test_only_a_new_column_of_the_same_type_is_taken_for_a_rename_and_only_a_dropped_one_has_lost_values():
+    shelves = replace(table("shelves", "colour"), dropped={"size": Column("int", "plain")})
+    planned = plan_of(shelves, model=shelf_with(color=columns.Text(), size=columns.Integer()))
+    assert {step.what: step.advice for step in planned.steps} == {
+        "add column shelves.color": (),
+        "add column shelves.size": ("A column of this name was dropped. Its values do not come back.",),
+        "drop column shelves.colour": (
+            'Is color a rename of colour? Then keep the values: color = columns.Text(…, db_field="colour")',
+        ),
+    }

@@ -300,4 +300,7 @@ def test_a_row_that_lacks_a_column_stops_no_migration_of_the_store() -> None:
     assert by_identity["claim_sku"]({"product_id": uuid4(), "sku": None, "state": "ACTIVE"}) is None
     assert list(by_status["list_order"](order)) == []
     product = {"product_id": uuid4(), "sku": "A", "name": "B", "category": None, "state": "ACTIVE"}
-    assert put_words("products", product | {"created_at": clocks.now(), "updated_at": None}) == []
+    product |= {"created_at": clocks.now(), "updated_at": clocks.now()}
+    assert put_words("products", product)
+    for lack in ({"created_at": None}, {"updated_at": None}, {"state": "DRAFT"}):
+        assert put_words("products", product | lack) == [], lack
