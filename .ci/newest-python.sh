@@ -19,5 +19,5 @@ job_newest_python() {
     begin_aside make --no-print-directory venv "${chosen[@]}"
     stop_store
     end_aside
-    interruptible make --no-print-directory test "${chosen[@]}" TESTS=tests/unit ARGS='--tier=quick --fail-on-skip --quiet'
+    interruptible make --no-print-directory test "${chosen[@]}" TESTS=tests/unit ARGS='--fail-on-skip --quiet'
 }

@@ -8,10 +8,12 @@ import random
 
 import pytest
 
+from tests.support.database.statements import counted
+
 
 @pytest.fixture(scope="module", autouse=True)
 def _dice(request):
-    if "counted" not in vars(request.module):
+    if vars(request.module).get("counted") is not counted:
         yield None
         return
     with pytest.MonkeyPatch.context() as patch:
