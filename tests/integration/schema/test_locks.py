@@ -5,15 +5,19 @@ from __future__ import annotations
 import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from cassandra import ConsistencyLevel
 from click.testing import CliRunner
 
 from store_manager.cli import main
 from store_manager.database.connections import Database, open_database
+from store_manager.database.sessions import PreparingSession
+from store_manager.database.statements import Kind
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.claims import Claim
 from store_manager.schema import locks, own_tables
@@ -133,6 +137,25 @@ def silent_after(take: Callable[..., bool] | None = None) -> Callable[..., bool]
     return silent
 
 
+@contextmanager
+def lagging_replica(*, loses_a_response: bool = False) -> Iterator[None]:
+    """Let a replica that lacks the lock's row answer all but serial reads. A single node is never behind."""
+    execute, losses = PreparingSession.execute, [OutcomeUnknown("No response")] if loses_a_response else []
+
+    def execute_behind(session: PreparingSession, statement: Any, *values: Any, **more: Any) -> Any:
+        if statement is own_tables._FIND_LOCK and not ConsistencyLevel.is_serial(more.get("level")):
+            return SimpleNamespace(one=lambda: None)
+        rows = execute(session, statement, *values, **more)
+        if losses and getattr(statement, "kind", None) is Kind.CONDITIONAL:
+            raise losses.pop()
+        return rows
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(PreparingSession, "execute", execute_behind)
+        yield
+    assert not losses
+
+
 def test_a_taking_and_a_renewal_that_were_carried_out_without_an_answer_are_recognised(
     cluster: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -147,7 +170,7 @@ def test_a_taking_and_a_renewal_that_were_carried_out_without_an_answer_are_reco
         return silent_after(take)(*arguments)
 
     monkeypatch.setattr(own_tables, "change_lock", once_silent)
-    with holding(cluster, wait_s=LEASE_S / 2) as lease:
+    with holding(cluster, wait_s=LEASE_S / 2) as lease, lagging_replica():
         silenced.clear()
         lease.require()  # its renewal gets no answer, and what is left of the lease decides
         lease.require()
@@ -157,11 +180,12 @@ def test_a_taking_and_a_renewal_that_were_carried_out_without_an_answer_are_reco
 def test_a_lock_whose_last_renewal_got_no_answer_is_given_back(
     cluster: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with holding(cluster) as lease:
+    with ExitStack() as until_released, holding(cluster) as lease:
         vanish(lease)
         monkeypatch.setattr(own_tables, "change_lock", silent_after(own_tables.change_lock))
         lease.require()
         monkeypatch.undo()
+        until_released.enter_context(lagging_replica())
     with holding(cluster, wait_s=0):
         pass
 
@@ -179,12 +203,14 @@ def run_cli(own: Settings, *arguments: str, typed: str = "") -> Any:
 def test_the_lock_is_taken_away_once_that_is_confirmed_and_its_holder_notices(own: Settings, cluster: Database) -> None:
     with holding(cluster) as lease:
         vanish(lease)
-        refused = run_cli(own, "unlock", typed="n\n")
+        with lagging_replica():
+            refused = run_cli(own, "unlock", typed="n\n")
         assert refused.exit_code == 1
         assert "for a test. Is that process gone, so that the lock can be freed?" in refused.stderr
         lease.require()
         vanish(lease)
-        confirmed = run_cli(own, "unlock", typed="y\n")
+        with lagging_replica(loses_a_response=True):
+            confirmed = run_cli(own, "unlock", typed="y\n")
         assert confirmed.exit_code == 0, confirmed.stderr
         with holding(cluster, wait_s=0), pytest.raises(LockLost):
             lease.require()
