@@ -8,13 +8,21 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import journal
+from store_manager.dao import journal, orders
 from store_manager.hosting.run import timestamp_rewrite
 from store_manager.maintenance import clock_reset
+from store_manager.maintenance.backups import restoring, rolling_forward
 from store_manager.services.events import watermark
+from store_manager.services.money import books
+from store_manager.services.orders import lifecycle, sales
+from store_manager.services.orders.baskets import Basket, Item
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.recovery import recovery
 from tests.support import audits
-from tests.support.crashes import crash
+from tests.support.crashes import crash, crash_in
+from tests.support.shop import shops
+from tests.support.shop.ledgers import balance
+from tests.support.shop.money_shops import new_key
 
 
 def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_on(api, database, travel):
@@ -45,6 +53,22 @@ def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_o
     assert audits.find_wrong() == []
     api.post("/sales", sale)
     assert audits.find_wrong() == []
+
+
+@pytest.mark.usefixtures("database")
+def test_a_restore_finishes_the_interrupted_sales_of_a_clock_that_was_ahead(travel):
+    """The audit of the restore takes them for calls in flight, and does not repair them."""
+    product_id, undecided, decided = shops.new_product(20).product_id, new_key(), new_key()
+    with travel.by(minutes=1):
+        for key, units, step in ((undecided, 1, (orders, "complete_sale")), (decided, 2, (books, "record_booking"))):
+            with crash_in(*step):
+                sales.sell(Basket([Item(product_id, units)], "CAD"), [Tender("CASH")], None, key)
+    order_ids = [undecided.resource_id, decided.resource_id]
+    rolling_forward.roll_forward(order_ids)
+    left = restoring._repair(lambda *_: None)
+    assert [lifecycle.get(one).head.status for one in order_ids] == ["REJECTED", "FULFILLED"]
+    assert balance(product_id) == (18, 0)
+    assert left == []
 
 
 def test_a_rewritten_table_has_every_value_and_takes_later_writes(database):
