@@ -21,6 +21,7 @@ import pytest
 import requests
 
 from store_manager.hosting.node import jars
+from store_manager.models.stocks import HEAD, NO_OPERATION
 from tests.support.hosting.cluster_commands import ROOT
 from tests.support.waiting import eventually, until
 
@@ -169,7 +170,13 @@ def shop(tmp_path_factory):
 
 def test_version_1_3_0_upgrades_itself_although_its_audit_has_a_finding(tmp_path):
     with set_up_by("a6b444c3", tmp_path) as shop:
-        shop.type("echo 'JournalDocument.objects.first().delete()' | .venv/bin/store-manager shell")
+        mug = shop.call("/products", {"sku": "MUG", "name": "Mug", "price": "9.00"})["product_id"]
+        shop.call("/stocks", {"product_id": mug, "quantity": 5})
+        # The store's own audit can't repair this, so it lasts until the upgrade's check.
+        row = f"product_id = {mug} AND kind = {HEAD} AND sequence = 0 AND operation_id = {NO_OPERATION}"
+        damage = f"database.raw.execute('UPDATE store_manager.stocks SET on_hand = 6 WHERE {row}')"
+        shop.type(f'echo "{damage}" | .venv/bin/store-manager shell')
+        assert shop.call(f"/stocks/{mug}")["quantity"] == 6
         commit = shop.publish_this_version()
         with shop.selling():
             assert "older than this upgrade" in shop.type("make upgrade")
