@@ -1,15 +1,11 @@
 # shellcheck shell=bash
 # Runs the tests and the drills.
 
-readonly lab_test=test_whoever_works_through_a_lab_sees_what_its_page_says
-readonly short_labs=('[1-where-does-my-product-live]' '[6-a-race]') # of `make drill DRILLS=labs`
-
 job_tests() {
     archive_classes
     run_tests quick --cassandra=embedded
     run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
-        tests/drills/drill_clients.py::test_a_generated_typescript_client_sells \
-        "${short_labs[@]/#/tests/drills/drill_labs.py::$lab_test}"
+        tests/drills/drill_clients.py::test_a_generated_typescript_client_sells
 }
 
 job_drills() {

@@ -1,6 +1,6 @@
 """A shop grows to three machines on loopback while it sells, and loses the first.
 
-The clients retry, because other tests share the processors. The drill `three_machines` counts the failed requests.
+It is the quickest drill of the growth, and needs no root. Its clients retry: `three_machines` counts failed requests.
 """
 
 import pytest
