@@ -9,7 +9,6 @@ from store_manager.database import connections
 from store_manager.maintenance.cluster import management, repair_schedule, replication
 from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
 from store_manager.services.indexes import legacy_search
-from store_manager.services.shop import regions, shop
 from store_manager.services.system import upgrades
 from store_manager.services.system.repair_alarms import FULL
 from store_manager.services.upkeep import finishing_upgrades
@@ -49,6 +48,4 @@ def maintain(settings: Settings, report: Report, have_all_upgraded: bool) -> Non
         if have_all_upgraded and not upgrades.read():
             legacy_search.catch_up()
             finishing_upgrades.finish()
-        shop.read()
-        if kind := repair_schedule.find_due(regions.timezone_of(settings)):
-            repair_schedule.repair(database, settings, kind, report)
+        repair_schedule.repair_if_due(database, settings, report)

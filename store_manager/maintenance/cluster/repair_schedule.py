@@ -33,11 +33,11 @@ QUIET_HOUR = 3
 """A full repair that is due waits for this hour of the shop's day, but for one day at most."""
 
 
-def repair_if_due(database: Database, settings: Settings) -> str | None:
+def repair_if_due(database: Database, settings: Settings, report: Report = lambda _done: None) -> str | None:
     """Make the repair that is due in the shop's time zone, if any, and return its kind."""
     shop.read()
     if kind := find_due(regions.timezone_of(settings)):
-        repair(database, settings, kind)
+        repair(database, settings, kind, report)
     return kind
 
 
