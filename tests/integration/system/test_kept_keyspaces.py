@@ -29,9 +29,13 @@ def test_a_keyspace_stays_until_its_models_change(settings, monkeypatch, tmp_pat
 
         declare(Claim)
         with kept_node.borrowed_keyspace(settings) as first:
-            created = list_table_ids()
+            created, claims = list_table_ids(), f"{first.cassandra_keyspace}.claims"
+            # A table that is created again has the same id, but not this comment.
+            database.raw.execute(f"ALTER TABLE {claims} WITH comment = 'of the first run'", timeout=120)
         with kept_node.borrowed_keyspace(settings) as again:
             assert (again.cassandra_keyspace, list_table_ids()) == (first.cassandra_keyspace, created)
+            query = "SELECT comment FROM system_schema.tables WHERE keyspace_name = %s AND table_name = 'claims'"
+            assert database.raw.execute(query, [again.cassandra_keyspace]).one()["comment"] == "of the first run"
             with kept_node.borrowed_keyspace(settings) as beside:
                 assert beside.cassandra_keyspace != first.cassandra_keyspace
 
