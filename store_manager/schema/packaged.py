@@ -16,4 +16,5 @@ PACKAGED: tuple[str, ...] = (
     "0010_begin_the_upgrade_to_1_2",
     "0011_list_consignments_by_location",
     "0012_begin_the_upgrade_to_1_3",
+    "0013_begin_the_upgrade_to_1_4",
 )

@@ -29,6 +29,7 @@ servers of  removed in  shim
 1.1.0       2.0.0       the dashboard omits `counted` if they refuse it: `web/static/office/home/tasks.js`
 1.2.0       2.0.0       every use of `TO_1_3`
 1.2.0       2.0.0       a reprint omits `copy` if they refuse it: `web/static/shared/orders/printing.js`
+1.3.0       2.0.0       every use of `TO_1_4`
 """
 
 from __future__ import annotations
@@ -80,6 +81,7 @@ UPGRADES = (
     TO_1_1 := Upgrade("1.1.0", "0009_give_product_details_columns", "upgrade_from_1_0_finished"),
     TO_1_2 := Upgrade("1.2.0", "0010_begin_the_upgrade_to_1_2", "upgrade_from_1_1_finished"),
     TO_1_3 := Upgrade("1.3.0", "0012_begin_the_upgrade_to_1_3", "upgrade_from_1_2_finished"),
+    TO_1_4 := Upgrade("1.4.0", "0013_begin_the_upgrade_to_1_4", "upgrade_from_1_3_finished"),
 )
 """One for each release, oldest first."""
 
