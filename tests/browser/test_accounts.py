@@ -39,7 +39,7 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     finger.tap("On account")
     page.check("account-pay")
     finger.tap("On account ($100.00 left)")
-    page.see("Paid and handed over", "$88.50 of credit remains.")
+    page.see("Sale complete", "$88.50 of credit remains.")
     assert booked(site, tea)["entries"][0]["method"] == "STORE_ACCOUNT"
 
     finger.tap("Next sale")
@@ -48,8 +48,8 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     finger.tap("Take a payment")
     finger.key_in("5")
     page.check("account-payment")
-    finger.tap("Book the payment")
-    page.see("$5.00 (Cash) is booked.")
+    finger.tap("Save the payment")
+    page.see("$5.00 (Cash) is recorded.")
     assert site.get(f"/users/{user_id}/account")["debt"] == "6.50"
 
 
@@ -82,7 +82,7 @@ def test_a_manager_corrects_and_undoes_payments_and_write_offs(page, site):
     page.see("Owes $0.00", "Written off")
     page.click("Take a payment")
     page.type("5")
-    page.click("Book the payment")
+    page.click("Save the payment")
     page.click("Done")
     page.see("$6.50 is written off.", "Write-off reversed")
     page.check("account")

@@ -42,7 +42,7 @@ def test_purchase_orders_come_in_from_two_files(page, site, tmp_path):
     page.see("The import is done.")
 
     page.fill("File", tmp_path / "lines.csv")
-    page.click("Orders to suppliers")
+    page.click("Purchase orders")
     page.fill("List of the orders", tmp_path / "orders.csv")
     page.click("See what changes")
     page.click(CONFIRM)

@@ -67,8 +67,8 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.see_no("Loading")
     assert "Card $50.00" in section(page, "Payments")
     assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
-    assert "Ada $50.00 1 sale No seller $10.00 1 sale" in section(page, "By clerk")
-    assert f"{tea['name']} {tea['sku']} 2 left" in section(page, "Running low")
+    assert "Ada $50.00 1 sale No clerk $10.00 1 sale" in section(page, "By clerk")
+    assert f"{tea['name']} {tea['sku']} 2 left" in section(page, "Low stock")
     assert f"{order['number']} Pick-up · Harbour Late" in section(page, "Due and expected")
     assert f"{flagged['number']} · $50.00 The till “gone” is unknown" in section(page, "Sales to review")
     assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
@@ -85,7 +85,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
         page.see("Try again", "Ada $50.00")
     page.click(tea["name"], row="2 left")
     page.wait(lambda: page.driver.current_url.endswith(f"#/stock/{tea['product_id']}"), "the product's stock")
-    page.click("Who did what")
+    page.click("Activity log")
     page.see("Quantity (Harbour): 0 → 17")
 
     site.sign_in("owner", "Marie")
@@ -127,7 +127,7 @@ def test_a_debtor_is_named_on_home_among_the_customers_and_in_who_did_what(page,
         page.click("Customers")
         page.see(f"{name} roy@example.ca $11.50", "Debts by age")
         page.check("customers-debts")
-        page.click("Who did what")
+        page.click("Activity log")
         page.see(f"Debt imported {name}", "Start: Nov 30, 2099, 1:58 PM", "From: none → Dec 1, 2099, 9:30 AM")
 
 

@@ -44,7 +44,7 @@ def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
     page.sign_in("clerk")
     open_counter(page)
     scan(page, tea["barcode"])
-    choose_more(page, "Keep for pick-up")
+    choose_more(page, "Customer order")
     page.fill("Customer\u2019s name", name)
     page.click("Reserve the goods")
     page.see(f"“{name}” is not chosen as the customer")
@@ -52,7 +52,7 @@ def test_a_clerk_adds_the_customer_of_a_pick_up_at_the_till(page, site):
     page.click("Add as a customer")
     page.click("Save")
     page.click("Reserve the goods")
-    page.see("Kept for pick-up")
+    page.see("Order saved")
     order = booked(site, tea)
     assert [one["order_id"] for one in site.get(f"/orders?search={name}")["orders"]] == [order["order_id"]]
 
@@ -71,7 +71,7 @@ def test_a_delivery_takes_a_scan_in_any_field_and_keeps_what_was_typed(page, sit
     page.wait(lambda: page.field(f"Quantity of {jam['name']}").get_attribute("value") == "2", "the second jam")
     assert page.field("Delivery note").get_attribute("value") == "A7"
     page.screenshot("delivery-scans")
-    page.click("Book the delivery")
+    page.click("Save the delivery")
     page.see("3 products were received.")
     assert [stock_of(site, product)[0] for product in (tea, cup, jam)] == [24, 1, 2]
 

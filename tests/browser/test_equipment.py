@@ -14,7 +14,7 @@ from tests.support.browser.till_driver import booked, choose_more, items, open_c
 from tests.support.servers.printers import PULSE, printer_of, text_of
 from tests.support.shop.tills import configured_shop
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 PORTS = """
 window.jobs = [];
 const take = (bytes) => window.isUnplugged ? Promise.reject(new Error("unplugged")) : jobs.push([...bytes]);
@@ -92,7 +92,7 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
         scan(page, order["number"])
         page.click("Return items")
         page.click("All")
-        page.click("Book the return")
+        page.click("Save the return")
         assert "Refunded CAD 11.50" in paper("Print the receipt")
         assert printer.pulses == 2
 
@@ -114,7 +114,7 @@ def test_a_network_printer_prints_and_its_drawer_opens_only_when_cash_moves(page
         page.see("Basket")
         scan(page, tea["barcode"])
         pay(page, "Cash", "20")
-        page.see(SOLD, "The drawer may not have opened. The store can")
+        page.see(SOLD, "The drawer may not have opened. The server can")
 
 
 def test_a_till_does_not_take_the_printer_of_another_unasked(page, site, till):
@@ -125,7 +125,7 @@ def test_a_till_does_not_take_the_printer_of_another_unasked(page, site, till):
         choose_network_printer(page)
         page.see("Choose the printer")
         page.click("Print a test page")
-        page.see("The store knows no network printer")
+        page.see("The server knows no network printer")
 
 
 def choose_network_printer(page):
@@ -139,7 +139,7 @@ def test_a_network_printer_without_the_server_raises_no_doubt_about_the_sale(pag
     tea = site.product()
     choose_network_printer(page)
     page.click("Print a test page")
-    page.see("The store has no network printer yet", "The store knows no network printer")
+    page.see("The shop has no network printer yet", "The server knows no network printer")
     go(page, "sale")
     page.see("Basket")
     site.line.is_cut = True
@@ -148,7 +148,7 @@ def test_a_network_printer_without_the_server_raises_no_doubt_about_the_sale(pag
     page.click("Print the slip")
     page.click("Try the printer again")
     page.see("The drawer may not have opened.", "Press again to retry")
-    assert page.text().count("The network printer needs the store") == 2
+    assert page.text().count("The network printer needs the server") == 2
     assert "may or may not be saved" not in page.text()
 
 
@@ -168,7 +168,7 @@ def test_an_exchange_does_not_pay_out_the_refund_of_a_colleague(page, site, till
               ? new Promise((resolve) => (window.approve = resolve)).then(() => send(address, options))
               : send(address, options);"""
         )
-        page.click("Book the exchange")
+        page.click("Save the exchange")
         page.wait(lambda: page.driver.execute_script("return 'approve' in window"), "the exchange")
         site.post(f"/orders/{order['order_id']}/returns", {"items": items(tea), "till": till})
         page.driver.execute_script("approve()")
@@ -188,7 +188,7 @@ def test_the_office_opens_the_drawer_of_the_till_that_the_device_has_now(page, s
         page.fill("Code of the card", code + Keys.ENTER)
         page.click("Pay out")
         assert page.field("From the till").get_property("value") == other
-        page.click("Book the payout")
+        page.click("Save the payout")
         page.wait(lambda: printer.pulses == 1, "the pulse")
 
 

@@ -46,4 +46,4 @@ def test_only_a_browser_that_lacks_what_the_pages_need_is_told_so(page):
           place < 0 || sheet.deleteRule(place);
         }
     """)
-    page.see("This browser is too old for the store.")
+    page.see("This browser is too old.")

@@ -28,7 +28,7 @@ def sell_card(page):
     page.fill("Amount", "50")
     page.click("Add")
     pay(page)
-    page.see("Paid and handed over")
+    page.see("Sale complete")
     return page.text().partition("Gift card ")[2].split()[0]
 
 
@@ -134,7 +134,7 @@ def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(
         page.click("Marie")
         page.fill("PIN of Marie", PIN + Keys.ENTER)
         code = print_new_code(page)
-        page.see("Paid and handed over")
+        page.see("Sale complete")
     finally:
         page.driver.get("about:blank")
         reopen(site.app)

@@ -20,7 +20,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
     send(page, file)
     page.see("Products of this invoice have arrived lately (DN-7")
     page.check("import-goods")
-    page.click("The goods are booked already: only correct their costs")
+    page.click("The goods are recorded already: only correct their costs")
     page.see("No stock is added", "2.00 → 2.50")
     page.check("import-arrived")
     page.click("Import these rows")
@@ -32,7 +32,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
     page.click("Receive from the supplier\u2019s file")
     file.write_bytes(invoices[1].ubl())
     send(page, file)
-    page.click("These goods are not booked yet: add them to the stock")
+    page.click("These goods are not recorded yet: add them to the stock")
     page.click("Import these rows")
     page.see("The import is done.")
     assert on_hand(site, mug) == 20

@@ -59,7 +59,7 @@ def test_the_first_page_needs_no_other_file_and_notices_when_the_store_can_be_re
         page.see("empreinte SHA-256", "Importez shop.crt", "ne fait pas encore confiance")
         page.check("first-page")
         site.line.mend()
-        page.see("Cet appareil fait confiance au magasin")
+        page.see("Cet appareil fait confiance au serveur")
 
 
 @pytest.mark.usefixtures("reopened")
@@ -104,7 +104,7 @@ def test_an_owners_link_makes_a_till_that_is_ready_offline_and_does_so_again_aft
         restores.record()
         link = make_owners_link(site)
         page.open("/counter", width=390)
-        page.see("The store was restored from a backup")
+        page.see("The server was restored from a backup")
         page.fill("Code or link", site.address + link)
         page.click("Continue")
         page.see("No owner has a PIN, as after a restore", "Léa")
@@ -124,22 +124,22 @@ def test_a_till_keeps_its_sales_and_settings_from_another_store_until_somebody_m
         page.open("/office")
         page.see("Empty")
         open_counter(page, width=820)
-        page.see("Another store answers at this address", "settings for Chez Léa")
+        page.see("Another shop answers at this address", "settings for Chez Léa")
         scan(page, tea["barcode"])
         pay(page)
         page.see("1 sale waits")
         page.check("other-store")
 
-        page.click("Use the other store")
+        page.click("Use the other shop")
         page.see("1 waiting sale stays on this device")
-        page.click("Use the other store")
-        page.see("Empty", "This belongs to another store")
-        assert "Another store answers" not in page.text()
+        page.click("Use the other shop")
+        page.see("Empty", "This belongs to another shop")
+        assert "Another shop answers" not in page.text()
         assert orders_of(site, tea) == []
 
         answer_as(own_id)
         page.open("/counter")
-        page.click("Use the other store")
+        page.click("Use the other shop")
         page.see("Move this till")
-        page.click("Use the other store")
+        page.click("Use the other shop")
         assert booked(site, tea)["total"] == "11.50"

@@ -63,7 +63,7 @@ def test_an_owner_in_ireland_sells_in_euros_after_twelve_taps(page, link):
     page.see("Mug was created")
     for button in ("Till", "Mug", "Pay", "Card"):
         finger.tap(button)
-    page.see("Paid and handed over", "€12.30", "€2.30")
+    page.see("Sale complete", "€12.30", "€2.30")
     assert finger.taps == 12
     opened = shop.read()
     assert opened.chosen_timezone == "Europe/Dublin"

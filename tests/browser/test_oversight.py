@@ -35,7 +35,7 @@ def test_an_owner_sees_the_drawer_and_finds_discounts_and_refunds(page, site, se
     page.see_no("Product created")
     page.see("Till closed")
     assert "$100.00" in page.row("Float added Front")
-    assert "Note: Window cleaner -$15.00" in page.row("Cash taken out")
+    assert "Note: Window cleaner -$15.00" in page.row("Cash out")
     assert "Expected: $85.00 · Counted: $80.00 · Left in the drawer: $80.00 $5.00 short" in page.row("Till closed")
     assert "Discount: $2.00 $18.00" in page.row(reduced["number"])
     page.check("changes-money")
@@ -69,7 +69,7 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
 def test_a_clerk_prints_a_receipt_that_names_the_buyer(page, site, seller):
     order = seller.sell(site.product())
     page.open(f"/counter#/orders/{order['number']}")
-    page.fill("Buyer to name on the receipt (optional)", "Garage Roy inc.")
+    page.fill("Customer to name on the receipt (optional)", "Garage Roy inc.")
     page.check("order-buyer")
     page.click("Print receipt 1")
     assert "Sold to: Garage Roy inc." in printed(page)

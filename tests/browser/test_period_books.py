@@ -42,7 +42,7 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     page.check("journal-late")
     page.click("Save for an accounting program")
     page.fill("Program", "hledger")
-    page.fill("Only late bookings since", f"{today - timedelta(days=1)}T12:00")
+    page.fill("Only late transactions since", f"{today - timedelta(days=1)}T12:00")
     page.check("journal-late-export")
     text = save_file(page, tmp_path, "Save the file", "late-*.journal").read_text()
     assert ("expenses:stock_losses  12.00 CAD" in text, "revenues:sales" in text) == (True, False)

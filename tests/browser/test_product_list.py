@@ -95,10 +95,10 @@ def test_several_products_are_edited_and_retired_with_a_preview_and_a_way_back(p
     assert [read(site, one)["price"] for one in products] == ["11.00", "4.79", "3.00"]
 
     page.click(f"Select {products[0]['name']}")
-    page.click("Retire")
+    page.click("Archive")
     page.click("Preview")
-    page.click("Retire 1 product")
-    page.see("1 product was retired.")
+    page.click("Archive 1 product")
+    page.see("1 product was archived.")
     page.see_no(products[0]["name"])
     page.click("Undo")
     page.see("The edit was undone.", products[0]["name"])

@@ -107,10 +107,10 @@ def test_a_product_is_retired_after_a_question_and_can_be_restored(page, site):
     product = site.product(quantity=3)
     page.open(f"/office#{url_of(product)}")
     page.see("3 available")
-    page.click("Retire")
-    page.see(f"Retire {product['name']}?")
-    page.click("Retire")
-    page.click("Retired products")
+    page.click("Archive")
+    page.see(f"Archive {product['name']}?")
+    page.click("Archive")
+    page.click("Archived products")
     assert site.get(f"/products?sku={product['sku']}")["products"] == []
     page.click("Restore", row=product["sku"])
     page.see(product["name"], "3 available")
@@ -131,7 +131,7 @@ def test_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     page.click(lamp["name"])
     page.see("Not counted")
     assert not page.find("button", "Save")
-    assert not page.find("button", "Retire")
+    assert not page.find("button", "Archive")
 
 
 def test_the_former_view_of_prices_leads_to_the_list_where_its_changes_can_still_be_undone(page, site):

@@ -82,7 +82,7 @@ def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, 
         ("/counter#/orders", "43.70"),
     ):
         page.open(address)
-        page.fill("Receipt, buyer, product or amount", typed + Keys.ENTER)
+        page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
         page.see(mug["name"] + "”" if typed == mug["name"] else "Orders of $43.", sold["number"])
         assert other["number"] not in page.text()
         page.screenshot(f"search-{typed[-4:]}")
@@ -93,7 +93,7 @@ def test_the_sales_of_a_buyer_are_saved_as_they_were_found(page, site, seller, t
     sold = seller.sell(tea, user_id=user["user_id"])
     seller.sell(tea)
     page.open("/office#/sales")
-    page.fill("Receipt, buyer, product or amount", user["name"])
+    page.fill("Receipt, customer, product or amount", user["name"])
     page.see(user["name"] + "”", sold["number"])
     assert [row["number"] for row in save_table(page, tmp_path, "Save as CSV")] == [sold["number"]]
 
@@ -125,7 +125,7 @@ def test_a_gift_card_shows_its_balance_and_is_paid_out_of_the_drawer(page, site,
     page.see("Balance $25.00")
     page.click("Pay out")
     page.fill("Amount", "4,50")
-    page.click("Book the payout")
+    page.click("Save the payout")
     page.see("Give the customer $4.50 (Cash).", "Balance $20.50")
     page.check("gift-card")
     page.click("Print")

@@ -80,7 +80,7 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
         page.see("Not counted")
         page.click("Recount")
         page.fill("Quantity counted", "4")
-        page.click("Book")
+        page.click("Save")
         page.see("4 available", "Centre 10")
         page.check("stock-in-chain")
         assert on_hand(site, tea) == [10, 4]
@@ -121,7 +121,7 @@ def test_a_till_follows_its_location_also_without_the_server(page, site):
     page.open(f"/counter#/stock/{tea['product_id']}", width=390)
     page.see("4 available", "$12.00", "Centre 5")
     page.fill("How many came?", "3")
-    page.click("Book")
+    page.click("Save")
     page.see("7 available")
     page.check("till-stock-in-chain")
     assert on_hand(site, tea) == [5, 7, 0]
@@ -139,7 +139,7 @@ def test_a_clerk_reserves_at_another_shop_where_a_colleague_finds_it(page, site,
     page.click("Reserve at North for $12.60")
     page.fill("Pick-up time", "2031-05-04T10:30")
     page.click("Reserve the goods")
-    page.see("Kept for pick-up", "Pick-up at North")
+    page.see("Order saved", "Pick-up at North")
     order = booked(site, tea)
     assert (order["location"], order["total"], order["pickup_at"][11:16]) == ("north", "12.60", "16:30")
     assert on_hand(site, tea, "reserved") == [0, 1, 0]
@@ -166,8 +166,8 @@ def test_a_shop_takes_back_what_another_one_sold(page, site, tills):
     page.check("till-order-elsewhere")
     page.click("Return items")
     page.fill(tea["name"], "1")
-    page.click("Book the return")
-    page.see("Pay back $11.50 (Card).")
+    page.click("Save the return")
+    page.see("Refund $11.50 (Card).")
     assert on_hand(site, tea) == [3, 1, 0]
 
 
@@ -210,12 +210,12 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.click("Receive")
     page.fill("Quantity received", "1")
     page.fill("Cost per piece", "1400,0400")
-    page.click("Book")
+    page.click("Save")
     page.see("Value at cost: $4,400.04. Average cost per piece: $1,100.01.")
     page.click("Revalue")
     page.fill("Cost per piece", "9000")
     page.check("revaluation")
-    page.click("Book")
+    page.click("Save")
     page.see("Value at cost: $36,000.00", "Revalued")
     page.screenshot("stock-value")
     site.post(f"/stocks/{tea['product_id']}/adjustments", {"delta": -1, "reason": "DAMAGED"})
@@ -238,7 +238,7 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     page.check("stock-of-retired")
     page.click("Write off")
     page.fill("Quantity to write off", "3")
-    page.click("Book")
+    page.click("Save")
     page.see("Written off: 3")
     assert balances.get(UUID(tea["product_id"])).on_hand == 0
     assert not page.driver.find_elements("css selector", "[role=alert].notice.bad")

@@ -137,7 +137,7 @@ def test_receipts_take_the_address_of_invoices_once_their_own_is_emptied(page, s
 def test_the_state_of_nodes_and_backup_is_told_in_plain_words(page, site, database, monkeypatch):
     monkeypatch.setattr(backup_records, "find_age_s", lambda: timedelta(hours=3, minutes=5).total_seconds())
     page.open("/office#/state")
-    page.see("The store works", "The last backup is 3 hours old")
+    page.see("The server works", "The last backup is 3 hours old")
     page.check("state")
 
     health = database.health()

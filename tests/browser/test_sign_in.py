@@ -92,7 +92,7 @@ def test_the_first_owner_restricts_a_colleague_without_a_terminal(page, site):
     page.click("Marie")
     type_pin(page, "Ada", OTHER_PIN)
     page.see("your role may not use it", "Products")
-    assert not re.search("Shop settings|Who did what|Staff and devices", page.text())
+    assert not re.search("Shop settings|Activity log|Staff and devices", page.text())
 
 
 def test_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
@@ -273,7 +273,7 @@ def test_an_owner_sees_who_did_what_and_who_approved_it(page, team):
     page.see("Products")
     count = ("PUT", f"/stocks/{product_id}", {"body": {"quantity": 3}})
     start_call(page, *count)
-    page.see(f"{clerk} wants to book a count", "Marie")
+    page.see(f"{clerk} wants to record a count", "Marie")
     assert "Bob" not in page.text()
     page.check("approval-phone")
     page.click("Do not approve")
@@ -284,7 +284,7 @@ def test_an_owner_sees_who_did_what_and_who_approved_it(page, team):
 
     page.click(clerk)
     type_pin(page, "Marie")
-    page.click("Who did what")
+    page.click("Activity log")
     page.see("Person added")
     page.check("changes-phone")
     page.resize(1280, dark=True)

@@ -24,7 +24,7 @@ from tests.support.browser.till_driver import (
 )
 from tests.support.shop.tills import configured_shop
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 
 
 @pytest.mark.quick
@@ -374,14 +374,14 @@ def test_goods_are_kept_for_pick_up_with_note_time_and_customer(page, site):
     user = site.post("/users", {"name": name, "email": f"{name}@example.com"})
     open_counter(page)
     scan(page, f"3*{tea['barcode']}")
-    choose_more(page, "Keep for pick-up")
+    choose_more(page, "Customer order")
     page.fill("Note", "Gift wrap")
     page.fill("Pick-up time", "2031-05-04T10:30")
     page.fill("Customer\u2019s name", name)
     page.click(name)
     page.check("till-pickup")
     page.click("Reserve the goods")
-    page.see("Kept for pick-up")
+    page.see("Order saved")
     order = booked(site, tea)
     assert (order["user_id"], order["note"], order["pickup_at"][:10]) == (user["user_id"], "Gift wrap", "2031-05-04")
     assert stock_of(site, tea) == (10, 3)
@@ -447,13 +447,13 @@ def test_the_stock_view_receives_goods_and_takes_no_short_code_for_a_quantity(pa
     open_counter(page, language="fr", width=390)
     page.check("till-empty-390-fr")
     page.click("Stock")
-    page.see("Scannez un article pour voir son stock")
+    page.see("Scannez un produit pour voir son stock")
     page.screenshot("till-low-390-fr")
     scan(page, tea["barcode"])
     total_is(page, "10", "available")
     scan(page, "5")
     total_is(page, "15", "available")
-    page.click("Sortir")
+    page.click("Déclarer une perte")
     page.fill("Combien manquent", cup["sku"])
     page.type(Keys.ENTER)
     total_is(page, "3", "available")

@@ -19,7 +19,7 @@ from tests.support.browser.touch import Finger
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 SAVED = [{"name": "Staff", "percent": Decimal(10)}, {"name": "Voucher", "amount": Decimal("5.00")}]
 TABLET, PHONE = (1024, 768), (390, 844)
 
@@ -111,9 +111,9 @@ def take_some_back(page, finger, cheese):
     finger.tap("Return items")
     finger.tap(cheese["name"], "input")
     finger.key_in(".1")
-    page.see("To pay back: $3.31 (Cash)")
+    page.see("To refund: $3.31 (Cash)")
     check(page, "return")
-    finger.tap("Book the return")
+    finger.tap("Save the return")
     approve(finger, is_checked=True)
     page.see("Give back $3.30 in cash.", "Returned: 100 g")
 
@@ -187,7 +187,7 @@ def sell_and_spend_a_gift_card_by_double_taps(page, finger, tea):
     total_is(page, "$34.49")
     finger.tap("Pay")
     finger.key_in("10")
-    finger.tap("Gift card or credit note")
+    finger.tap("Gift card or store credit")
     finger.tap("Enter the code")
     page.fill("Code", code)
     finger.double_tap("Pay with it", "$40.00 remains on the gift card.")
@@ -201,15 +201,15 @@ def take_back_by_double_taps(page, finger, sale, cup):
     show(page, f"/counter#/orders/{sale['order_id']}", TABLET)
     finger.tap("Return items")
     finger.tap("One more")
-    finger.double_tap("Book the return", "Give back $11.50 in cash.")
+    finger.double_tap("Save the return", "Give back $11.50 in cash.")
     finger.tap("Refund an amount")
     finger.key_in("1")
-    finger.double_tap("Book the refund", "Give back $1.00 in cash.")
+    finger.double_tap("Save the refund", "Give back $1.00 in cash.")
     finger.tap("Exchange")
     finger.tap("One more")
     scan(page, cup["barcode"])
     page.see("$4.60")
-    finger.double_tap("Book the exchange", "The exchange is booked")
+    finger.double_tap("Save the exchange", "The exchange is recorded")
 
 
 def keep_and_hand_over_by_double_taps(page, finger, tea):
@@ -217,8 +217,8 @@ def keep_and_hand_over_by_double_taps(page, finger, tea):
     scan(page, tea["barcode"], tea["barcode"])
     total_is(page, "$23.00")
     finger.tap("More")
-    finger.tap("Keep for pick-up")
-    finger.double_tap("Reserve the goods", "Kept for pick-up")
+    finger.tap("Customer order")
+    finger.double_tap("Reserve the goods", "Order saved")
     _, kept = orders_of(page.site, tea)
     show(page, f"/counter#/orders/{kept['order_id']}", TABLET)
     finger.tap("Take payment")
@@ -283,27 +283,27 @@ def test_a_long_return_keeps_its_button_on_the_screen_and_an_exchange_has_tiles(
     order = site.post("/sales", {"items": lines, "payments": [{"method": "CARD"}], "till": seller.till})
     show(page, f"/counter#/orders/{order['order_id']}", screen)
     finger.tap("Return items")
-    finger.tap("Book the return")
+    finger.tap("Save the return")
     page.see("Choose at least one item.")
     for sign in ("One more", "One more", "One more", "One less"):
         finger.tap(f"{sign}: {sold[0]['name']}", scroll=True)
     page.see_no("Choose at least one item.")
     assert page.field(sold[0]["name"]).get_property("value") == "1"
-    finger.reach("To pay back: $11.50 (Card)", ".notice")
+    finger.reach("To refund: $11.50 (Card)", ".notice")
     check(page, "long-return")
     finger.tap("Cancel")
 
     finger.tap("Exchange")
     finger.tap(f"One more: {sold[0]['name']}")
-    finger.tap("Book the exchange")
+    finger.tap("Save the exchange")
     page.see("Scan a product, or tap its tile.")
     place = finger.reach(sold[6]["name"], ".tile")
     finger.tap(sold[6]["name"], ".tile")
     page.see_no("Scan a product, or tap its tile.")
     assert finger.reach(sold[6]["name"], ".tile") == place
     check(page, "exchange")
-    finger.tap("Book the exchange")
-    page.see("The exchange is booked")
+    finger.tap("Save the exchange")
+    page.see("The exchange is recorded")
     assert [seller.on_hand(sold[0]), seller.on_hand(sold[6])] == [9, 7]
 
 
@@ -314,7 +314,7 @@ def test_the_keypad_has_the_comma_in_french_and_shares_its_field_with_a_scanner(
     finger.key_in("1,55")
     finger.tap("Effacer un chiffre")
     scan(page, tea["barcode"])
-    page.see("4,00 $", "1 article")
+    page.see("4,00 $", "1 item")
     assert page.field("Longueur").get_property("value") == "1,5"
     finger.tap("Ajouter", ".keypad button", scroll=True)
     finger.tap(f"1 {tea['name']}")

@@ -10,7 +10,7 @@ from tests.support.browser.sites import unique_barcode, unique_word
 from tests.support.browser.till_driver import booked, open_counter, open_line, pay, scan, total_is
 from tests.support.shop.tills import configured_shop
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 PLACES = """
 return [...document.querySelectorAll(".tile")].map((tile) => {
   const { x, y, width, height } = tile.getBoundingClientRect();

@@ -104,7 +104,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     type_pin(page, "Marie")
     page.see_no("PIN of")
     page.open(f"/office#/sales/{sale['order_id']}")
-    page.see("this sale names no seller. Bob signed in next and sent it", "Locked till (sent later by Bob)")
+    page.see("this sale names no clerk. Bob signed in next and sent it", "Locked till (sent later by Bob)")
     page.screenshot("locked-flag")
     team.owner.post(f"/orders/{sale['order_id']}/review")
 

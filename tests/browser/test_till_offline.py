@@ -64,7 +64,7 @@ def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
         page.see("1 sale waits", "This browser may delete waiting sales")
         page.check("till-evictable-sale")
         site.line.mend()
-        page.see("Paid and handed over")
+        page.see("Sale complete")
         page.see_no("This browser may delete")
 
 
@@ -96,7 +96,7 @@ def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, 
         page.resize(1280)
 
         site.line.mend()
-        page.see("Paid and handed over")
+        page.see("Sale complete")
         order = booked(site, tea)
         assert (order["total"], [flag["kind"] for flag in order["flags"]]) == ("57.49", ["STOCK"])
         assert order["entries"][0]["at"] < order["received_at"]
@@ -148,11 +148,11 @@ def test_a_lost_response_and_a_second_tab_book_a_sale_once(page, site):
         pay(page)
         page.see("2 sales wait")
         site.line.mend()
-        page.see("Paid and handed over")
+        page.see("Sale complete")
     finally:
         page.driver.close()
         page.driver.switch_to.window(first)
-    page.see("Paid and handed over")
+    page.see("Sale complete")
     assert [order["total"] for order in orders_of(site, tea)] == ["4.35", "8.70"]
 
 
@@ -228,7 +228,7 @@ def test_the_sales_that_the_former_page_left_are_booked_once_from_every_state(pa
     open_counter(page)
     page.see("7 sales wait")
     page.click("Try now")
-    page.see("was paid with $8.70", "is booked at $18.00")
+    page.see("was paid with $8.70", "is recorded at $18.00")
     page.see_no("on this device")
 
     assert {state: stock_of(site, one) for state, one in products.items()} == dict.fromkeys(products, (8, 0)) | {

@@ -9,7 +9,7 @@ from store_manager import clocks
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import booked, items, open_counter, orders_of, pay, pay_otherwise, scan, total_is
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 OFFER = "is not finished"
 
 
@@ -176,9 +176,9 @@ def test_points_pay_a_part_and_come_back_as_points(page, site, seller):
     page.open(f"/counter#/orders/{order['order_id']}")
     page.click("Return items")
     page.click("All")
-    page.fill("Pay back by", "Cash")
-    page.see("To pay back: $1.50 (Points)", "To pay back: $10.00 (Cash)")
-    page.click("Book the return")
+    page.fill("Refund by", "Cash")
+    page.see("To refund: $1.50 (Points)", "To refund: $10.00 (Cash)")
+    page.click("Save the return")
     page.see("$1.50 went back into the customer", "Give back $10.00 in cash.")
 
 

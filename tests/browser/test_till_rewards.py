@@ -63,7 +63,7 @@ def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, 
     total_is(page, "$17.25", "due")
     page.see("$14.95")
     page.click("Card")
-    page.see("Paid and handed over", "Tea week -$2.00", "Welcome -$3.00")
+    page.see("Sale complete", "Tea week -$2.00", "Welcome -$3.00")
     sale = booked(site, tea)
     assert (sale["total"], sale["discounts"]) == ("17.25", [])
 
@@ -74,9 +74,9 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
     open_counter(page)
     scan(page, tea["barcode"])
     page.see("Tea week")
-    choose_more(page, "Keep for pick-up")
+    choose_more(page, "Customer order")
     page.click("Reserve")
-    page.see("Kept for pick-up")
+    page.see("Order saved")
     order = orders_of(site, tea)[-1]
     assert (order["total"], [one["name"] for one in order["promotions"]]) == ("10.35", ["Tea week"])
 
@@ -99,7 +99,7 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
     page.see("Tea week -$15.00")
     page.click("Continue to payment")
     page.click("Card")
-    page.see("The exchange is booked")
+    page.see("The exchange is recorded")
     assert orders_of(site, tea)[-1]["total"] == "17.25"
 
 
@@ -120,7 +120,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     page.see("Safe on this device", "Tea week -$2.00", "Points earned 90")
     page.check("till-rewards-slip")
     site.line.mend()
-    page.see("Paid and handed over")
+    page.see("Sale complete")
     sale = booked(site, tea)
     assert (sale["total"], sale.get("flags") or [], sale["points"]["earned"]) == ("20.70", [], 90)
 
@@ -131,7 +131,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     page.click("Points · $0.90")
     total_is(page, "$19.80", "due")
     page.click("Card")
-    page.see("Paid and handed over", "Points earned 85")
+    page.see("Sale complete", "Points earned 85")
     assert site.get(f"/users/{user_id}/points")["points"] == 85
 
     scan(page, f"3*{tea['barcode']}")
@@ -166,9 +166,9 @@ def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned
     total_is(page, "$11.50", "due")
 
     page.click("Back")
-    choose_more(page, "Keep for pick-up")
+    choose_more(page, "Customer order")
     page.click("Reserve")
-    page.see("Kept for pick-up")
+    page.see("Order saved")
     assert "Points earned" not in page.text()
 
 
@@ -194,13 +194,13 @@ def test_the_till_says_what_follows_when_points_were_spent_elsewhere(page, site,
     page.open(f"/counter#/orders/{earning['order_id']}")
     page.click("Return items")
     page.fill(tea["name"], "1")  # takes back 50 points, which the customer has
-    page.see("To pay back: $11.50 (Card)")
+    page.see("To refund: $11.50 (Card)")
     assert "kept" not in page.text()
     page.fill(tea["name"], "3")
-    page.see("To pay back: $33.49 (Card)", "$1.00 is kept for points")
+    page.see("To refund: $33.49 (Card)", "$1.00 is kept for points")
     page.click("All")
-    page.see("To pay back: $44.49 (Card)", "$1.50 is kept for points")
-    page.click("Book the return")
+    page.see("To refund: $44.49 (Card)", "$1.50 is kept for points")
+    page.click("Save the return")
     page.see("$1.50 is kept for points that the customer has already spent.", "$44.49")
     assert "went back into" not in page.text()
 
@@ -213,10 +213,10 @@ def test_an_even_swap_keeps_the_saving_of_a_three_for_two(page, site, tea):
     page.click("Exchange")
     page.field("Scan the new items").send_keys(f"2*{tea['barcode']}", Keys.ENTER)
     page.fill(tea["name"], "2")
-    page.click("Keep the saving of $6.67")
-    page.see("Nothing to pay back.")
+    page.click("Keep the discount of $6.67")
+    page.see("Nothing to refund.")
     page.fill(tea["name"], "1")  # the saving leaves with the units that had it
-    page.see("To pay: $15.33", "Keep the saving of $3.33")
+    page.see("To pay: $15.33", "Keep the discount of $3.33")
 
     page.click("Discount")
     page.type("10")
@@ -226,11 +226,11 @@ def test_an_even_swap_keeps_the_saving_of_a_three_for_two(page, site, tea):
     page.click("Remove Discount: Late")
 
     page.fill(tea["name"], "2")
-    page.click("Keep the saving of $6.67")
-    page.see("Discount: Saving of the returned items")
+    page.click("Keep the discount of $6.67")
+    page.see("Discount: As on the returned items")
     page.check("exchange-saving")
-    page.click("Book the exchange")
-    page.see("The exchange is booked")
+    page.click("Save the exchange")
+    page.see("The exchange is recorded")
     new = orders_of(site, tea)[-1]
     assert (new["total"], [one["method"] for one in new["entries"]]) == ("15.33", ["STORE_CREDIT"])
     assert site.get(f"/orders/{sale['order_id']}")["paid_back"] == "15.33"

@@ -110,12 +110,12 @@ def fill_the_basket(page, fits, teas, cheese, customer):
     fits("quantity", "Payer")
     page.click("Terminé")
     page.click("Plus")
-    fits("more", "Vendre une carte-cadeau", "Mettre de côté")
+    fits("more", "Vendre une carte-cadeau", "Commande client")
     page.click("Vendre une carte-cadeau")
     fits("gift-card", "Montant", "Ajouter")
     page.click("Annuler")
     page.click("Remise")
-    fits("discount", "Personnel", "Pourcentage de remise", "Raison", "Appliquer")
+    fits("discount", "Personnel", "Pourcentage de remise", "Motif", "Appliquer")
     page.click("Personnel")
 
 
@@ -169,7 +169,7 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     fits("device", "Fermer")
 
     page.open("/counter#/stock", language="fr")
-    page.see("Bientôt épuisés")
+    page.see("Stock faible")
     scan(page, teas[0]["barcode"])
     fits("stock", "Enregistrer")
 

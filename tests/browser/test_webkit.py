@@ -6,7 +6,7 @@ from tests.support.browser.till_driver import booked, open_counter, pay, scan, t
 from tests.support.browser.webkit import visiting
 from tests.support.shop.tills import configured_shop
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 SHOWS_VIEW = """
 return document.querySelector(`.menu [aria-current][href="${arguments[0]}"]`) && document.querySelector("main h1")
   && !document.querySelector("main .loading");

@@ -118,7 +118,7 @@ def test_each_fault_reaches_the_owner_once(tmp_path):  # noqa: PLR0915 - one sto
         with take_nodes_port() as rival, shop.running() as process:
             shop.await_alarms("PORT_TAKEN")
             page.open("/office", language="fr")
-            page.see("Le magasin ne peut pas démarrer", "Aujourd")
+            page.see("Le serveur ne peut pas démarrer", "Aujourd")
             page.check("outage")
             open_counter(page)
             scan(page, TEA["barcode"])

@@ -273,7 +273,7 @@ def lose_and_restore(folder, storage, front, side, safari, *, starts_empty):  # 
             choose_pin(front, "2580")
             front.see("This device as a till")
             open_counter(front)
-            front.see("Another store answers at this address", "1 sale waits")
+            front.see("Another shop answers at this address", "1 sale waits")
             front.driver.get("about:blank")
 
     arguments = shlex.split(re.search("ARGS=(.*)", sheet)[1])[0]
@@ -306,7 +306,7 @@ def lose_and_restore(folder, storage, front, side, safari, *, starts_empty):  # 
         until(lambda: all(till["uploaded_at"] for till in owner.call("GET", "/restore/report")["tills"]), "uploads")
         front.see_no("1 sale waits")
         front.open("/office")
-        front.see("the bookings of the tills are not back yet")
+        front.see("the transactions of the tills are not back yet")
         front.click("After a restore")
         front.click("Apply the records")
         front.see("No record is waiting", "Came back: 7.", "Did not come back: 0.")

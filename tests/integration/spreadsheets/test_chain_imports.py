@@ -197,7 +197,7 @@ def test_exported_purchase_orders_come_in_with_their_quantities_but_never_twice(
     client.post(f"/purchase-orders/{order['purchase_order_id']}/dispatch")
     client.post(f"/purchase-orders/{order['purchase_order_id']}/arrivals", json={"items": [items[0] | {"quantity": 3}]})
     content = client.get(f"/purchase-orders?supplier_id={supplier}", headers={"Accept": "text/csv"}).text
-    assert "the store has this order" in command("import", "--yes", content=content, status=1)
+    assert "the shop has this order" in command("import", "--yes", content=content, status=1)
     assert held(client, mug) == (3, "7.50")
     command("import", "--yes", content=content.replace(order["number"], word))  # as from another store
     assert held(client, mug) == (6, "15.00")

@@ -2,7 +2,7 @@
 
 from tests.support.browser.till_driver import choose_more, open_counter, pay, scan
 
-SOLD = "Paid and handed over"
+SOLD = "Sale complete"
 
 
 def sell(page, product, units=1, card=None):
@@ -39,5 +39,5 @@ def take_back(page, receipt):
     page.open(f"/counter#/orders/{receipt['order_id']}")
     page.click("Return items")
     page.click("All")
-    page.click("Book the return")
+    page.click("Save the return")
     page.see("Returned: ")

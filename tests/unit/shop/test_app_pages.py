@@ -1,5 +1,6 @@
 """The texts and imports of the pages that Preact draws."""
 
+import json
 import re
 from pathlib import Path
 
@@ -54,3 +55,21 @@ def test_the_tills_worker_keeps_every_library_and_the_display(client):
     assert [name for name in libraries if f'"static/vendor/{name}"' not in worker] == []
     assert '"counter/display?lang=fr"' in worker
     assert client.get("/static/vendor/zxing_reader.wasm").mimetype == "application/wasm"
+
+
+REPLACED_WORDS = {
+    "en": r"book(ed|ings?)?|retired?|articles?|buyers?|(pay|paid) back|(the|this|your|another) store(?! credit)"
+    r"|usual class|who did what|roll-forward|pack size|keep for pick-up",
+    "fr": r"UGS|exempt\w+|bala[iy]e\w*|approuver|rabais|prix (promo|soldé)|classe (de taxe|habituelle)"
+    r"|(produit|fournisseur)s? retirés?|qui a fait quoi|moyens? de paiement|magasin (ne répond|n.a pas répondu)",
+}
+IN_EXPORTED_FILES = {"booked late, on {day}"}
+
+
+@pytest.mark.parametrize("language", REPLACED_WORDS)
+def test_no_text_has_a_word_that_the_glossary_replaces(language):
+    replaced = re.compile(rf"\b({REPLACED_WORDS[language]})\b", re.IGNORECASE)
+    files = TEXTS.rglob(f"*.{language}.json")
+    texts = {text for file in files for text in json.loads(file.read_text("utf-8")).values()}
+    found = {text for text in texts - IN_EXPORTED_FILES if replaced.search(GAP.sub("", text))}
+    assert found == set(), "see docs/reference/glossary.md"
