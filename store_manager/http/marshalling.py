@@ -24,18 +24,30 @@ def marshaller_of(fields: Mapping[str, restx.Raw]) -> Callable[[Any], dict[str, 
     bound = {name: _BoundField(name, field) for name, field in fields.items()}
     usual, read_rare = _split(fields)
     few = {name: bound[name] for name in usual}
-    return lambda thing: marshal(
-        _Record(thing) if isinstance(thing, tuple) else thing, bound if read_rare and read_rare(thing) else few
-    )
+    blank = _blank_of(fields)
+
+    def marshal_one(thing: Any) -> dict[str, Any]:
+        chosen = bound if read_rare and read_rare(thing) else few
+        content: dict[str, Any] = marshal(_Record(thing) if isinstance(thing, tuple) else thing, chosen)
+        return blank | content if len(blank) > len(chosen) else content
+
+    return marshal_one
 
 
 def _split(fields: Mapping[str, restx.Raw]) -> tuple[dict[str, restx.Raw], Convert | None]:
     """Return the fields that every response has, and the reader of the attribute that the others name in `only_with`.
 
-    An object without a value in that attribute is marshalled without these fields, and does not pay for them.
+    An object without a value in that attribute does not pay for these fields. Its response omits them, except for
+    the required ones, which have their value `otherwise`.
     """
     usual = {name: field for name, field in fields.items() if not hasattr(field, "only_with")}
     return usual, next((attrgetter(field.only_with) for name, field in fields.items() if name not in usual), None)
+
+
+def _blank_of(fields: Mapping[str, restx.Raw]) -> dict[str, Any]:
+    """Return the response for an object without rare values, before its usual fields are filled in."""
+    sent = {name: field for name, field in fields.items() if field.required or not hasattr(field, "only_with")}
+    return {name: getattr(field, "otherwise", None) for name, field in sent.items()}
 
 
 class _BoundField(restx.Raw):
@@ -85,7 +97,7 @@ def _compile_list(fields: Mapping[str, restx.Raw]) -> Convert:
     usual, read_rare = _split(fields)
     rare = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in fields.items() if name not in usual]
     whole = dict.fromkeys(fields)
-    empty = dict.fromkeys(usual)  # a copy has its full size at once, and the order of the fields
+    empty = _blank_of(fields)  # a copy has its full size at once, and the order of the fields
     plain = [name for name, field in usual.items() if field.attribute is None and _formatter_of(field) is None]
     others = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in usual.items() if name not in plain]
     rare += others

@@ -225,7 +225,7 @@ class Product(UniqueModel):
 
     @property
     def details(self) -> Self | None:
-        """The product itself, or None if it is plain: then a response omits the columns from `family` on."""
+        """The product itself, or None if it is plain: then the columns from `family` on have their defaults."""
         return None if _read_details(vars(self)) == _PLAIN else self
 
     def at(self, location: str) -> Self:

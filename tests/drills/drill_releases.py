@@ -181,7 +181,7 @@ def test_a_server_of_version_1_0_changes_products_beside_a_new_one(old_shop):
             assert old("GET", brie) == narrowed(new.get(brie).json, shown[brie])
             assert old("PATCH", brie, cost="22.00")["supplier"] == "Brie Ltd"
             old("PATCH", repair, open_price=False, tracked=True)
-            assert "open_price" not in new.get(repair).json
+            assert new.get(repair).json["open_price"] is False
             old("POST", "/products", sku="OIL", name="Oil", price=9, unit="ml")
             tea = new.post("/products", json={"sku": "TEA", "name": "Tea", "price": 9, "unit": "g"}).json
             assert old("GET", f"/products/{tea['product_id']}") == narrowed(tea, shown[brie])

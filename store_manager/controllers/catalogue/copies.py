@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.catalogue.products import PRODUCT
+from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.shop.location_fields import LOCATION
 from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import (
@@ -19,7 +19,8 @@ from store_manager.http.operations import (
     operation,
 )
 from store_manager.http.pagination import MAX_ENTRIES, NEXT, page_query
-from store_manager.http.representations import Input, Representation
+from store_manager.http.representations import Input, Representation, shown_fields
+from store_manager.models import Product
 from store_manager.services.access.roles import VIEWER
 from store_manager.services.catalogue import copies
 from store_manager.services.shop import locations
@@ -31,8 +32,14 @@ MAX_PRODUCTS = 500
 
 ns = Namespace("catalogue", description="The products in bulk, for a till that keeps a copy")
 
+COMPACT_PRODUCT = Representation("CompactProduct", shown_fields(Product) | shown_details())
 _PRODUCTS = {
-    "products": restx.List(restx.Nested(PRODUCT.model), required=True, description="The products that are on sale"),
+    "products": restx.List(
+        restx.Nested(COMPACT_PRODUCT.model),
+        required=True,
+        description="The products that are on sale. One without details omits the optional fields: its `tracked` is "
+        "true, its `price_per` 1, its `open_price` false, and the others are null",
+    ),
     "retired": restx.List(IdField(), required=True, description="The ids of the products that are not on sale"),
 }
 CATALOGUE_PAGE = Representation(

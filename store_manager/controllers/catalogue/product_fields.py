@@ -14,7 +14,7 @@ from store_manager.http.representations import Fields, given_field
 from store_manager.models import Product
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
-from store_manager.models.product_details import FIXED, SETTABLE
+from store_manager.models.product_details import DEFAULTS, FIXED, SETTABLE
 from store_manager.models.products import BY_LOCATION, LATER_DETAILS
 from store_manager.services.text import normalization
 
@@ -78,9 +78,13 @@ CHANGEABLE_DETAILS = {name: field for name, field in DETAILS.items() if name not
 _SHOWN = DETAILS | {"photo_id": _field_of("photo_id")}
 
 
-def shown_details(*only: str, under: str = "details") -> Fields:
-    """Return response fields for the details in this attribute. A response omits them where the attribute is None."""
+def shown_details(*only: str, under: str = "details", required: bool = False) -> Fields:
+    """Return response fields for the details in this attribute.
+
+    Where the attribute is None, a response omits them. If they are `required`, it has their defaults.
+    """
     shown = {name: copy(_SHOWN[name]) for name in only or _SHOWN}
     for name, field in shown.items():
         field.attribute, field.only_with = f"{under}.{name}", under
+        field.required, field.otherwise = required, DEFAULTS.get(name)
     return shown

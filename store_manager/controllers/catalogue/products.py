@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 
 ns = Namespace("products", description="The products of the store")
 
-PRODUCT = Representation("Product", shown_fields(Product) | shown_details(), version="version")
+PRODUCT = Representation("Product", shown_fields(Product) | shown_details(required=True), version="version")
 PRODUCT_PAGE = page_of("ProductPage", "products", PRODUCT)
 PRODUCT_NEW = Input("ProductNew", fields_on_create(Product) | DETAILS)
 PRODUCT_CHANGE = Input(

@@ -100,7 +100,7 @@ STOCK_LINE = Representation(
         **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
         **_available("stock.available"),
         "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
-        **shown_details("unit", "price_per", "tracked", under="product.details"),
+        **shown_details("unit", "price_per", "tracked", under="product.details", required=True),
         **shown_fields(Stock, only=("value",), under="stock"),
     },
 )

@@ -49,13 +49,15 @@ def in_hours(hours):
     return (clocks.now() + timedelta(hours=hours)).isoformat(timespec="milliseconds") + "Z"
 
 
-def test_only_a_product_with_details_shows_them(api):
+def test_a_product_has_one_shape_except_in_the_catalogue(api):
     product = create(api)
-    assert "supplier" not in product
+    assert pick(product, "supplier tracked price_per open_price") == (None, True, 1, False)
+    assert api.call("GET", f"/products?sku={product['sku']}")["products"] == [product]
+    assert "supplier" not in api.call("GET", "/catalogue?limit=1")["products"][0]
     changed = api.call("PATCH", url(product), supplier="Acme")
     assert pick(changed, "supplier tracked unit") == ("Acme", True, None)
     assert api.call("GET", f"/products?sku={product['sku']}")["products"] == [changed]
-    assert api.call("PATCH", url(product), supplier=None).keys() == product.keys()
+    assert list(changed) == list(product)
 
 
 @pytest.mark.parametrize(
@@ -163,7 +165,7 @@ def test_a_change_that_stalls_after_its_claims_neither_blocks_nor_shares_a_barco
     monkeypatch.setattr(type(products.PRODUCTS), "update", staticmethod(stall))
     api.call("PATCH", url(slow), barcodes=[barcode, code()], status=409)
     assert found(api, f"barcode={barcode}") == winners
-    assert "barcodes" not in api.call("GET", url(slow))
+    assert api.call("GET", url(slow))["barcodes"] is None
 
 
 def test_a_batch_changes_details_once_and_undoes_them(api):

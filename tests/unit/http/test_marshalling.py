@@ -108,8 +108,8 @@ def test_a_response_is_what_flask_restx_marshals(client, monkeypatch):
     assert marshalling.marshal is flask_restx.marshal
     assert {"Product", "OrderLine", "OrderPage"} <= set(MODELS)
     serve(monkeypatch, products, "get", PRODUCT)
-    monkeypatch.setattr(marshalling, "marshal", Mock(return_value={"from": "marshal"}))
-    assert client.get(PRODUCT_PATH).json == {"from": "marshal"}
+    monkeypatch.setattr(marshalling, "marshal", Mock(return_value={"sku": "from marshal"}))
+    assert client.get(PRODUCT_PATH).json["sku"] == "from marshal"
 
 
 def test_a_named_tuple_is_an_object_and_a_misspelt_attribute_is_an_error():

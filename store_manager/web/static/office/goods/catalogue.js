@@ -6,7 +6,7 @@ import { href } from "../../ui/routes.js";
 import { language } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {Schema<"Product">} Product */
+/** @typedef {Schema<"CompactProduct">} Product */
 
 /** Return the sale price if it applies now and is below the price. @param {Product} product */
 export function salePriceOf({ price, sale_price, sale_from, sale_until }) {

@@ -8,7 +8,7 @@ import { newKey, Refused, serverNow, Unanswered } from "../../ui/api.js";
 import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {Pick<Schema<"Product">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
+/** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
 /** @typedef {{ product: Item, typed: string, at: string, problem?: Schema<"Problem"> }} Line */
 /** @typedef {{ key: string, ids: string[], request?: any }} Pending */
 /**
