@@ -600,6 +600,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
                 "list_cash_movements",
                 "move_cash",
                 "close_shift",
+                "correct_closing",
             )
         ),
         Step("list_printers", 404, path={"till": NO_SHIFT["till"]}),

@@ -65,7 +65,7 @@ class Change(Listing):
         columns.Text(),
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
         "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
-        "till, FLOAT, IN, OUT, CLOSED or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
+        "till, FLOAT, IN, OUT, CLOSED, RECOUNT or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
         "CODE_REPLACED, IMPORTED or IMPORT_UNDONE",
         example=CHANGED,
     )

@@ -10,6 +10,9 @@ from store_manager.models.exposure import hidden, shown, staff_name
 HEAD, CASH_MOVEMENT, RECEIPT = 0, 1, 2
 """The sections of a shift's partition."""
 
+RECOUNT = "RECOUNT"
+"""The kind of cash movement that corrects the closing of an earlier shift."""
+
 MAX_POSTINGS = 10_000
 """A shift with this many postings closes without a count."""
 
@@ -64,7 +67,9 @@ class Posting(StoreModel):
     request_digest = hidden(columns.Text())
     number = shown(columns.BigInt(), "The receipt's number at this till; null for a cash movement", example=42)
     kind = shown(
-        columns.Text(), "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, ACCOUNT_PAYMENT, FLOAT, IN or OUT", example="SALE"
+        columns.Text(),
+        "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, ACCOUNT_PAYMENT, FLOAT, IN, OUT or RECOUNT",
+        example="SALE",
     )
     amount = shown(columns.Decimal(), "The money that came in; negative if it went out", example="29.99")
     at = shown(columns.DateTime(), "When the money changed hands, UTC")
@@ -72,3 +77,6 @@ class Posting(StoreModel):
     entry = shown(columns.Integer(), "The order's entry, by which to ask for the receipt", example=1)
     made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
     note = shown(columns.Text(), "The reason for a cash movement", example="Window cleaner")
+    counted = hidden(columns.Decimal())
+    left_in_drawer = hidden(columns.Decimal())
+    """With `counted`, the right values of the closing that a recount corrects."""

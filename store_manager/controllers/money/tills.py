@@ -13,9 +13,11 @@ from store_manager.controllers.money.till_inputs import require_own_till
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.shop.shop import TILL_CODE
 from store_manager.errors import (
+    Conflict,
     InsufficientBalance,
     ShiftClosed,
     ShiftNotFound,
+    UpgradeUnfinished,
     field_error,
 )
 from store_manager.http.fields import MoneyField, WholeField
@@ -25,7 +27,7 @@ from store_manager.http.representations import Input, Query, Representation, sho
 from store_manager.http.shared_fields import PositiveAmountField, amount, collection_of, list_of, text
 from store_manager.models.tills import Posting, Shift
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.money import shifts
+from store_manager.services.money import recounts, shifts
 from store_manager.services.reports import closings
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
@@ -41,6 +43,8 @@ SHIFT = Representation(
     "Shift",
     {
         **shown_fields(Shift, under="row"),
+        "first_counted": amount("What the closing said before `counted` was corrected; else null", nullable=True),
+        "opening_corrected": amount("What the correction of an earlier closing has added to `opening_cash`"),
         "float_added": amount("The floats that were put in during the shift"),
         "cash_taken": amount("Cash payments less cash refunds"),
         "cash_in": amount("Other cash that was put in"),
@@ -99,6 +103,18 @@ CLOSING = Input(
             limits={"minimum": 0},
         ),
         "note": text("A remark", "One roll of coins is unopened", 500, nullable=True),
+    },
+)
+CLOSING_CORRECTION = Input(
+    "ClosingCorrection",
+    {
+        "counted": amount("All cash that really was in the drawer", example="329.85", limits={"minimum": 0}),
+        "left_in_drawer": MoneyField(
+            description="The cash that really stayed; by default the same, or all if the closing left all",
+            example="100.00",
+            limits={"minimum": 0},
+        ),
+        "note": text("The reason", "Typing mistake", required=True),
     },
 )
 
@@ -235,3 +251,22 @@ class ShiftClosing(StoreResource):
         Send the shift's `ETag` as `If-Match` to detect a sale during the count. The same closing may be sent again.
         """
         return answer(SHIFT, closings.ShiftReport(shifts.close(*_read_shift(till, shift), version, **body)))
+
+    @operation(
+        ns,
+        Contract(
+            "correct_closing",
+            {200: Answer("The corrected report", SHIFT)},
+            body=CLOSING_CORRECTION,
+            needs=MANAGER,
+            refuses=(ShiftNotFound, Conflict, UpgradeUnfinished),
+            writes=True,
+        ),
+    )
+    def patch(self, till: str, shift: str, body: dict[str, Any]) -> Response:
+        """Correct the count of a closing, within 30 days.
+
+        The closing stays in the journal. A new entry of today corrects it, and is a cash movement of the open shift.
+        The same correction may be sent again.
+        """
+        return answer(SHIFT, closings.report_on(recounts.correct(*_read_shift(till, shift), **body)))

@@ -184,8 +184,10 @@ class JournalCheck(Check[JournalDocument, Position]):
     def inspect(self, key: Position) -> list[Finding]:
         """Return what is wrong with a booking."""
         if key.source == TILL:
-            shift = shift_rows.find(key.source_id, int(key.part), serial=True)
-            has_source = shift is not None and shift.closed_at == key.at
+            shift = shift_rows.find(key.source_id, int(key.part.partition("-")[0]), serial=True)
+            has_source = shift is not None and (
+                shift.closed_at == key.at or key in dict(shifts.list_recount_documents(shift))
+            )
         else:
             has_source = key in find_bookings([key])
         if not has_source:

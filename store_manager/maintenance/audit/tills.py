@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING
@@ -40,14 +41,16 @@ class ShiftCheck(Check[Shift, tuple[str, int]]):
 
     def select_suspects(self, items: list[Shift]) -> list[tuple[str, int]]:
         """Return the shifts that seem wrong. Only the orders that differ are read for that."""
-        return [(row.till, row.shift) for row in items if _judge_shift((row.till, row.shift), self._checksums)]
+        return [
+            (row.till, row.shift) for row in items if _judge_shift((row.till, row.shift), self.grace, self._checksums)
+        ]
 
     def inspect(self, key: tuple[str, int]) -> list[Finding]:
         """Return what is wrong with a shift."""
-        return _judge_shift(key)
+        return _judge_shift(key, self.grace)
 
 
-def _judge_shift(key: tuple[str, int], checksums: Checksums | None = None) -> list[Finding]:
+def _judge_shift(key: tuple[str, int], grace: GracePeriod, checksums: Checksums | None = None) -> list[Finding]:
     read, where = partial(shift_rows.find, *key, serial=True), f"shifts {key[0]}, {key[1]}"
     shift = read()
     if shift is None:
@@ -56,6 +59,7 @@ def _judge_shift(key: tuple[str, int], checksums: Checksums | None = None) -> li
         *inspect_unchanged(read, attrgetter("version"), lambda one: list(_judge_sums(one, where))),
         *_judge_receipts(shift, where, checksums),
         *_judge_closing(shift),
+        *_judge_recounts(shift, grace),
     ]
 
 
@@ -104,3 +108,9 @@ def _judge_closing(shift: Shift) -> Iterator[Finding]:
     if shift.closed_at and shift_rows.find(shift.till, shift.shift + 1):
         position, figures = shifts.closing_document(shift)
         yield from books.judge_copy(position, figures, journal.find_many([str(position)]))
+
+
+def _judge_recounts(shift: Shift, grace: GracePeriod) -> Iterator[Finding]:
+    for position, figures in shifts.list_recount_documents(shift):
+        for finding in books.judge_copy(position, figures, journal.find_many([str(position)])):
+            yield replace(finding, severity=grace.with_recovery().judge_severity(position.at))

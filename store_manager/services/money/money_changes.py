@@ -32,7 +32,9 @@ from store_manager.models.gift_cards import (
     CardOperation,
     CustomerAccount,
 )
+from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import CORRECTION, Entry
+from store_manager.models.tills import RECOUNT
 from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
@@ -63,9 +65,24 @@ def describe_operation(card: Card, operation: CardOperation) -> Change | None:
 
 
 def describe_movement(moved: Posting) -> Change:
-    """Return the row of a float, or other cash that was put in or taken out."""
+    """Return the row of a float, of other cash that was put in or taken out, or of a recount."""
+    if moved.kind == RECOUNT:
+        return _describe_recount(moved)
     values = {"made_by": moved.made_by, "label": moved.till, "details": _describe(note=moved.note)}
     return change_log.describe(TILL, moved.change_id, moved.at, moved.kind, amount=moved.amount, **values)
+
+
+def _describe_recount(recount: Posting) -> Change:
+    added = Figures.decode(recount.figures)
+    (closed,) = added.names(Figure.RECOUNTS)
+    more = {
+        "counted": added.of(Figure.COUNT_CORRECTED, closed),
+        "left_in_drawer": added.of(Figure.LEFT_CORRECTED, closed),
+    }
+    changed = {name: f"{recount[name] - amount} → {recount[name]}" for name, amount in more.items() if amount}
+    details = _describe(shift=closed, **changed, note=recount.note)
+    values = {"made_by": recount.made_by, "label": recount.till, "details": details}
+    return change_log.describe(TILL, recount.change_id, recount.at, RECOUNT, amount=more["counted"], **values)
 
 
 def describe_closing(shift: Shift, expected: Decimal) -> Change:

@@ -38,7 +38,7 @@ from store_manager.errors import (
 )
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import MAIN
-from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, Posting, Shift
+from store_manager.models.tills import CASH_MOVEMENT, HEAD, MAX_POSTINGS, RECEIPT, RECOUNT, Posting, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_plans
@@ -164,11 +164,18 @@ def open_next(closed: Shift) -> Shift:
     )
 
 
+def walk_from(till: str, number: int) -> Iterator[Shift]:
+    """Yield a shift and the later ones, up to the open one."""
+    shift = shifts.find(till, number, serial=True)
+    while shift:
+        yield shift
+        shift = open_next(shift) if shift.closed_at else None
+
+
 def expected_cash(shift: Shift) -> Decimal:
     """Return the cash that should be in the drawer."""
-    figures = Figures.decode(shift.figures)
     opening: Decimal = shift.opening_cash
-    return opening + summaries.cash_taken(figures) + summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
+    return opening + summaries.cash_added(Figures.decode(shift.figures))
 
 
 def began_at(till: str, number: int) -> datetime:
@@ -208,6 +215,32 @@ def closing_document(closed: Shift) -> tuple[Position, Figures]:
         figures.add(Figure.DIFFERENCE, closed.counted - expected_cash(closed))
         figures.add(Figure.CASH_OUT, closed.counted - closed.left_in_drawer)
     return Position(closed.closed_at, TILL, closed.till, str(closed.shift)), figures.mark(closed.location)
+
+
+def list_recounts(shift: Shift) -> list[Posting]:
+    """Return the postings of a shift that correct earlier closings. A shift without any costs no read."""
+    if not Figures.decode(shift.figures).names(Figure.RECOUNTS):
+        return []
+    return [one for one in shifts.list_postings(shift.till, shift.shift, CASH_MOVEMENT) if one.kind == RECOUNT]
+
+
+def list_recount_documents(shift: Shift) -> list[tuple[Position, Figures]]:
+    """Return what the journal gets of each recount in a shift."""
+    return [_recount_document(shift, one) for one in list_recounts(shift)]
+
+
+def _recount_document(shift: Shift, recount: Posting) -> tuple[Position, Figures]:
+    added = Figures.decode(recount.figures)
+    (closed,) = added.names(Figure.RECOUNTS)
+    taken_out = added.of(Figure.COUNT_CORRECTED, closed) - added.of(Figure.LEFT_CORRECTED, closed)
+    figures = Figures().add(Figure.CASH_OUT, taken_out).add(Figure.DIFFERENCE, taken_out + recount.amount)
+    return Position(recount.at, TILL, shift.till, f"{shift.shift}-{recount.position[:8]}"), figures.mark(shift.location)
+
+
+def add_recounts_to_journal(shift: Shift) -> None:
+    """Write the recounts of a shift to the journal. Idempotent."""
+    for document in list_recount_documents(shift):
+        journal.add(*document)
 
 
 def post(booking: Booking, printed: int | None = None) -> Posting | None:
@@ -298,9 +331,15 @@ def add_posting(shift: Shift, posting: Posting, figures: Figures) -> bool:
     posting.till, posting.shift = shift.till, shift.shift
     posting.figures, posting.change_id = figures.encode(), after.change_id
     listed = money_changes.describe_movement(posting) if posting.section == CASH_MOVEMENT else None
-    if is_added := change_plans.make(listed, partial(shifts.commit, after, posting), shift=shift.shift):
-        _remember(after)
-    return is_added
+
+    def write() -> bool:
+        if is_added := shifts.commit(after, posting):
+            _remember(after)
+            if posting.kind == RECOUNT:
+                journal.add(*_recount_document(after, posting))
+        return is_added
+
+    return change_plans.make(listed, write, shift=shift.shift)
 
 
 def next_version(shift: Shift, **changes: Any) -> Shift:

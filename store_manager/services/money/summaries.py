@@ -72,6 +72,12 @@ def cash_moved(figures: Figures) -> Decimal:
     return figures.of(Figure.FLOAT) + figures.of(Figure.CASH_IN) - figures.of(Figure.CASH_OUT)
 
 
+def cash_added(figures: Figures) -> Decimal:
+    """Return what postings add to the cash that the drawer should hold."""
+    corrected = figures.of(Figure.DIFFERENCE) + figures.of(Figure.EXPECTED_CORRECTED)
+    return cash_taken(figures) + cash_moved(figures) + corrected
+
+
 class Summary:
     """The sales, takings and taxes of a shift or a period."""
 

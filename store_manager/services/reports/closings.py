@@ -15,15 +15,15 @@ from store_manager.models.journal import Figure, Figures
 from store_manager.models.locations import MAIN
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, Posting, Shift
 from store_manager.money import ZERO
-from store_manager.services.money import shifts, summaries
+from store_manager.services.money import recounts, shifts, summaries
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import locations, shop
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-LATE_CASH_WINDOW = timedelta(days=30)
-"""How long after a closing late cash still shows in its report. No offline sale arrives later."""
+LATE_CASH_WINDOW = max(timedelta(days=30), recounts.MAX_AGE)
+"""How long after a closing late cash and recounts still show in its report. No offline sale arrives later."""
 
 SHIFTS_PER_READ = 20
 
@@ -38,7 +38,8 @@ class ShiftReport(summaries.Summary):
         later = [one for one in others if _may_have_late_cash(one, of=shift)]
         figures = Figures.decode(shift.figures)
         super().__init__(figures)
-        self.row = shift
+        self.row = recounts.apply(shift, later)
+        self.first_counted = shift.counted if recounts.sum_for(shift, Figure.RECOUNTS, later) else None
         self.version = shift.version + sum(one.version for one in later)
         self.receipts = shift.last_number - shift.receipts_before
         self.first_receipt = shift.receipts_before + 1 if self.receipts else None
@@ -50,8 +51,10 @@ class ShiftReport(summaries.Summary):
         self.cash_taken = summaries.cash_taken(figures)
         self.cash_in = figures.of(Figure.CASH_IN)
         self.cash_out = figures.of(Figure.CASH_OUT)
-        self.expected = shifts.expected_cash(shift)
-        self.difference = None if shift.counted is None else shift.counted - self.expected
+        corrected_later = recounts.sum_for(shift, Figure.EXPECTED_CORRECTED, later)
+        self.opening_corrected = figures.of(Figure.EXPECTED_CORRECTED) + corrected_later
+        self.expected = shifts.expected_cash(shift) + corrected_later
+        self.difference = None if shift.counted is None else self.row.counted - self.expected
         self.late_cash = figures.of(Figure.LATE_CASH)
         self.differences_reversed = figures.of(Figure.DIFFERENCE)
         self.late_cash_in_next_shift = ZERO

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import conditional
 from store_manager.dao import shifts as shift_rows
-from store_manager.models.journal import Figure, Figures
+from store_manager.models.journal import Figures
 from store_manager.models.till_records import CASH_DIFFERS, SHIFT_CLOSED
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT
 from store_manager.money import ZERO
@@ -18,7 +18,6 @@ from store_manager.services.money import journal, shifts, summaries
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
     from datetime import datetime
     from decimal import Decimal
 
@@ -53,14 +52,6 @@ def _reach(till: str, number: int, record: Record) -> None:
         shift_rows.commit(shifts.next_version(shift, closed_at=closed_at, left_in_drawer=shifts.expected_cash(shift)))
 
 
-def _walk_from(till: str, number: int) -> Iterator[Shift]:
-    """Yield a shift and the later ones, up to the open one."""
-    shift = shift_rows.find(till, number, serial=True)
-    while shift:
-        yield shift
-        shift = shifts.open_next(shift) if shift.closed_at else None
-
-
 def book(booking: Booking, printed: Posting | None, record: Record) -> None:
     """Write a booking to the journal, and post it under the number of its `printed` receipt. Idempotent."""
     if booking.first_shift:
@@ -72,7 +63,7 @@ def book(booking: Booking, printed: Posting | None, record: Record) -> None:
 
 def has_movement(moved: Posting) -> bool:
     """Tell whether the store has a cash movement."""
-    return any(_has(shift, moved) for shift in _walk_from(moved.till, moved.shift))
+    return any(_has(shift, moved) for shift in shifts.walk_from(moved.till, moved.shift))
 
 
 def _has(shift: Shift, moved: Posting) -> bool:
@@ -84,7 +75,7 @@ def move_cash(record: Record) -> set[str]:
     (moved,) = record.postings
     _reach(moved.till, moved.shift, record)
     for _ in conditional.attempts():
-        for shift in _walk_from(moved.till, moved.shift):
+        for shift in shifts.walk_from(moved.till, moved.shift):
             figures = Figures.decode(moved.figures)
             if _has(shift, moved) or (not shift.closed_at and shifts.add_posting(shift, moved.replace(), figures)):
                 return set() if shift.shift == moved.shift else {SHIFT_CLOSED}
@@ -93,14 +84,14 @@ def move_cash(record: Record) -> set[str]:
 
 def has_closing(closed: Shift) -> bool:
     """Tell whether the store has a closing. It is the last write to its shift, so `change_id` names it."""
-    return any(shift.change_id == closed.change_id for shift in _walk_from(closed.till, closed.shift))
+    return any(shift.change_id == closed.change_id for shift in shifts.walk_from(closed.till, closed.shift))
 
 
 def close(closed: Shift, record: Record) -> set[str]:
     """Repeat a closing once, with its difference and the cash that it took out. Return the remarks."""
     _reach(closed.till, closed.shift, record)
     for _ in conditional.attempts():
-        found = list(_walk_from(closed.till, closed.shift))
+        found = list(shifts.walk_from(closed.till, closed.shift))
         shift = next((one for one in found if one.change_id == closed.change_id), found[-1])
         is_same = shift.shift == closed.shift
         missed = shifts.expected_cash(shift) - shifts.expected_cash(closed)
@@ -134,4 +125,4 @@ def _sum_cash_since(shift: Shift, since: datetime) -> Decimal:
             figures.add_all(Figures.decode(posting.figures))
         if not (one.reserved_until or later):
             break
-    return summaries.cash_taken(figures) + summaries.cash_moved(figures) + figures.of(Figure.DIFFERENCE)
+    return summaries.cash_added(figures)

@@ -83,7 +83,10 @@ def work_a_day(front, side, early):
     side.sell_units(items=early.packs)
     side.take_back(side.sell_units(items=early.packs), items=early.packs)
     front.move_cash("OUT", "5.00")
-    front.post(f"{front.shift()}/closing", {"counted": "150.00", "left_in_drawer": "100.00"})
+    front.post(f"{front.shift()}/closing", {"counted": "1500.00", "left_in_drawer": "1000.00"})
+    front.request(
+        "PATCH", f"{front.shift()}/closing", {"counted": "150.00", "left_in_drawer": "100.00", "note": "Typo"}
+    )
     front.post(
         f"/gift-cards/{card['card_id']}/payouts",
         {"amount": "7.00", "method": "CASH", "till": "front"},

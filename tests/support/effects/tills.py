@@ -127,6 +127,16 @@ def close_shift(shop):
     return Call(f"{url}/closing", {"counted": 5}, {"counted": 6, "left_in_drawer": 1, "note": "Found"}, read=url)
 
 
+@case("correct_closing")
+def correct_closing(shop):
+    url = open_till(shop)
+    shop.send("POST", f"{url}/closing", {"counted": 50})
+    vary = {"counted": 6, "left_in_drawer": 1, "note": "Recounted"}
+    return Call(
+        f"{url}/closing", {"counted": 5, "note": "Typo"}, vary, read=f"/tills/{shop.word}/shifts/2/cash-movements"
+    )
+
+
 @case("list_shifts")
 def list_shifts(shop):
     shop.send("POST", f"{open_till(shop)}/closing", {"counted": 0})

@@ -605,3 +605,5 @@ class Clerk:
         self.alone("close_shift", {"counted": "0.00", "left_in_drawer": "0.00"}, **place)
         listed = sorted(abs(cents(amount)) for *_, amount in self.list_own_changes("TILL") - known)
         assert listed == sorted([9000, 2000, abs(expected + 7000)]), "cash has left without the clerk's name"
+        hidden = self.alone("correct_closing", {"counted": "70.00", "note": "Typo"}, **place)
+        assert hidden is None, "the clerk has hidden a shortage"

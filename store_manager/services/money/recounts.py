@@ -1,0 +1,94 @@
+"""Corrects a mistyped closing. A closed shift never changes, so the correction is a posting of the open shift.
+
+Invariant: the count of a shift is that of its closing, plus what the recounts of later shifts add. A recount is
+computed from the open shift's version and written on condition of it, so a repeat or a race adds nothing twice.
+
+The journal gets a recount right after its posting. If that fails, the plan of its change leads recovery to it.
+A wrong recount is corrected by another one.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+from store_manager import clocks
+from store_manager.dao import conditional
+from store_manager.errors import Conflict, field_error
+from store_manager.models.journal import Figure, Figures
+from store_manager.models.tills import CASH_MOVEMENT, RECOUNT, Posting, Shift
+from store_manager.money import ZERO
+from store_manager.services.access import callers
+from store_manager.services.money import shifts
+from store_manager.services.requests import till_notes
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from decimal import Decimal
+
+MAX_AGE = timedelta(days=30)
+"""How long a closing can be corrected. Its report reads the later shifts of that time."""
+
+
+def correct(till: str, number: int, *, counted: Decimal, note: str, left_in_drawer: Decimal | None = None) -> Shift:
+    """Give a closing its right count, and return its stored shift. The same correction may be sent again.
+
+    Raises `ShiftNotFound`, `UpgradeUnfinished`, `RequestInvalid`, and `Conflict` without a recent count.
+    """
+    upgrades.TO_1_4.require_finished("The correction of a closing")
+    closed = shifts.get(till, number, serial=True)
+    if closed.counted is None:
+        raise Conflict(f"Shift {number} of the till {till} has no count to correct.")
+    if clocks.now() > closed.closed_at + MAX_AGE:
+        raise Conflict(f"A closing can be corrected for {MAX_AGE.days} days, and that of shift {number} is older.")
+    for _ in conditional.attempts():
+        _, *later = shifts.walk_from(till, number)
+        before = apply(closed, later)
+        usual_left = counted if before.left_in_drawer == before.counted else before.left_in_drawer
+        left = usual_left if left_in_drawer is None else left_in_drawer
+        if left > counted:
+            raise field_error("left_in_drawer", "must be at most `counted`")
+        if (counted, left) == (before.counted, before.left_in_drawer):
+            _finish_earlier(later)
+            return closed
+        figures = _plan_figures(number, counted - before.counted, left - before.left_in_drawer, later)
+        posting = Posting(section=CASH_MOVEMENT, position=str(uuid4()), kind=RECOUNT, note=note)
+        posting.counted, posting.left_in_drawer, posting.amount = counted, left, figures.of(Figure.EXPECTED_CORRECTED)
+        posting.at, posting.made_by = clocks.now(), callers.caller_name()
+        if shifts.add_posting(later[-1], posting, figures):
+            till_notes.add(posting)
+            return closed
+    raise shifts.contended_error(till)
+
+
+def _plan_figures(number: int, more_counted: Decimal, more_left: Decimal, later: Sequence[Shift]) -> Figures:
+    # A wrong float shows as a difference in the next count. Until there is one, the open shift expects wrong cash.
+    next_counted = next((str(one.shift) for one in later if one.counted is not None), "")
+    figures = Figures().add(Figure.RECOUNTS, 1, str(number))
+    figures.add(Figure.COUNT_CORRECTED, more_counted, str(number)).add(Figure.LEFT_CORRECTED, more_left, str(number))
+    return figures.add(Figure.EXPECTED_CORRECTED, more_left, next_counted)
+
+
+def _finish_earlier(later: Iterable[Shift]) -> None:
+    """Give the journal and the till what the first call of a repeated correction may not have."""
+    for shift in later:
+        shifts.add_recounts_to_journal(shift)
+        for posting in shifts.list_recounts(shift):
+            till_notes.add(posting)
+
+
+def sum_for(shift: Shift, kind: Figure, later: Iterable[Shift]) -> Decimal:
+    """Return what the recounts of later shifts add to a figure of this shift."""
+    return sum((Figures.decode(one.figures).of(kind, str(shift.shift)) for one in later), ZERO)
+
+
+def apply(shift: Shift, later: Sequence[Shift]) -> Shift:
+    """Return a shift with its corrected count. Nothing is written."""
+    if shift.counted is None:
+        return shift
+    return shift.replace(
+        counted=shift.counted + sum_for(shift, Figure.COUNT_CORRECTED, later),
+        left_in_drawer=shift.left_in_drawer + sum_for(shift, Figure.LEFT_CORRECTED, later),
+    )
