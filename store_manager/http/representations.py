@@ -179,7 +179,7 @@ def _shown_field(name: str, column: Any, mark: ApiExposure, under: str) -> Colum
         description=mark.description,
         example=mark.example,
         required=True,
-        nullable=mark.forgotten or not (column.is_primary_key or _must_be_given(column, mark)),
+        nullable=mark.forgotten or (mark.nullable and not column.is_primary_key and not _must_be_given(column, mark)),
     )
 
 

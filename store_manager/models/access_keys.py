@@ -35,6 +35,7 @@ class AccessKey(StoreModel):
         columns.Text(),
         "KEY: sent by a program; SESSION: of a signed-in browser; LINK: signs a browser in, once",
         example=KEY,
+        nullable=False,
     )
     name = writable(
         columns.Text(),
@@ -55,9 +56,9 @@ class AccessKey(StoreModel):
     )
     digest = hidden(columns.Text())
     """The SHA-256 of the secret, which is kept nowhere."""
-    created_at = shown(columns.DateTime(), "When it was made, UTC")
+    created_at = shown(columns.DateTime(), "When it was made, UTC", nullable=False)
     created_by = shown(columns.Text(), "Who created it; null if it was created by `store-manager keys`")
-    ends_at = shown(columns.DateTime(), "When it expires, UTC")
+    ends_at = shown(columns.DateTime(), "When it expires, UTC", nullable=False)
     revoked_at = shown(columns.DateTime(), "When it was revoked, UTC; null if it was not")
     locations = writable(
         columns.Set(columns.Text), "The only locations at which it may work; empty for all", example=[], **RARELY_SET

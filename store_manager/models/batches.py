@@ -35,7 +35,9 @@ class BatchLine(StoreModel):
     batch_id = shown(columns.UUID(partition_key=True), "The batch's id")
     line = shown(columns.Integer(primary_key=True), "The number of the line, from 0", example=0)
 
-    kind = shown(columns.Text(static=True), f"What its lines are: {', '.join(KINDS)}", example=ADJUSTMENTS)
+    kind = shown(
+        columns.Text(static=True), f"What its lines are: {', '.join(KINDS)}", example=ADJUSTMENTS, nullable=False
+    )
     reference = writable(
         columns.Text(static=True),
         "A name such as the number of a delivery; several batches can have the same",
@@ -44,7 +46,7 @@ class BatchLine(StoreModel):
         maxLength=100,
     )
     note = writable(columns.Text(static=True), "Any text", maxLength=500)
-    created_at = shown(columns.DateTime(static=True), "When it was sent first, UTC")
+    created_at = shown(columns.DateTime(static=True), "When it was sent first, UTC", nullable=False)
     created_by = staff_name(columns.Text(static=True), "Who sent it; null if unknown")
     taken_back_at = shown(columns.DateTime(static=True), "When it was first undone, UTC")
     taken_back_by = staff_name(columns.Text(static=True), "Who undid it; null if nobody did")

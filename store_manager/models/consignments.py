@@ -73,27 +73,34 @@ class ConsignmentRow(VersionedModel):
     line = hidden(columns.SmallInt(primary_key=True))
 
     kind = hidden(columns.Text(static=True))
-    status = shown(columns.Text(static=True), "DRAFT, SENT or CLOSED", example=SENT)
+    status = shown(columns.Text(static=True), "DRAFT, SENT or CLOSED", example=SENT, nullable=False)
     source = hidden(columns.Text(static=True))
     """Null for goods from a supplier."""
     destination = hidden(columns.Text(static=True))
-    supplier_id = shown(columns.UUID(static=True), "The supplier")
-    supplier_name = shown(columns.Text(static=True), "The supplier's name when the draft was made", example="Acme")
-    currency = shown(columns.Text(static=True), "ISO 4217 code of the store's currency", example="CAD")
+    supplier_id = shown(columns.UUID(static=True), "The supplier", nullable=False)
+    supplier_name = shown(
+        columns.Text(static=True), "The supplier's name when the draft was made", example="Acme", nullable=False
+    )
+    currency = shown(columns.Text(static=True), "ISO 4217 code of the store's currency", example="CAD", nullable=False)
     expected_on = shown(columns.Date(static=True), "The day on which the goods should arrive")
-    created_at = shown(columns.DateTime(static=True), "When it was created, UTC")
-    updated_at = shown(columns.DateTime(static=True), "When it was last changed, UTC")
+    created_at = shown(columns.DateTime(static=True), "When it was created, UTC", nullable=False)
+    updated_at = shown(columns.DateTime(static=True), "When it was last changed, UTC", nullable=False)
     closed_at = shown(columns.DateTime(static=True), "When it was closed, UTC")
-    version = shown(columns.BigInt(static=True), "Increases with every change", example=3)
+    version = shown(columns.BigInt(static=True), "Increases with every change", example=3, nullable=False)
     change_id = hidden(columns.UUID(static=True))
-    settled = shown(columns.Boolean(static=True), "False for a moment, until the stock has followed the last step")
+    settled = shown(
+        columns.Boolean(static=True), "False for a moment, until the stock has followed the last step", nullable=False
+    )
 
     # A step
     action = shown(
-        columns.Text(), "DISPATCH, ARRIVAL, RECALL, RETURN, CORRECTION, FREIGHT, COST or CLOSING", example=ARRIVAL
+        columns.Text(),
+        "DISPATCH, ARRIVAL, RECALL, RETURN, CORRECTION, FREIGHT, COST or CLOSING",
+        example=ARRIVAL,
+        nullable=False,
     )
     location = shown(columns.Text(), "The location whose stock it changed; null if none", example="main")
-    made_at = shown(columns.DateTime(), "When it was made, UTC")
+    made_at = shown(columns.DateTime(), "When it was made, UTC", nullable=False)
     made_by = staff_name(columns.Text(), "Who made it; null if unknown")
     note = shown(columns.Text(), "Any text", example="Delivery note 4471")
     step_key = hidden(columns.Text())
@@ -103,8 +110,8 @@ class ConsignmentRow(VersionedModel):
     """When the order had closed, if this step opens it again."""
 
     # An item
-    product_id = shown(columns.UUID(), "The product")
-    quantity = shown(columns.BigInt(), "Units", example=24)
+    product_id = shown(columns.UUID(), "The product", nullable=False)
+    quantity = shown(columns.BigInt(), "Units", example=24, nullable=False)
     requested = shown(columns.BigInt(), "Units that were to leave the stock; more than `quantity` if it was short")
     free = shown(columns.BigInt(), "How many of the units cost nothing; null if none", example=2)
     damaged = shown(columns.BigInt(), "Further units that came damaged, and are in no stock; null if none", example=1)
@@ -120,10 +127,10 @@ class ConsignmentRow(VersionedModel):
     """The version and the time of the item's movement. Settling copies them from the stock."""
 
     # What a line keeps of its product
-    sku = shown(columns.Text(), "The product's SKU", example="MOUSE-7")
-    name = shown(columns.Text(), "The product's name", example="Gamer mouse")
+    sku = shown(columns.Text(), "The product's SKU", example="MOUSE-7", nullable=False)
+    name = shown(columns.Text(), "The product's name", example="Gamer mouse", nullable=False)
     unit = shown(columns.Text(), "What the quantities count; null for pieces", example="g")
-    price_per = shown(columns.Integer(), "How many units a cost is for", example=1)
+    price_per = shown(columns.Integer(), "How many units a cost is for", example=1, nullable=False)
     pack_size = shown(columns.Integer(), "Units in one of the supplier's packs", example=12)
     supplier_sku = shown(columns.Text(), "The supplier's code of the product", example="AC-1041")
 

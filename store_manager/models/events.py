@@ -55,7 +55,7 @@ class Webhook(StoreModel):
     kinds = hidden(columns.Set(columns.Text))
     """Empty for all kinds."""
     secret = hidden(columns.Text())
-    created_at = shown(columns.DateTime(), "When it was added, UTC")
+    created_at = shown(columns.DateTime(), "When it was added, UTC", nullable=False)
     created_by = staff_name(columns.Text(), "Who added it")
     delivered_at = shown(columns.DateTime(), "When the pass without gaps last delivered events, UTC")
     last_error = shown(columns.Text(), "Why a delivery last failed", example="The endpoint responded with 500")

@@ -34,6 +34,7 @@ class ApiExposure:
     settable_on_change: bool = False
     hidden: bool = False
     forgotten: bool = False
+    nullable: bool = True
     names_staff: bool = False
     name: str | None = None
     description: str | None = None
@@ -89,9 +90,15 @@ def on_create(column: ColumnT, description: str, *, example: Any = None, **limit
     )
 
 
-def shown(column: ColumnT, description: str, *, name: str | None = None, example: Any = None) -> ColumnT:
-    """Show this column to callers, who can't set it; under another name, if one is given."""
-    return _marked(column, ApiExposure(name=name, description=description, example=example))
+def shown(
+    column: ColumnT, description: str, *, name: str | None = None, example: Any = None, nullable: bool = True
+) -> ColumnT:
+    """Show this column to callers, who can't set it; under another name, if one is given.
+
+    `nullable=False` promises a value in every response, also for rows of older releases. Unlike cqlengine's `required`,
+    it asks nothing of the table's other kinds of rows.
+    """
+    return _marked(column, ApiExposure(name=name, description=description, example=example, nullable=nullable))
 
 
 def staff_name(column: ColumnT, description: str) -> ColumnT:

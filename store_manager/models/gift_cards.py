@@ -49,7 +49,7 @@ class Card(StoreModel):
 
     card_id = shown(columns.UUID(partition_key=True), "The card's id")
     operation = hidden(columns.Text(primary_key=True))
-    balance = shown(columns.Decimal(), "What is left to spend", example="25.00")
+    balance = shown(columns.Decimal(), "What is left to spend", example="25.00", nullable=False)
     last4 = shown(columns.Text(), "The end of the card's code; null for store credit and a short code", example="M2XD")
     version = hidden(columns.BigInt())
     held = hidden(columns.Decimal())
@@ -215,8 +215,10 @@ class CardOperation(StoreModel):
 
     card_id = hidden(columns.UUID(partition_key=True))
     operation = hidden(columns.Text(primary_key=True))
-    at = shown(columns.DateTime(), "When it happened, UTC")
-    amount = shown(columns.Decimal(), "What was added to the balance; negative for a debit", example="-5.00")
+    at = shown(columns.DateTime(), "When it happened, UTC", nullable=False)
+    amount = shown(
+        columns.Decimal(), "What was added to the balance; negative for a debit", example="-5.00", nullable=False
+    )
     order_id = shown(columns.UUID(), "The order, if one has caused it")
     made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
     balance_after = hidden(columns.Decimal())

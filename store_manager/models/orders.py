@@ -109,13 +109,17 @@ class OrderRow(VersionedModel):
     line = hidden(columns.SmallInt(primary_key=True))
 
     user_id = shown(columns.UUID(static=True), "The customer, if the sale names one")
-    status = shown(columns.Text(static=True), "The present status", example=CONFIRMED)
+    status = shown(columns.Text(static=True), "The present status", example=CONFIRMED, nullable=False)
     order_total = shown(
-        columns.Decimal(static=True), "What it costs, after discounts and with taxes", name="total", example="59.98"
+        columns.Decimal(static=True),
+        "What it costs, after discounts and with taxes",
+        name="total",
+        example="59.98",
+        nullable=False,
     )
-    currency = shown(columns.Text(static=True), "ISO 4217 code of the currency", example="CAD")
-    created_at = shown(columns.DateTime(static=True), "When it was placed, UTC")
-    updated_at = shown(columns.DateTime(static=True), "When its status or its units last changed, UTC")
+    currency = shown(columns.Text(static=True), "ISO 4217 code of the currency", example="CAD", nullable=False)
+    created_at = shown(columns.DateTime(static=True), "When it was placed, UTC", nullable=False)
+    updated_at = shown(columns.DateTime(static=True), "When its status or its units last changed, UTC", nullable=False)
     payment_method = shown(columns.Text(static=True), "How it was paid", example="CARD")
     payment_reference = shown(columns.Text(static=True), "The reference of the payment in another system")
     note = writable(columns.Text(static=True), "Any text", example="Ring twice", maxLength=500)
@@ -145,12 +149,14 @@ class OrderRow(VersionedModel):
     stock_values = hidden(columns.Map(columns.BigInt(), columns.Map(columns.UUID(), columns.Decimal()), static=True))
     """The value that has left the stock, if known: by the version of a `Handover` or `FULFILMENT`, and by product."""
 
-    product_id = shown(columns.UUID(), "The ordered product")
-    sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7")
-    name = shown(columns.Text(), "Its name when it was ordered", example="Gamer mouse")
-    quantity = shown(columns.BigInt(), "Number of units", example=2)
-    unit_price = shown(columns.Decimal(), "Price of one unit when it was ordered", example="29.99")
-    total = shown(columns.Decimal(), "`quantity` times `unit_price`, divided by any `price_per`", example="59.98")
+    product_id = shown(columns.UUID(), "The ordered product", nullable=False)
+    sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7", nullable=False)
+    name = shown(columns.Text(), "Its name when it was ordered", example="Gamer mouse", nullable=False)
+    quantity = shown(columns.BigInt(), "Number of units", example=2, nullable=False)
+    unit_price = shown(columns.Decimal(), "Price of one unit when it was ordered", example="29.99", nullable=False)
+    total = shown(
+        columns.Decimal(), "`quantity` times `unit_price`, divided by any `price_per`", example="59.98", nullable=False
+    )
     pricing = hidden(columns.Text())
     """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""
     stock_version = hidden(columns.BigInt())

@@ -82,7 +82,7 @@ class Product(UniqueModel):
         example="29.99",
         **_PRICE,
     )
-    currency = shown(columns.Text(), "ISO 4217 code of the store's currency", example="CAD")
+    currency = shown(columns.Text(), "ISO 4217 code of the store's currency", example="CAD", nullable=False)
     category = writable(
         columns.Text(), "Its category in the catalogue", example="peripherals", minLength=1, maxLength=64
     )
@@ -94,8 +94,8 @@ class Product(UniqueModel):
         maximum=MAX_QUANTITY,
     )
     description = writable(columns.Text(), "Any text", example="Seven buttons", maxLength=4000)
-    created_at = shown(columns.DateTime(), "When it was created, UTC")
-    updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
+    created_at = shown(columns.DateTime(), "When it was created, UTC", nullable=False)
+    updated_at = shown(columns.DateTime(), "When it was last changed, UTC", nullable=False)
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     tax_class = writable(
         columns.Text(),

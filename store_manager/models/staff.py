@@ -51,7 +51,7 @@ class StaffMember(StoreModel):
     recovery_digest = hidden(columns.Text())
     recovery_ends_at = hidden(columns.DateTime())
     """Set when the recovery code is first used."""
-    created_at = shown(columns.DateTime(), "When the person was added, UTC")
+    created_at = shown(columns.DateTime(), "When the person was added, UTC", nullable=False)
     removed_at = hidden(columns.DateTime())
     locations = writable(
         columns.Set(columns.Text),
@@ -89,6 +89,6 @@ class Approval(StoreModel):
     request_digest = hidden(columns.Text())
     pin_id = hidden(columns.UUID())
     """The PIN of the person who approved."""
-    ends_at = shown(columns.DateTime(), "When it ends, UTC")
+    ends_at = shown(columns.DateTime(), "When it ends, UTC", nullable=False)
     use_id = hidden(columns.UUID())
     """The call that has used it, or null."""

@@ -112,10 +112,10 @@ class Stock(StockPartition):
     __written_by__ = "store_manager.services.stock.balances"
     __rows_with__ = ("kind", HEAD)
 
-    on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56)
-    reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2)
-    version = shown(columns.BigInt(), "Increases by one with every change", example=17)
-    updated_at = shown(columns.DateTime(), "When it last changed, UTC")
+    on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56, nullable=False)
+    reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2, nullable=False)
+    version = shown(columns.BigInt(), "Increases by one with every change", example=17, nullable=False)
+    updated_at = shown(columns.DateTime(), "When it last changed, UTC", nullable=False)
     value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")
     drained = hidden(columns.BigInt())
     counted = hidden(columns.BigInt())
@@ -181,7 +181,7 @@ class MovementColumns(StoreModel):
 
     __abstract__ = True
 
-    movement_id = shown(columns.UUID(), "The movement's id")
+    movement_id = shown(columns.UUID(), "The movement's id", nullable=False)
     delta = on_create(
         columns.BigInt(),
         "Units added to those on hand; negative if units are removed",
@@ -190,7 +190,7 @@ class MovementColumns(StoreModel):
         maximum=MAX_QUANTITY,
         required=True,
     )
-    reserved_delta = shown(columns.BigInt(), "Units added to those reserved", example=0)
+    reserved_delta = shown(columns.BigInt(), "Units added to those reserved", example=0, nullable=False)
     reason = on_create(
         columns.Text(),
         "Why the stock changed. DAMAGED and LOST only remove units; FOUND, RECEIVED and RETURNED only add some",
@@ -200,7 +200,7 @@ class MovementColumns(StoreModel):
     )
     note = on_create(columns.Text(), "Any text", maxLength=500)
     order_id = shown(columns.UUID(), "The order that changed the stock; null if none did, or version 0.1.0 wrote this")
-    created_at = shown(columns.DateTime(), "When it happened, UTC")
+    created_at = shown(columns.DateTime(), "When it happened, UTC", nullable=False)
     created_by = staff_name(columns.Text(), "Who did it: `store-manager` for the service itself; null if unknown")
     value_delta = shown(Cost(), "What it added to the stock's value; null while that is unknown", example="-25.00")
     opening_value = shown(

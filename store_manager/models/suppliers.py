@@ -50,8 +50,8 @@ class Supplier(VersionedModel):
         columns.Integer(default=7), "Days of sales to keep in reserve against delays", example=7, **_DAYS
     )
     cover_days = writable(columns.Integer(default=30), "Days of sales that one order covers", example=30, **_DAYS)
-    created_at = shown(columns.DateTime(), "When it was created, UTC")
-    updated_at = shown(columns.DateTime(), "When it was last changed, UTC")
+    created_at = shown(columns.DateTime(), "When it was created, UTC", nullable=False)
+    updated_at = shown(columns.DateTime(), "When it was last changed, UTC", nullable=False)
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     retired_at = shown(columns.DateTime(), "When it was retired, UTC; null while the shop buys from it")
     former_names = shown(

@@ -41,8 +41,8 @@ class User(UniqueModel):
         maxLength=254,
     )
     phone = writable(columns.Text(), "Telephone number", example="+1 514 555-0199", minLength=1, maxLength=40)
-    created_at = shown(columns.DateTime(), "When the user was created, UTC")
-    updated_at = shown(columns.DateTime(), "When the user was last changed, UTC")
+    created_at = shown(columns.DateTime(), "When the user was created, UTC", nullable=False)
+    updated_at = shown(columns.DateTime(), "When the user was last changed, UTC", nullable=False)
     updated_by = staff_name(columns.Text(), "Who changed it last; null if unknown")
     tax_exemption = writable(
         columns.Text(),

@@ -179,6 +179,12 @@ BATCH = Representation(
             attribute="head.batch_id", description="Its id; null in a preview", required=True, nullable=True
         ),
         **shown_fields(BatchLine, static=True, under="head"),
+        "created_at": TimeField(
+            attribute="head.created_at",
+            description="When it was sent first, UTC; null in a preview",
+            required=True,
+            nullable=True,
+        ),
         "lines": restx.List(restx.Nested(BATCH_LINE.model), required=True, description="Its lines, in their order"),
         "next": TextField(
             attribute="head.next_cursor",
