@@ -20,11 +20,14 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "users": ("The customers, their points and their accounts", ("users", "points", "accounts")),
     "reports": (
         "Sales, margins, stock and the journal",
-        ("reports", "breakdowns", "costs", "promotion-report", "stock reports", "roll-forward", "journal", "changes"),
+        (
+            *("reports", "breakdowns", "costs", "promotion-report", "stock reports"),
+            *("roll-forward", "journal", "period", "changes"),
+        ),
     ),
     "purchases": (
         "Suppliers, what to order, and purchase orders",
-        ("suppliers", "reorder-suggestions", "purchase-orders"),
+        ("suppliers", "supplier-matches", "reorder-suggestions", "purchase-orders"),
     ),
     "transfers": ("Goods that go from one location to another", ("transfers",)),
     "batches": ("Many changes in one request, and spreadsheets", ("batches", "spreadsheets")),

@@ -18,6 +18,8 @@ _OUTSIDE_SCHEMA = ("name", "in", "description", "required")
 def convert(swagger: Json) -> Json:
     """Return the same API as OpenAPI 3.0."""
     scheme = {"type": "http", "scheme": "bearer", "description": "An access key. Not needed on a store without keys"}
+    schemas = {name: _convert_schema(schema) for name, schema in swagger["definitions"].items()}
+    _name_error_codes(schemas)
     return {
         "openapi": "3.0.3",
         "info": swagger["info"],
@@ -25,11 +27,16 @@ def convert(swagger: Json) -> Json:
         "tags": swagger["tags"],
         "x-tagGroups": swagger["x-tagGroups"],
         "paths": {path: _convert_path(item) for path, item in swagger["paths"].items()},
-        "components": {
-            "schemas": {name: _convert_schema(schema) for name, schema in swagger["definitions"].items()},
-            "securitySchemes": {SCHEME: scheme},
-        },
+        "components": {"schemas": schemas, "securitySchemes": {SCHEME: scheme}},
     }
+
+
+def _name_error_codes(schemas: Json) -> None:
+    """Give the error codes a type of their own. A problem may have any other, so that a client reads later codes."""
+    code = schemas[problems.PROBLEM.model.name]["properties"]["code"]
+    any_text = {"type": code.pop("type")}
+    schemas["ProblemCode"] = any_text | {"description": "The known error codes", "enum": code.pop("x-extensible-enum")}
+    code["anyOf"] = [{"$ref": "#/components/schemas/ProblemCode"}, any_text]
 
 
 def _convert_path(item: Json) -> Json:
@@ -49,6 +56,8 @@ def _convert_operation(operation: Json, shared: list[Json]) -> Json:
         else:
             converted["parameters"].append(_convert_parameter(parameter))
     media_types = [one for one in operation["produces"] if one != problems.MEDIA_TYPE]
+    if JSON_TYPE in media_types:  # beside CSV, a generated client's type would be "a page or a string"
+        media_types = [JSON_TYPE]
     converted["responses"] = {
         status: _convert_response(response, [] if status in ("204", "304") else media_types)
         for status, response in operation["responses"].items()

@@ -39,7 +39,7 @@ from store_manager.errors import (
     TooManyRequests,
     VersionStale,
 )
-from store_manager.http import access, approvals, csv, masks, requests, store_ids, till_records
+from store_manager.http import access, approvals, csv, hints, masks, requests, store_ids, till_records
 from store_manager.http.contexts import store
 from store_manager.http.fields import ColumnField, IdField
 from store_manager.http.pagination import NEXT
@@ -168,11 +168,12 @@ class Contract:
             requests.refuse_body(errors)
         if self.keyed:
             arguments["key"] = requests.read_key(arguments.get("body"), errors)
+        if not errors:
+            return arguments
+        errors = [hints.explain_field(error, self.representations) for error in errors]
         if len(errors) >= MAX_ERRORS:
             raise RequestInvalid(f"At least {len(errors)} fields are not valid; only these are listed", errors)
-        if errors:
-            raise RequestInvalid(f"{len(errors)} field{'s are' if len(errors) > 1 else ' is'} not valid", errors)
-        return arguments
+        raise RequestInvalid(f"{len(errors)} field{'s are' if len(errors) > 1 else ' is'} not valid", errors)
 
     def _read_body(self, expected: Input, errors: list[FieldError]) -> dict[str, Any]:
         try:
@@ -256,7 +257,7 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
                 return _revalidate(environ, handler(self, **arguments))
 
         vars(run)["contract"] = contract
-        return namespace.doc(**_documentation(namespace, contract))(run)  # type: ignore[no-any-return]
+        return namespace.doc(**_documentation(namespace, contract, handler.__name__))(run)  # type: ignore[no-any-return]
 
     return decorate
 
@@ -335,13 +336,13 @@ def path_id(name: str, description: str) -> dict[str, Any]:
     return {name: {**parameter, "in": "path", "required": True, "x-example": example}}
 
 
-def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
+def _documentation(namespace: Namespace, contract: Contract, method: str) -> dict[str, Any]:
     has_rows = any(shown.rows for shown in contract.representations)
     documentation: dict[str, Any] = {
         "id": contract.name,
         "params": {name: {**_parameter(of), "in": "query"} for name, of in contract.query.model.items()},
         "responses": {str(status): _documented(namespace, kind, contract) for status, kind in contract.answers.items()},
-        "description": _describe_needs(contract.needs),
+        "description": _describe(contract, method, has_rows=has_rows),
         "security": None if contract.needs == NO_KEY else access.SCHEME,
         "produces": [contract.media_type, *([csv.MEDIA_TYPE] if has_rows else []), MEDIA_TYPE],
     }
@@ -358,7 +359,8 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
             "type": "string",
             "format": "mask",
             "maxLength": masks.MAX_LENGTH,
-            "description": "Respond with only these fields: names with commas, and nested names in braces",
+            "description": "Respond with only these fields: names with commas, and nested names in braces. "
+            "A generated client that requires the other fields can't read such a response",
         }
     if contract.if_match:
         documentation["params"]["If-Match"] = {
@@ -378,7 +380,7 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
             "in": "header",
             "type": "string",
             "maxLength": requests.MAX_KEY_LENGTH,
-            "description": "A repeated request with the same key returns the first outcome and changes nothing",
+            "description": "A request is applied once for each key. A repeat returns the resource as it is now",
         }
     if contract.is_approvable:
         documentation["params"][approvals.HEADER] = {
@@ -403,10 +405,14 @@ def _documentation(namespace: Namespace, contract: Contract) -> dict[str, Any]:
     return documentation
 
 
-def _describe_needs(needed: str) -> str:
-    if needed == NO_KEY:
-        return "Needs no access key."
-    return f"For the roles {', '.join(names_with(needed))}."
+def _describe(contract: Contract, method: str, *, has_rows: bool) -> str:
+    needs = contract.needs
+    sentences = ["Needs no access key." if needs == NO_KEY else f"For the roles {', '.join(names_with(needs))}."]
+    if method == "post" and not contract.keyed:
+        sentences.append(f"It ignores `{requests.KEY_HEADER}`: a repeat is a new request.")
+    if has_rows:
+        sentences.append(f"With `Accept: {csv.MEDIA_TYPE}`, the response is a table.")
+    return " ".join(sentences)
 
 
 def _parameter(of: ColumnField) -> dict[str, Any]:
@@ -436,7 +442,7 @@ def _documented(
     if kind.located:
         headers["Location"] = "The URL of the resource"
     if contract.keyed:
-        headers[REPLAYED] = "true if this response replays the first outcome"
+        headers[REPLAYED] = "true if an earlier request had the same key"
     model = None if kind.shows is None else _registered(namespace, kind.shows.model)
     return kind.description, model, {"headers": headers}
 

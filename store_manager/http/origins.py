@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.http import masks
+from store_manager.http import approvals, masks, store_ids
 from store_manager.http.operations import ATTEMPTS, COORDINATOR, REPLAYED, STALE
 from store_manager.http.requests import KEY_HEADER, LEVEL_HEADER
 
@@ -19,13 +19,13 @@ REQUEST_ID = "X-Request-ID"
 
 SENT = (
     *("Authorization", "Content-Type", "If-Match", "If-None-Match"),
-    *(KEY_HEADER, LEVEL_HEADER, REQUEST_ID, masks.HEADER),
+    *(KEY_HEADER, LEVEL_HEADER, REQUEST_ID, masks.HEADER, store_ids.HEADER, approvals.HEADER),
 )
 """The headers that a page may send."""
 
 READ = (
-    *("ETag", "Link", "Location", "Retry-After", "RateLimit", "RateLimit-Policy"),
-    *(REQUEST_ID, REPLAYED, COORDINATOR, LEVEL_HEADER, ATTEMPTS, STALE),
+    *("ETag", "Link", "Location", "Retry-After", "RateLimit", "RateLimit-Policy", "Allow", "Content-Disposition"),
+    *(REQUEST_ID, REPLAYED, COORDINATOR, LEVEL_HEADER, ATTEMPTS, STALE, store_ids.HEADER),
 )
 """The headers that a page may read, beside those that browsers always show."""
 

@@ -14,7 +14,7 @@ import orjson
 import structlog
 from flask import Response, current_app, request
 from flask_restx import fields as restx
-from werkzeug.exceptions import HTTPException
+from werkzeug.exceptions import HTTPException, MethodNotAllowed, NotFound
 
 from store_manager.errors import (
     AccessKeyNeeded,
@@ -25,7 +25,7 @@ from store_manager.errors import (
     StoreError,
     TooManyRequests,
 )
-from store_manager.http import rates
+from store_manager.http import hints, rates
 from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.proxies import locate
 from store_manager.http.representations import Representation
@@ -258,7 +258,12 @@ PROBLEM = Representation(
         "detail": TextField(
             required=True, description="What went wrong in this request", example="1 field is not valid"
         ),
-        "code": TextField(required=True, description="A stable code for programs", example="REQUEST_INVALID"),
+        "code": TextField(
+            required=True,
+            description="A stable code for programs. Later releases add codes: handle an unknown one by its `status`",
+            example="REQUEST_INVALID",
+            limits={"x-extensible-enum": list(PROBLEM_TYPES)},
+        ),
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
@@ -279,6 +284,7 @@ PROBLEM = Representation(
             description="With 503 while nodes are down: how many replicas must respond", example=2
         ),
         "replicas_alive": WholeField(description="How many replicas can be reached", example=1),
+        "location": TextField(description="With `OUTCOME_UNKNOWN`: the URL that shows whether the change was made"),
         "request_id": TextField(description="The id of the request in the logs", example="5f0e6c2b9d1f4b0c8f6a"),
     },
 )
@@ -374,6 +380,10 @@ def _respond_to_http_exception(error: HTTPException) -> Response | HTTPException
         return _respond("INTERNAL_ERROR", "The request failed because of an error in the store, which was logged.")
     code = _CODE_OF_STATUS.get(error.code, HttpError.code)
     detail = error.description if code == HttpError.code else f"{PROBLEM_TYPES[code].title}."
+    if isinstance(error, MethodNotAllowed):
+        detail = f"{detail} {hints.explain_method(error.valid_methods or ())}"
+    elif isinstance(error, NotFound) and request.url_rule is None:
+        detail = f"{detail} {hints.explain_path()}"
     response = _respond(code, detail or error.name, status=error.code)
     for name, value in error.get_headers():
         if name in ("Allow", "Retry-After"):

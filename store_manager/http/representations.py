@@ -33,6 +33,9 @@ MAX_ERRORS = 100
 MAX_NAME_LENGTH = 64
 """How many characters of an unknown name are repeated in a response."""
 
+UNKNOWN_FIELD = "is unknown; known are"
+"""How the message about an unknown field begins. Tills recognise an older server by it."""
+
 
 class Representation:
     """What is returned for one kind of thing; `version` reads what its ETag is made of.
@@ -117,7 +120,7 @@ def _read_object(fields: Fields, given: Any, path: str, errors: dict[str, str]) 
             values[fields[key].attribute or key] = _read_value(fields[key], value, inside + key, errors)
         else:
             unknown = make_printable(key, MAX_NAME_LENGTH)
-            errors.setdefault(inside + unknown, f"is unknown; known are {', '.join(fields) or 'none'}")
+            errors.setdefault(inside + unknown, f"{UNKNOWN_FIELD} {', '.join(fields) or 'none'}")
     for key, field in fields.items():
         if field.required and key not in given:
             errors.setdefault(inside + key, "is required")

@@ -18,12 +18,12 @@ from urllib.parse import unquote_to_bytes
 from flask import request
 
 from store_manager.errors import FieldError
+from store_manager.http import hints
 from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, make_printable
 from store_manager.http.problems import BodyIncomplete, BodySizeError, HttpError, MediaTypeError
 from store_manager.http.representations import MAX_ERRORS, MAX_NAME_LENGTH
 from store_manager.services.access import callers
-from store_manager.services.orders.numbers import read_number
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id, owner_of
 from store_manager.services.requests.optimistic_locking import ABSENT, EXISTING, UNKNOWN_VERSION
 
@@ -41,6 +41,7 @@ MAX_KEY_LENGTH = 255
 _JSON_TYPES = ("application/json", "application/merge-patch+json")
 _WHOLE_NUMBER = re.compile(r"\s*-?[0-9]{1,19}\s*")
 _UNESCAPED_PLUS = re.compile(r"(?<=\S) (?=\S)")
+_UNESCAPED_OFFSET = re.compile(r"(:[0-9.]+) (?=[0-9]{2}:[0-9]{2}$)")
 _ESCAPED = re.compile("%[89A-Fa-f][0-9A-Fa-f]")
 _QUOTED = re.compile(r'"((?:[^"\\]|\\["\\])*)"')
 _CURLY_QUOTES = ("\u201c", "\u201d", "\u201e", "\u00ab")
@@ -214,6 +215,8 @@ def _read_parameter(field: ColumnField, text: str) -> bool | int | str:
     if field.limits.get("format") == "email":  # an address has no space: this one was a plus that is not escaped
         name, *domain = text.split("@")
         return "@".join([_UNESCAPED_PLUS.sub("+", name), *domain])
+    if field.__schema_format__ == "date-time":  # so was a space before the offset
+        return _UNESCAPED_OFFSET.sub(r"\1+", text)
     return text
 
 
@@ -222,9 +225,7 @@ def read_id(name: str, text: str, errors: list[FieldError]) -> UUID | None:
     try:
         return _ID.convert(text)
     except ValueError as error:
-        is_number = name == "order_id" and read_number(text) is not None
-        hint = "; a number such as 7KQ4-M2XD is found by GET /orders?search=" if is_number else ""
-        errors.append(FieldError(name, f"{error}{hint}"))
+        errors.append(FieldError(name, f"{error}{hints.explain_id(name, text)}"))
         return None
 
 

@@ -6,6 +6,9 @@ from copy import deepcopy
 import pytest
 from jsonschema import Draft4Validator, FormatChecker
 
+from store_manager.http.groups import GROUPS
+from store_manager.http.problems import PROBLEM_TYPES
+
 
 @pytest.fixture(scope="module")
 def document(store_app):
@@ -23,11 +26,11 @@ def test_files_tables_and_problems_have_their_media_types(document):
     assert list(document["paths"]["/spreadsheets"]["post"]["requestBody"]["content"]) == ["application/octet-stream"]
     responses = document["paths"]["/products"]["get"]["responses"]
     found = [list(responses[status].get("content", ())) for status in ("200", "304", "400")]
-    assert found == [["application/json", "text/csv"], [], ["application/problem+json"]]
+    assert found == [["application/json"], [], ["application/problem+json"]]
     assert responses["200"]["content"] == {
         "application/json": {"schema": {"$ref": "#/components/schemas/ProductPage"}},
-        "text/csv": {"schema": {"type": "string"}},
     }
+    assert "`Accept: text/csv`" in document["paths"]["/products"]["get"]["description"]
     assert document["paths"]["/backup"]["get"]["responses"]["200"]["content"] == {
         "application/octet-stream": {"schema": {"type": "string", "format": "binary"}}
     }
@@ -97,9 +100,31 @@ def test_every_example_fits_its_schema(document):
     assert misfits == []
 
 
-def test_about_twenty_groups_have_each_tag_once_and_one_has_the_reports(document):
+def test_the_declared_groups_have_each_tag_once_and_one_has_the_reports(document):
     groups = {group["name"]: group["tags"] for group in document["x-tagGroups"]}
     assert sorted(tag for tags in groups.values() for tag in tags) == sorted(tag["name"] for tag in document["tags"])
-    assert len(groups) <= 22
+    assert list(groups) == list(GROUPS)
     assert document["paths"]["/orders/reports/margins"]["get"]["tags"] == ["costs"]  # the module of generated clients
     assert "costs" in groups["reports"]
+
+
+def test_the_error_codes_are_listed_and_a_later_one_is_allowed(document):
+    schemas = document["components"]["schemas"]
+    assert schemas["ProblemCode"]["enum"] == list(PROBLEM_TYPES)
+    validator, code = Draft4Validator(document), schemas["Problem"]["properties"]["code"]
+    assert [not any(validator.descend(value, code)) for value in ("STOCK_SHORT", "LATER", 409)] == [True, True, False]
+
+
+def test_each_post_takes_an_idempotency_key_or_says_that_it_ignores_it(document):
+    for post in (item["post"] for item in document["paths"].values() if "post" in item):
+        takes_key = any(one["name"] == "Idempotency-Key" for one in post["parameters"])
+        assert takes_key != ("ignores `Idempotency-Key`" in post["description"]), post["operationId"]
+
+
+@pytest.mark.parametrize(
+    ("name", "always_set", "may_be_null"),
+    [("Order", "total", "user_id"), ("Stock", "quantity", "value"), ("User", "created_at", "name")],
+)
+def test_only_a_field_that_can_be_null_is_nullable(document, name, always_set, may_be_null):
+    fields = document["components"]["schemas"][name]["properties"]
+    assert (fields[always_set].get("nullable"), fields[may_be_null].get("nullable")) == (None, True)

@@ -66,7 +66,7 @@ def test_the_type_of_a_problem_leads_to_its_explanation(client: Any, code: str) 
 
 
 def test_a_problem_says_what_it_is_and_by_which_id_it_is_found_in_the_logs(client: Any) -> None:
-    response = client.get("/products/x", headers={"X-Request-ID": "my-id.1"})
+    response = client.get("/users/x", headers={"X-Request-ID": "my-id.1"})
 
     assert response.mimetype == "application/problem+json"
     assert response.json == {
@@ -75,17 +75,16 @@ def test_a_problem_says_what_it_is_and_by_which_id_it_is_found_in_the_logs(clien
         "status": 400,
         "detail": "1 field is not valid",
         "code": "REQUEST_INVALID",
-        "errors": [{"param": "product_id", "message": "must be a UUID such as 0f8fad5b-d9cb-469f-a165-70867728950e"}],
+        "errors": [{"param": "user_id", "message": "must be a UUID such as 0f8fad5b-d9cb-469f-a165-70867728950e"}],
         "request_id": "my-id.1",
     }
 
 
-def test_an_address_that_does_not_exist_is_a_problem_that_suggests_nothing(client: Any) -> None:
+def test_an_address_that_does_not_exist_is_a_problem(client: Any) -> None:
     response = client.get("/product")
 
     assert (response.status_code, response.json["code"]) == (404, "ROUTE_NOT_FOUND")
     assert response.mimetype == "application/problem+json"
-    assert "/products" not in response.text
 
 
 def test_a_method_that_an_address_does_not_know_is_405_and_names_those_it_knows(client: Any) -> None:

@@ -44,7 +44,7 @@ export class Refused extends Error {
 
 /** Tell whether a server has refused a field that only later releases know. @param {Refused | undefined} refusal */
 export const isFromOlderServer = (refusal) =>
-  refusal?.problem.errors?.some(({ message }) => message.startsWith("is unknown; known are"));
+  refusal?.problem.errors?.some(({ message }) => /^is (unknown; known are|read-only here)/.test(message));
 
 export const hooks = {
   /** Told of every call that needs a sign-in, also a quiet one. @type {() => void} */
