@@ -57,7 +57,7 @@ _CHANGE_MONEY = ROWS.prepare_change(
 )
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
-    *("note", "pickup_at"),
+    *("note", "pickup_at", "reference", "user_id", "customer_set_at", "has_late_points"),
 )
 _PUT = {
     name: prepare(
@@ -233,7 +233,7 @@ def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None =
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
     others = [
-        _INSERT_LINE.part(line, pricing=line.pricing)  # named, so that a null is written too
+        _replace_line(line)
         for line, before in zip_longest(lines, order.lines)
         if before is None or line_values(line) != line_values(before)
     ]
@@ -254,7 +254,7 @@ def overwrite(stored: Order, later: Order) -> bool:
     parts = [
         _OVERWRITE.part(head, if_version=stored.head.version),
         *_put(later, {name: getattr(head, name) for name in _PUT}),
-        *(_INSERT_LINE.part(line, pricing=line.pricing) for line in later.lines),
+        *map(_replace_line, later.lines),
     ]
 
     def was_written() -> bool:
@@ -262,6 +262,10 @@ def overwrite(stored: Order, later: Order) -> bool:
         return found is not None and found.change_id == head.change_id
 
     return conditional.apply(lambda: run_batch(parts), was_written)
+
+
+def _replace_line(line: OrderRow) -> BatchPart:
+    return _INSERT_LINE.part(line, pricing=line.pricing, line_note=line.line_note)  # named, so that nulls are written
 
 
 def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, dict[Any, Any]]:

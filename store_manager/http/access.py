@@ -57,9 +57,15 @@ class Device(NamedTuple):
 
 
 def admit(
-    context: StoreContext, operation: str, needed: str, *, is_keyed: bool = False, is_final: bool = False
+    context: StoreContext,
+    operation: str,
+    needed: str,
+    *,
+    alternative: str = "",
+    is_keyed: bool = False,
+    is_final: bool = False,
 ) -> bool:
-    """Let the caller use an operation.
+    """Let the caller use an operation, if the role has it or its `alternative`.
 
     Raises AccessKeyNeeded, OperationNotAllowed, TooManyRequests, and DatabaseUnavailable while no key can be checked.
 
@@ -87,7 +93,7 @@ def admit(
     allowed = context.roles.get(caller.role, frozenset())
     STAFF_IS_SHOWN.set(SEES_PEOPLE in allowed)
     COST_IS_SHOWN.set(SEES_COST in allowed)
-    if needed != EVERY_ROLE and operation not in allowed:
+    if needed != EVERY_ROLE and operation not in allowed and alternative not in allowed:
         _require(operation, f"does not include {operation}")
     return True
 

@@ -130,6 +130,8 @@ class Contract:
     max_file_bytes: int = 0
     query: Query = NO_QUERY
     needs: str = OWNER
+    partly_open_to: str = ""
+    """A role with this other operation is let in too. The endpoint then decides when its own operation is required."""
     refuses: tuple[Refusal, ...] = ()
     reads: Reads | None = None
     writes: bool = False
@@ -228,6 +230,13 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
     The access key is checked before the request is read, so that a caller without one learns nothing about its errors.
     """
     NEEDS[contract.name] = contract.needs
+    admit = partial(
+        access.admit,
+        operation=contract.name,
+        needed=contract.needs,
+        alternative=contract.partly_open_to,
+        is_keyed=contract.keyed,
+    )
     has_limit = "limit" in contract.query.model and any(shown.rows for shown in contract.representations)
 
     def decorate(handler: Handler) -> Handler:
@@ -237,13 +246,13 @@ def operation(namespace: Namespace, contract: Contract) -> Callable[[Handler], H
             environ[approvals.IS_APPROVABLE] = contract.is_approvable
             if store_ids.ENVIRON_KEY in environ:  # first: a 401 of another store would sign the till out
                 store_ids.check(context, environ[store_ids.ENVIRON_KEY])
-            is_decided = access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed)
+            is_decided = admit(context)
             arguments = contract.read_request(environ, path)
             level = arguments.pop("level", None)
             if contract.asks_database:
                 context.connector.require()
                 if not is_decided:  # the keys were read after this request had come
-                    access.admit(context, contract.name, contract.needs, is_keyed=contract.keyed, is_final=True)
+                    admit(context, is_final=True)
             if contract.keyed:
                 environ[KEY] = arguments["key"]
             if contract.writes and till_records.ENVIRON_KEY in environ:

@@ -25,6 +25,7 @@ from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, 
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
+from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.orders import (
     OpenOrderListing,
     OpenOrderListingDirectory,
@@ -106,6 +107,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     ConsignmentListing,
     ConsignmentListingDirectory,
     SearchTerm,
+    OrderSearchTerm,
     Word,
     Change,
     PlannedChange,
@@ -178,6 +180,7 @@ __all__ = [
     "OrderListingDirectory",
     "OrderNumber",
     "OrderRow",
+    "OrderSearchTerm",
     "OrdersByStatus",
     "OrdersByStatusDirectory",
     "PlannedChange",

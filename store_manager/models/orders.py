@@ -15,7 +15,7 @@ from uuid import UUID
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
-from store_manager.models.exposure import hidden, shown, writable
+from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, HandoverItem, sum_by_line
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.locations import MAIN
@@ -124,6 +124,15 @@ class OrderRow(VersionedModel):
     payment_reference = shown(columns.Text(static=True), "The reference of the payment in another system")
     note = writable(columns.Text(static=True), "Any text", example="Ring twice", maxLength=500)
     pickup_at = writable(columns.DateTime(static=True), "When the customer wants to pick it up, UTC")
+    reference = writable(
+        columns.Text(static=True),
+        "Its number in another system, such as a web shop. Several orders may have the same",
+        example="WEB-1001",
+        format="code",
+        minLength=1,
+        maxLength=100,
+        **RARELY_SET,
+    )
     reached = hidden(columns.Map(columns.Text(), columns.DateTime(), static=True))
     reached_by = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the name of the caller who set it, if that is known."""
@@ -131,7 +140,7 @@ class OrderRow(VersionedModel):
     change_id = hidden(columns.UUID(static=True))
     """The write that made this version: after a lost response, it tells whose write was applied."""
     edit_id = hidden(columns.UUID(static=True))
-    """The `PlannedChange` of the last edit of the note, the pick-up time or the items."""
+    """The `PlannedChange` of the last edit of its details, its customer or its items."""
     settled = hidden(columns.Boolean(static=True))
     request_digest = hidden(columns.Text(static=True))
     short_lines = hidden(columns.Text(static=True))
@@ -148,6 +157,14 @@ class OrderRow(VersionedModel):
     """The gift card of each debit that was attempted, by operation. Settling undoes those that no entry names."""
     stock_values = hidden(columns.Map(columns.BigInt(), columns.Map(columns.UUID(), columns.Decimal()), static=True))
     """The value that has left the stock, if known: by the version of a `Handover` or `FULFILMENT`, and by product."""
+    indexes_payments = hidden(columns.Boolean(static=True))
+    """Whether the references of its payments are in the search index. Servers before 1.4.0 do not write them there."""
+    deposit_totals = hidden(columns.Map(columns.SmallInt(), columns.Decimal(), static=True))
+    """For each entry after which the items were changed, the total that its receipt shows."""
+    customer_set_at = hidden(columns.DateTime(static=True))
+    """When it got its customer, if it was placed without one."""
+    has_late_points = hidden(columns.Boolean(static=True))
+    """Whether it was fully paid by then. Its points are then earned at that time, and not by its last payment."""
 
     product_id = shown(columns.UUID(), "The ordered product", nullable=False)
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7", nullable=False)
@@ -156,6 +173,9 @@ class OrderRow(VersionedModel):
     unit_price = shown(columns.Decimal(), "Price of one unit when it was ordered", example="29.99", nullable=False)
     total = shown(
         columns.Decimal(), "`quantity` times `unit_price`, divided by any `price_per`", example="59.98", nullable=False
+    )
+    line_note = shown(
+        columns.Text(), "A text that is printed with it, such as a serial number", name="note", example="WTU123456789"
     )
     pricing = hidden(columns.Text())
     """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""

@@ -84,7 +84,7 @@ class Items(StoreResource):
             body=ITEMS,
             if_match=True,
             needs=CLERK,
-            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort, TotalChanged),
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, StockShort, TotalChanged, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -94,6 +94,8 @@ class Items(StoreResource):
         Without a `unit_price`, units that it has keep their price and additional ones get the present price. The
         discounts stay unless `discounts` replaces them, and so do the promotions and their codes. If there is not
         enough stock, the order stays as it was, and the response names each short item.
+
+        Without a `note`, units keep theirs; null removes it. After a deposit, the total must exceed what is paid.
         """
         require_own_order(order_id)
         basket = read_basket(body)

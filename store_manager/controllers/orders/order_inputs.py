@@ -23,7 +23,7 @@ from store_manager.services.access import callers
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
 from store_manager.services.orders import lifecycle
-from store_manager.services.orders.baskets import Basket, CardLoad, Item, have_open_prices
+from store_manager.services.orders.baskets import Basket, CardLoad, Item, find_product_ids, have_open_prices
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
 from store_manager.services.orders.promotion_lines import Asked, GivenSaving
 from store_manager.services.shop import locations
@@ -35,6 +35,7 @@ MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
 MAX_CODES = 10
+MAX_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES = 200, 10_000
 MAX_SAVINGS = 10_000
 
 PAYS_OUT = "pay_out_gift_card"
@@ -84,7 +85,17 @@ ITEM = Input(
 )
 NEW_ITEM = Input(
     "NewOrderItem",
-    {**ITEM.model, "unit_price": given_field(Product.column("price"), required=False)},
+    {
+        **ITEM.model,
+        "product_id": given_field(OrderRow.column("product_id"), required=False, nullable=False),
+        "sku": TextField(
+            description="The product's SKU, in place of `product_id`",
+            limits={"minLength": 1, "maxLength": 64, "format": "code"},
+            example="MOUSE-7",
+        ),
+        "unit_price": given_field(Product.column("price"), required=False),
+        "note": given_field(OrderRow.column("line_note"), required=False, maxLength=MAX_NOTE_LENGTH, format="code"),
+    },
     example=ITEM_EXAMPLE,
 )
 SOLD_ITEM = Input(
@@ -214,7 +225,7 @@ def require_own_order(order_id: UUID) -> None:
 
 def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
     """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline."""
-    items = [Item(**item) for item in body.get("items", ())]
+    items = _read_items(body.get("items", []))
     loads = [CardLoad(**load) for load in body.get("gift_cards", ())]
     given = body.get("discounts", ())
     if not items and not loads:
@@ -241,8 +252,26 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         gift_cards=loads,
         promotions=_read_promotions(body, is_offline=is_offline),
         location=MAIN if is_offline else read_location(body) or MAIN,
-        **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at")},
+        **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at", "reference")},
     )
+
+
+def _read_items(given: list[dict[str, Any]]) -> list[Item]:
+    for number, item in enumerate(given):
+        if ("product_id" in item) == ("sku" in item):
+            message = "must be left out if `sku` is given" if "sku" in item else "is required, unless `sku` is given"
+            raise field_error(f"items[{number}].product_id", message)
+    if sum(len(item.get("line_note") or "") for item in given) > MAX_LENGTH_OF_ALL_NOTES:
+        raise field_error("items", f"must have at most {MAX_LENGTH_OF_ALL_NOTES} characters in all their notes")
+    product_ids = find_product_ids([item["sku"] for item in given if "sku" in item])
+    items = []
+    for item in map(dict, given):
+        if "sku" in item:
+            item["product_id"] = product_ids[item["sku"]]
+        if "line_note" in item:
+            item["note"] = " ".join((item.pop("line_note") or "").split())
+        items.append(Item(**item))
+    return items
 
 
 def _read_promotions(body: dict[str, Any], *, is_offline: bool) -> Asked | None:

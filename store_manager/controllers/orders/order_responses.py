@@ -118,6 +118,8 @@ ORDER_SUMMARY = Representation(
         ),
         **shown_fields(OrderRow, static=True, under="head"),
         "location": LocationField("The location that sells it", required=True),
+        "paid": MoneyField(description="The sum of the payments", required=True),
+        "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
         "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
         "lines": restx.List(
             restx.Nested(LINE_SUMMARY.model),
@@ -321,8 +323,6 @@ ORDER = Representation(
         "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
         "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", _list_returns),
         **PRICES,
-        "paid": MoneyField(description="The sum of the payments", required=True),
-        "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
         "paid_back": MoneyField(description="All refunds, also for a cancellation", required=True, example="0.00"),
         "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
         "points": restx.Nested(

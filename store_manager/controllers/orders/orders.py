@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import date, datetime
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
@@ -43,6 +44,7 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.http import requests
+from store_manager.http.access import may, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     DayField,
@@ -129,12 +131,16 @@ ORDER_QUERY = page_query(
     "OrderQuery",
     {
         "search": TextField(
-            description="The number or id of an order, or beginnings of words in its buyer's name, e-mail address or "
-            "phone number",
+            description="The number or id of an order; its `reference` or that of a payment; a receipt such as "
+            "`front 42`; words in the notes of its lines; or beginnings of words in its buyer's name, e-mail address "
+            "or phone number",
             limits={"minLength": 1, "maxLength": 100},
             example=NUMBER,
         ),
         "user_id": given_field(OrderRow.column("user_id"), required=False, nullable=False),
+        "reference": given_field(OrderRow.column("reference"), required=False, nullable=False),
+        "till": TextField(description="The till of `receipt_number`", limits=TILL.limits, example="front"),
+        "receipt_number": WholeField(description="The number of one of its receipts", limits={"minimum": 1}),
         "day": DayField(description="The day on which the orders were placed, in the time zone of `location`"),
         "from": DayField(attribute="start", description="The first day on which they were placed"),
         "to": DayField(attribute="end", description="The last day on which they were placed"),
@@ -176,7 +182,7 @@ class Orders(StoreResource):
             {201: Answer("The confirmed order", ORDER, located=True)},
             body=ORDER_NEW,
             needs=CLERK,
-            refuses=(ReferenceInvalid, StockShort, TotalChanged, OrderGivenUp),
+            refuses=(ReferenceInvalid, StockShort, TotalChanged, OrderGivenUp, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
@@ -205,8 +211,12 @@ class Orders(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List orders, newest first or oldest first.
 
-        Filter by `search`, `user_id`, `day`, `from`, `to`, `status` and `location`, alone or together.
+        The filters work alone or together. `till` and `receipt_number` need each other.
         """
+        till, number = query.pop("till"), query.pop("receipt_number")
+        if bool(till) != bool(number):
+            raise field_error("receipt_number" if till else "till", "is required: a receipt has a till and a number")
+        query["receipt"] = (till, number) if till else None
         location, sort = locations.resolve(query["location"], allows_closed=True), query.pop("sort")
         placed = _read_period(query.pop("day"), query.pop("start"), query.pop("end"), location)
         return answer(ORDER_PAGE, queries.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
@@ -223,7 +233,7 @@ class Quote(StoreResource):
             {200: Answer("What an order or a sale of this basket would cost now", QUOTE)},
             body=QUOTE_NEW,
             needs=CLERK,
-            refuses=(ReferenceInvalid, GiftCardNotFound),
+            refuses=(ReferenceInvalid, GiftCardNotFound, UpgradeUnfinished),
         ),
     )
     def post(self, body: dict[str, Any]) -> Response:
@@ -257,12 +267,12 @@ class OneOrder(StoreResource):
             body=ORDER_CHANGE,
             if_match=True,
             needs=CLERK,
-            refuses=_STEP_REFUSES,
+            refuses=(*_STEP_REFUSES, UpgradeUnfinished),
             writes=True,
         ),
     )
     def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
-        """Change the note or the pick-up time of an order that is not handed over yet.
+        """Change the note, the pick-up time or the reference of an order that is not handed over yet.
 
         Fields that are left out do not change; null clears one. The note can be cleared in any status.
         """
@@ -276,6 +286,7 @@ class OneOrder(StoreResource):
             {200: Answer("The cancelled order", ORDER)},
             if_match=True,
             needs=MANAGER,
+            partly_open_to="place_order",
             refuses=_STEP_REFUSES,
             writes=True,
         ),
@@ -284,9 +295,12 @@ class OneOrder(StoreResource):
         """Cancel an order, release its stock, and refund its payments the way they were made.
 
         An order that is already cancelled is returned as it is. A fulfilled order can't be cancelled.
+        Every role with `place_order` may cancel an order that was placed under the caller's name and has no payment.
         """
         require_own_order(order_id)
-        return answer(ORDER, lifecycle.cancel(order_id, version))
+        if may("cancel_order"):
+            return answer(ORDER, lifecycle.cancel(order_id, version))
+        return answer(ORDER, lifecycle.cancel_own(order_id, version, partial(require_operation, "cancel_order")))
 
 
 @ns.route("/<order_id>/repeat")

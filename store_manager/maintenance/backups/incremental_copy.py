@@ -25,7 +25,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import FLAGGED, STATUSES_LISTED_APART, Order, OrderRow
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
 from store_manager.services.events import feed
-from store_manager.services.indexes import periods
+from store_manager.services.indexes import order_search, periods
 from store_manager.services.money import bookings, card_bookings
 from store_manager.services.money import shifts as tills
 from store_manager.services.orders import effects
@@ -43,7 +43,14 @@ if TYPE_CHECKING:
     from store_manager.maintenance.backups.files import Writer
     from store_manager.models import BackupChain, StoreModel
 
-LISTS = ("order_listing", "open_order_listing", "user_order_listing", "user_order_listing_directory", "order_numbers")
+LISTS = (
+    "order_listing",
+    "open_order_listing",
+    "user_order_listing",
+    "user_order_listing_directory",
+    "order_numbers",
+    "order_search_terms",
+)
 
 REPLACED = ("orders", "consignments", "stocks", "shifts", "gift_cards", "invoice_pins", "batches", *LISTS)
 ADDED = ("order_intents", "changes", "journal", "stock_ledger", "invoices")
@@ -113,7 +120,7 @@ class IncrementCopy(StoreCopy):
                     order.stock_demand, {order.location, *(one.location or MAIN for one in order.handovers)}
                 )
                 self._keys["gift_cards"] |= {(one.card_id,) for one in effects.credits_of(order)}
-                self._plan_bookings(one.position for one in bookings.of_order(order))
+                self._plan_bookings(one.booking.position for one in effects.books_of(order))
                 self._changes.note_order(order)
         for one in consignments.find_many(self._list_subjects("consignments")).values():
             self._plan_stocks_at(one.product_ids, one.locations)
@@ -250,6 +257,7 @@ class IncrementCopy(StoreCopy):
             partition_of(listings.OPEN_ORDERS, one) for one in (*STATUSES_LISTED_APART, FLAGGED)
         }
         keys["order_numbers"] |= {(one,) for one in (order.number.upper(), order.terms.slip_number) if one}
+        keys["order_search_terms"] |= {row.values[:2] for row in order_search.rows_of(order)}
         if head.user_id:
             keys["user_order_listing"].add(partition_of(listings.USER_ORDERS, str(head.user_id)))
             keys["user_order_listing_directory"].add((str(head.user_id),))

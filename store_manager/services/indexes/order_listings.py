@@ -25,7 +25,7 @@ from store_manager.models.orders import (
     Order,
     OrderRow,
 )
-from store_manager.services.indexes import change_log
+from store_manager.services.indexes import change_log, order_search
 from store_manager.services.indexes.indexed_resources import IndexedResource
 from store_manager.services.requests import outcomes
 
@@ -80,6 +80,13 @@ def add(order: Order) -> None:
     INDEXED.add(_as_confirmed(order), others=change_log.additions_of_placing(order))
 
 
+def add_search_terms(order: Order) -> None:
+    """Let an order be found by its references and the notes of its lines. Idempotent. Raises `DatabaseUnavailable`."""
+    if order_search.rows_of(order):
+        with outcomes.preparing():
+            INDEXED.add(order, order_search.TABLE)
+
+
 def add_interrupted(order: Order) -> None:
     """List an order that a crash interrupted and recovery has rejected, wherever the crash was. Idempotent."""
     INDEXED.add(order)
@@ -88,7 +95,8 @@ def add_interrupted(order: Order) -> None:
 def remove(order: Order) -> None:
     """Take a refused order off its listings; without a response from the database, they show it as REJECTED."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        indexes.remove(INDEXED.rows_of(_as_confirmed(order)), for_good=True)
+        for rows in indexes.split(INDEXED.rows_of(_as_confirmed(order))):
+            indexes.remove(rows, for_good=True)
 
 
 def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()) -> None:

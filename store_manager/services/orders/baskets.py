@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import UUID, uuid4
+from uuid import UUID, uuid4, uuid5
 from zoneinfo import ZoneInfo
 
 from store_manager import clocks
@@ -26,10 +26,11 @@ from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
-from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.catalogue.products import find_named, is_on_sale
 from store_manager.services.money import gift_cards, pricing
 from store_manager.services.orders import promotion_lines
 from store_manager.services.shop import locations, shop
+from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 from store_manager.utils import parallel
 
@@ -61,11 +62,32 @@ class Item:
     price: Decimal | None = None
     unit: str | None = None
     """Must be that of the product, so that no caller buys a gram in place of a piece."""
+    note: str | None = None
+    """An empty text means no note. With None, the units that an order has already keep theirs."""
+    sku: str | None = None
+    """The SKU by which the caller has named the product, if any."""
 
     def __post_init__(self) -> None:
         """Refuse any other quantity before something is written."""
         if not 1 <= self.quantity <= MAX_QUANTITY:
             raise ValueError(f"an order of {self.quantity} units")
+
+
+def find_product_ids(skus: Sequence[str]) -> dict[str, UUID]:
+    """Return the product of each SKU. An unknown SKU gets an id that no product has.
+
+    So it is treated like an unknown id: a repeated request still finds its order, and an offline sale is flagged.
+    """
+    found = find_named([{"sku": sku} for sku in skus]) if skus else []
+    return {
+        sku: named[0].product_id if named else uuid5(NO_PRODUCT, sku) for sku, named in zip(skus, found, strict=True)
+    }
+
+
+def describe_unknown(number: int, item: Item) -> FieldError:
+    """Return the fault of an item whose product is not on sale."""
+    name = "sku" if item.sku else "product_id"
+    return FieldError(f"items[{number}].{name}", f"no such product, or it is retired: {item.sku or item.product_id}")
 
 
 class CardLoad(NamedTuple):
@@ -91,6 +113,7 @@ class Basket:
     expected_total: Decimal | None = None
     note: str | None = None
     pickup_at: datetime | None = None
+    reference: str | None = None
     location: str = MAIN
     promotions: promotion_lines.Asked | None = None
 
@@ -114,9 +137,10 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     `RequestInvalid` for a discount that does not fit, a wrong code or a closed location, and `TotalChanged`.
     """
     locations.resolve(basket.location)
+    require_storable(basket.items, basket.reference)
     found, user = read_references(basket)
     invalid = [
-        FieldError(f"items[{number}].product_id", f"no such product, or it is retired: {item.product_id}")
+        describe_unknown(number, item)
         for number, item in enumerate(basket.items)
         if not is_on_sale(product := found.get(item.product_id))
         if not (allows_retired and product and product.state == RETIRED)
@@ -132,6 +156,12 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     check_discounts(order)
     check_total(order, basket.expected_total)
     return Draft(order, found)
+
+
+def require_storable(items: Sequence[Item] = (), reference: str | None = None) -> None:
+    """Raise `UpgradeUnfinished` for a note or a reference while older servers would neither show nor keep it."""
+    if reference or any(item.note for item in items):
+        upgrades.TO_1_4.require_finished("A `reference`" if reference else "A `note` on an item")
 
 
 def check_items(numbered: Iterable[tuple[int, Item]], found: Mapping[UUID, Product]) -> None:
@@ -197,6 +227,8 @@ def build_order(
         updated_at=at,
         note=basket.note,
         pickup_at=basket.pickup_at,
+        reference=basket.reference,
+        indexes_payments=upgrades.TO_1_4.is_finished(),
         reached={PENDING: at},
         reached_by={PENDING: made_by} if made_by else {},
         version=FIRST_VERSION,
@@ -252,6 +284,7 @@ def build_line(
         product_id=product.pack_of or product.product_id,
         sku=product.sku,
         name=name_with_options(product),
+        line_note=item.note or None,
         quantity=item.quantity * (product.pack_units or 1),
         unit_price=product.price_at(at) if item.price is None else item.price,
         pricing=LinePricing(

@@ -21,7 +21,6 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products, users
 from store_manager.errors import (
-    FieldError,
     OrderStateConflict,
     ReferenceInvalid,
     StockShort,
@@ -36,7 +35,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.documents.intents import Intent
-from store_manager.services.indexes import change_log, change_plans, sales_sums
+from store_manager.services.indexes import change_log, change_plans, order_listings, sales_sums
 from store_manager.services.orders import baskets, discount_limits, lifecycle, promotion_lines, settling
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
@@ -74,6 +73,7 @@ def change(
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
     with each short item.
     """
+    baskets.require_storable(items)
 
     def step(order: Order) -> Order | None:
         planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
@@ -108,6 +108,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item], new_di
     intent = Intent(Scope.CHANGING, head.order_id, at)
     intent.write()
     outcomes.locate(f"/orders/{head.order_id}")
+    order_listings.add_search_terms(Order((head.replace(line_note=None), *lines)))
     if more:
         # 2. Begin the change: the order is not settled from now on. New lines have no units yet, but tell which
         # products may be reserved.
@@ -215,23 +216,33 @@ def _plan(
 def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item]]:
     """Return the lines with those of their units that the items want, and the units to add by their item's number.
 
-    Items with a price choose first. The others keep the units of the first lines, whatever their price.
+    Items with a price choose first. The others keep the units of the first lines, whatever their price. Each item
+    prefers the lines with its note. Units that get another note keep their price, on a line of their own.
     """
-    kept, additions = [0] * len(order.lines), []
+    lines, spare = [row.replace(quantity=0) for row in order.lines], [row.as_sold.quantity for row in order.lines]
+    missing = [item.quantity for item in items]
     by_product: dict[UUID, list[OrderRow]] = {}
     for line in (row.as_sold for row in order.lines):
         by_product.setdefault(line.product_id, []).append(line)
-    for number, item in sorted(enumerate(items), key=lambda pair: pair[1].price is None):
-        missing = item.quantity
-        for line in by_product.get(item.product_id, ()):
-            if item.price in (None, line.unit_price):
-                units = min(missing, line.quantity - kept[line.line])
-                kept[line.line] += units
-                missing -= units
-        if missing:
-            additions.append((number, replace(item, quantity=missing)))
-    lines = [row.replace(quantity=kept[row.line] * read_pricing(row.pricing).units_per_item) for row in order.lines]
-    return lines, dict(sorted(additions))
+    for needs_same_note in (True, False):
+        for number, item in sorted(enumerate(items), key=lambda pair: pair[1].price is None):
+            for line in by_product.get(item.product_id, ()):
+                units, has_note = min(missing[number], spare[line.line]), (item.note or None) == line.line_note
+                if units and item.price in (None, line.unit_price) and (has_note or not needs_same_note):
+                    _put_back(lines, line.line, units, line.line_note if item.note is None else item.note or None)
+                    spare[line.line] -= units
+                    missing[number] -= units
+    return lines, {number: replace(items[number], quantity=units) for number, units in enumerate(missing) if units}
+
+
+def _put_back(lines: list[OrderRow], number: int, quantity: int, note: str | None) -> None:
+    """Put kept units on their line, or on a copy of it if the line has units with another note."""
+    row = lines[number]
+    units = quantity * read_pricing(row.pricing).units_per_item
+    if row.quantity and row.line_note != note:
+        lines.append(row.replace(line=len(lines), quantity=units, line_note=note))
+    else:
+        lines[number] = row.replace(quantity=row.quantity + units, line_note=note)
 
 
 def _find_products(order: Order, items: list[Item], additions: list[Item]) -> dict[UUID, Product]:
@@ -241,8 +252,7 @@ def _find_products(order: Order, items: list[Item], additions: list[Item]) -> di
     for number, item in enumerate(items):
         spare[item.product_id] -= item.quantity
         if spare[item.product_id] < 0 and not is_on_sale(found.get(item.product_id)):
-            message = f"no such product, or it is retired: {item.product_id}"
-            invalid.append(FieldError(f"items[{number}].product_id", message))
+            invalid.append(baskets.describe_unknown(number, item))
     if invalid:
         raise ReferenceInvalid("The order names products that don't exist.", invalid)
     return found
@@ -258,9 +268,9 @@ def _merge_terms(terms: Terms, present: Terms) -> Terms:
 
 
 def _add(lines: list[OrderRow], new: OrderRow, currency: str) -> None:
-    """Add the units of a new line to one with the same product, price and taxes, or to an empty one, or as they are."""
+    """Add the units of a new line to one with its product, price, taxes and note, to an empty one, or as they are."""
     of_product = [line for line in lines if line.as_sold.product_id == new.as_sold.product_id]
-    if same := next((line for line in of_product if line.quantity and _charges_of(line) == _charges_of(new)), None):
+    if same := next((line for line in of_product if line.quantity and _key_of(line) == _key_of(new)), None):
         lines[same.line] = _join(same, new, currency)
     elif empty := next((line for line in of_product if not line.quantity), None):
         lines[empty.line] = new.replace(line=empty.line)
@@ -268,8 +278,8 @@ def _add(lines: list[OrderRow], new: OrderRow, currency: str) -> None:
         lines.append(new)
 
 
-def _charges_of(line: OrderRow) -> tuple[Decimal, set[str]]:
-    return line.unit_price, set(read_pricing(line.pricing).taxes)
+def _key_of(line: OrderRow) -> tuple[Decimal, set[str], str | None]:
+    return line.unit_price, set(read_pricing(line.pricing).taxes), line.line_note
 
 
 def _join(line: OrderRow, new: OrderRow, currency: str) -> OrderRow:
@@ -299,6 +309,7 @@ def _on_line(discount: Discount, number: int, items: list[Item], lines: list[Ord
     if not fitting:
         message = "must name an item whose units make one line; list the product once for each `unit_price`"
         raise field_error(f"discounts[{number}].line", message)
+    fitting = [line for line in fitting if line.line_note == (item.note or None)] or fitting
     twins_before = items[: discount.line].count(item)
     return replace(discount, line=fitting[min(twins_before, len(fitting) - 1)].line)
 

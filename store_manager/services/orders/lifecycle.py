@@ -6,6 +6,7 @@ before it changes it, so that only the last change can be missing anywhere.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
@@ -18,6 +19,7 @@ from store_manager.errors import (
     InsufficientBalance,
     OrderNotFound,
     OrderStateConflict,
+    VersionStale,
 )
 from store_manager.models.changes import CHANGED
 from store_manager.models.intents import Scope
@@ -38,13 +40,14 @@ from store_manager.services.documents.protocol import DocumentKind, is_repeated,
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import effects, payment_entries, settling
+from store_manager.services.orders import baskets, effects, payment_entries, settling
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.text import actor_names
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Iterable, Sequence
     from contextlib import AbstractContextManager
     from uuid import UUID
 
@@ -80,10 +83,11 @@ def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
 
 
 def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -> Order:
-    """Change the note or the pick-up time of an open order. A note may hold personal data, so it can always be cleared.
+    """Change the details of an open order. A note may hold personal data, so it can always be cleared.
 
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`.
+    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `UpgradeUnfinished`.
     """
+    baskets.require_storable(reference=values.get("reference"))
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
@@ -95,6 +99,8 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
         names, at = "; ".join(name for name in values if values[name] != getattr(order.head, name)), clocks.now()
         listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=names) if names else None
         with changing(settling.ensure_settled(order), at):
+            if values.get("reference"):
+                order_listings.add_search_terms(order.replace(**values))
             changed = change_plans.make_edit(listed, order.head.edit_id, partial(orders.change, order, values))
         if changed is not None:
             return changed
@@ -159,6 +165,8 @@ def pay(
         if payment.card_id and len(order.head.card_debits) >= MAX_CARD_DEBITS:
             raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
         with changing(order, stamp.at, change_log.additions_of_order(order_id, stamp.at, stamp.by)):
+            if payment.reference:
+                order_listings.add_search_terms(order.replace(entries={payment.number: payment.encode()}))
             ready = _debit_card(order, payment) if payment.card_id else order
             paid = ready and _add_payment(
                 ready, replace(payment, version=ready.head.version + 1), None if has_card else method
@@ -214,6 +222,19 @@ def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | Non
     An order that is already cancelled is returned as it is.
     """
     return _end_once(order_id, CANCELLED, version, key)
+
+
+def cancel_own(order_id: UUID, version: int | None, require_right: Callable[[], None]) -> Order:
+    """Cancel an order that the caller has placed and that has no payment. For any other, `require_right` may refuse."""
+    for _ in conditional.attempts():
+        order, caller = get(order_id, serial=True), callers.caller()
+        if order.entries or not caller or caller.name != actor_names.caller_in(order.name_for(PENDING) or ""):
+            require_right()
+        if order.head.status != CANCELLED:
+            check_version(order.head.version, version)
+        with suppress(VersionStale):  # only the version that was checked is cancelled: a payment may have come since
+            return cancel(order_id, order.head.version)
+    raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
 def _end_once(order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None) -> Order:

@@ -225,7 +225,7 @@ def _compare_items(
     for line, item in enumerate(items):
         product = found.get(item.product_id)
         if not _can_be_sold(product):
-            yield Flag(Difference.PRODUCT, line, actual=str(item.product_id))
+            yield Flag(Difference.PRODUCT, line, actual=item.sku or str(item.product_id))
         if product is None:
             continue
         if item.unit != product.unit:

@@ -1,12 +1,13 @@
-"""Lists orders, and finds them by number, buyer, time and status."""
+"""Lists orders, and finds them by number, buyer, reference, note, receipt, time and status."""
 
 from __future__ import annotations
 
 from datetime import datetime
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.dao import listings, order_numbers, orders
+from store_manager.dao import order_search as search_index
 from store_manager.dao import recovery as checkpoints
 from store_manager.dao.listings import MAX_USERS
 from store_manager.errors import (
@@ -20,19 +21,32 @@ from store_manager.models.orders import (
     Order,
 )
 from store_manager.services.customers.users import find_users
+from store_manager.services.indexes import order_search
+from store_manager.services.money import receipt_numbers
 from store_manager.services.orders.numbers import read_id, read_number
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from uuid import UUID
 
     from store_manager.dao.listings import ListingTable
 
 
+class _Source(NamedTuple):
+    """A way to walk through candidates, and the test of whether an order is one that was asked for."""
+
+    walk: Callable[..., listings.Walk]
+    has: Callable[[Order], bool]
+
+
 def find_page(
     *,
     search: str | None = None,
+    reference: str | None = None,
+    receipt: tuple[str, int] | None = None,
     user_id: UUID | None = None,
     placed: tuple[datetime, datetime] | None = None,
     status: str | None = None,
@@ -43,39 +57,32 @@ def find_page(
 ) -> Page[Order]:
     """Return a page of the orders that all filters accept, newest first or oldest first.
 
-    `search` is the number or id of an order, or words of its buyer. `placed` is from when on and before when it was
-    placed (naive UTC). Raises `RequestInvalid` if the words fit too many users, or if there are none.
+    `receipt` is a till and a number. `placed` is from when on and before when it was placed (naive UTC).
+    Raises `RequestInvalid` if the words of `search` fit too many users, or if there are none.
 
-    A caller who is limited to locations finds the orders of others only by `search` or `user_id`, as for a return.
+    A caller who is limited to locations finds the orders of others only by a lookup, as for a return.
     """
-    is_lookup = search is not None or user_id is not None
+    lookups = [
+        *([_with_ids(receipt_numbers.find(*receipt))] if receipt else []),
+        *([_with_reference(reference)] if reference else []),
+        *([_search(search)] if search is not None else []),
+        *([_of_buyers([user_id])] if user_id else []),
+    ]
+    is_lookup = bool(lookups)
     if location and not is_lookup:
         locations.require_allowed(location)
 
     def keep(order: Order) -> bool:
         has_status = order.head.status == status if status else order.head.status != VOID
         is_there = order.location == location if location else is_lookup or locations.is_allowed(order.location)
-        return bool(has_status and is_there)
+        return bool(has_status and is_there and all(one.has(order) for one in lookups))
 
-    if search is not None:
-        numbered = _find_by_number(search)
-        if numbered:
-            first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
-            found = [
-                order
-                for order in numbered
-                if keep(order) and user_id in (None, order.head.user_id) and first <= order.head.created_at < last
-            ]
-            return Page(found, None)
-    buyers = [] if search is None else _find_buyers(search)
-    if search is not None and (not buyers or user_id not in (None, *buyers)):
-        return Page([], None)
     if status == PENDING:  # only calls that are under way and crashes of late have left any
         first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
         placed = max(first, checkpoints.find_finished_until(checkpoints.PENDING)), last
-    table, scope = _listing_of(user_id, buyers, status)
+    walk = lookups[0].walk if lookups else partial(listings.walk, *_listing_of(status))
     return read_page(
-        partial(listings.walk, table, scope, oldest_first=oldest_first),
+        partial(walk, oldest_first=oldest_first),
         orders.find_many,
         cursor=cursor,
         limit=limit,
@@ -85,12 +92,57 @@ def find_page(
     )
 
 
-def _listing_of(user_id: UUID | None, buyers: list[UUID], status: str | None) -> tuple[ListingTable, str | list[str]]:
+def _search(typed: str) -> _Source:
+    """Return the order with this number or id. If there is none, return all that the text can mean otherwise."""
+    if numbered := _find_by_number(typed):
+        return _among(numbered)
+    buyers = _find_buyers(typed)
+    by_terms = _Source(
+        partial(search_index.walk, order_search.choose_terms(typed)), partial(order_search.matches, typed=typed)
+    )
+    return _any_of([by_terms, _with_ids(receipt_numbers.find_typed(typed)), *([_of_buyers(buyers)] if buyers else [])])
+
+
+def _with_reference(reference: str) -> _Source:
+    return _Source(
+        partial(search_index.walk, [order_search.term_of(reference)]),
+        lambda order: normalize_code(order.head.reference or "") == normalize_code(reference),
+    )
+
+
+def _of_buyers(user_ids: list[UUID]) -> _Source:
+    scope = list(map(str, user_ids)) if len(user_ids) > 1 else str(user_ids[0])
+    return _Source(partial(listings.walk, listings.USER_ORDERS, scope), lambda order: order.head.user_id in user_ids)
+
+
+def _with_ids(order_ids: list[UUID]) -> _Source:
+    return _among(list(orders.find_many(order_ids).values()))
+
+
+def _among(found: list[Order]) -> _Source:
+    positions = {one.head.order_id: listings.position_of(one.head.order_id, one.head.created_at) for one in found}
+
+    def walk(*, after: str, before: str, oldest_first: bool, **_: int) -> listings.Walk:
+        entries = (listings.Entry(position, key) for key, position in positions.items() if after < position < before)
+        return listings.Walk(sorted(entries, reverse=not oldest_first), None)
+
+    return _Source(walk, lambda order: order.head.order_id in positions)
+
+
+def _any_of(sources: list[_Source]) -> _Source:
+    def walk(*, oldest_first: bool, **bounds: Any) -> listings.Walk:
+        """Merge the walks, as far as the one that has stopped first."""
+        parts = [one.walk(oldest_first=oldest_first, **bounds) for one in sources]
+        entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
+        if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
+            entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
+        return listings.Walk(entries, end)
+
+    return _Source(walk, lambda order: any(one.has(order) for one in sources))
+
+
+def _listing_of(status: str | None) -> tuple[ListingTable, str]:
     """Return the smallest listing that has all these orders, and the scope."""
-    if user_id is not None:
-        return listings.USER_ORDERS, str(user_id)
-    if buyers:
-        return listings.USER_ORDERS, list(map(str, buyers))
     if status in STATUSES_LISTED_APART:
         return listings.OPEN_ORDERS, status
     return listings.ORDERS, listings.ALL

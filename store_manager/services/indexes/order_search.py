@@ -1,0 +1,63 @@
+"""The terms by which an order is found: its references as a whole, and each word in the notes of its lines.
+
+An order without any has no row in the index, so a plain sale sends no statement for it.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING
+
+from store_manager.dao import order_search as index
+from store_manager.models.gift_cards import UNVERIFIED
+from store_manager.models.order_money import PAYMENT
+from store_manager.services.text.normalization import fold
+
+if TYPE_CHECKING:
+    from store_manager.dao.indexes import IndexRow
+    from store_manager.models.orders import Order
+
+TABLE = index.TABLE
+
+_WORD = re.compile(r"[^\W_]+")
+
+
+def _split(text: str) -> list[str]:
+    return _WORD.findall(fold(text))
+
+
+def term_of(text: str) -> str:
+    """Return a whole text as one term: without capitals, accents, spaces and punctuation."""
+    return "".join(_split(text))
+
+
+def _terms_of(order: Order) -> set[str]:
+    references = [order.head.reference]
+    if order.head.indexes_payments:
+        references += [
+            entry.reference
+            for entry in order.entries
+            # The reference of a gift card or of store credit is the store's own.
+            if entry.kind == PAYMENT and not entry.card_id and not (entry.method or "").startswith(UNVERIFIED)
+        ]
+    terms = set(map(term_of, filter(None, references)))
+    for row in order.lines:
+        if (note := row.line_note) and (row.quantity or order.terms.is_sale):
+            terms.update(filter(None, (term_of(note), *map(term_of, note.split()), *_split(note))))
+    return terms
+
+
+def rows_of(order: Order) -> list[IndexRow]:
+    """Return the rows that an order needs in the index."""
+    return index.rows_of(order.head.order_id, order.head.created_at, _terms_of(order))
+
+
+def choose_terms(typed: str) -> set[str]:
+    """Return the terms to look up for a search: the whole text, and the word that is probably the rarest."""
+    return {term_of(typed), max(_split(typed), key=lambda word: (not word.isalpha(), len(word)), default="")}
+
+
+def matches(order: Order, typed: str) -> bool:
+    """Tell whether an order has a search text as one term, or each of its words."""
+    terms = _terms_of(order)
+    return term_of(typed) in terms or terms.issuperset(_split(typed))
