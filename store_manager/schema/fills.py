@@ -11,7 +11,7 @@ from store_manager.models import MODELS
 from store_manager.models.claims import REFUSED
 from store_manager.models.users import DELETED
 from store_manager.schema.backfills import change, put
-from store_manager.schema.errors import MigrationInvalid
+from store_manager.schema.errors import MigrationFailed, MigrationInvalid
 from store_manager.schema.tables import declared_tables
 
 if TYPE_CHECKING:
@@ -21,6 +21,12 @@ if TYPE_CHECKING:
     from store_manager.schema.tables import Shape, Table
 
 _VERSIONED = {"version", "change_id"}
+
+_NUMBER_TYPES: dict[str, Callable[[Decimal], object]] = {
+    **dict.fromkeys(("tinyint", "smallint", "int", "bigint", "varint"), int),
+    **dict.fromkeys(("float", "double"), float),
+    "decimal": Decimal,
+}
 
 _FRAME = '''\
     """Fill the rows in which the column is null."""
@@ -70,7 +76,7 @@ def make_frame(target: str, source: str | None) -> str:
         raise MigrationInvalid(f"--from needs the name of another column of {name}, without the table")
     default = table.column(column).default
     if source:
-        result = f'return row["{source}"]  # convert it here; it may be None'
+        result = f'return row["{source}"]  # it may be None; only numbers are converted for you'
     elif type(default) in {bool, int, float, str, Decimal}:
         result = f"return {str(default) if isinstance(default, Decimal) else default!r}"
     else:
@@ -84,6 +90,21 @@ def require_writable(table: str, column: str) -> None:
     declared = _find_table(table)
     if obstacle := declared and find_obstacle(declared, column):
         raise MigrationInvalid(obstacle)
+
+
+def convert_number(value: object, cql_type: str) -> object:
+    """Return a number, or its text, in the form that a column of this type takes. Other values stay as they are.
+
+    Raises ValueError or ArithmeticError if the column needs a number and gets none, or can't hold its fraction.
+    """
+    if cql_type in ("text", "ascii") and type(value) in (int, float, Decimal):
+        return str(value)
+    if (convert := _NUMBER_TYPES.get(cql_type)) is None:
+        return value
+    number = Decimal(value if isinstance(value, int) else str(value))
+    if convert is int and number != int(number):
+        raise ValueError("is no whole number")
+    return convert(number)
 
 
 def plan_writes(
@@ -105,6 +126,13 @@ def plan_writes(
         is_no_row = None in key.values() and not shape[column].is_static  # a partition with only static values
         if is_no_row or row[column] is not None or any(map(row.get, expiries)) or (value := value_of(row)) is None:
             return None
+        try:
+            value = convert_number(value, shape[column].type)
+        except (ValueError, ArithmeticError):
+            raise MigrationFailed(
+                f"{table}.{column} has the type {shape[column].type}, which can't hold {value!r} of the row {key}. "
+                "Convert the value in the migration's `value_of`, and sync again"
+            ) from None
         if is_versioned:
             return change(table, key, {column: value}, version=row["version"])
         return put(table, key | {protect_name(column): value}, written_at=earliest_us)

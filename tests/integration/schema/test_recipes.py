@@ -28,6 +28,16 @@ def declare(*lines):
     return (type("Product", (StoreModel,), {"__table_name__": "products", **declared}),)
 
 
+def assert_a_fraction_stops_the_fill_until_it_is_rounded(cluster, own, table):
+    cluster.raw.execute(f"INSERT INTO {table} (product_id, version, net_weight_g_double) VALUES (4, 1, 85.7)")
+    run_cli(own, "new", "Again", "--fill", "products.net_weight_g", "--from", "net_weight_g_double")
+    assert "can't hold 85.7 of the row {'product_id': 4}" in run_cli(own, "sync", "--servers-stopped").output
+    [migration] = Path("migrations").glob("*_again.py")
+    migration.write_text(re.sub(r"return (row\S+)", r"return \1 and round(\1)", migration.read_text()))
+    assert run_cli(own, "sync", "--servers-stopped").exit_code == 0
+    assert cluster.raw.execute(f"SELECT net_weight_g FROM {table} WHERE product_id = 4").one() == {"net_weight_g": 86}
+
+
 def test_the_recipes_keep_the_values_and_lead_back_to_the_old_code(settings, cluster, tmp_path, monkeypatch):
     monkeypatch.setattr(migrations, "PACKAGED", ())
     monkeypatch.chdir(tmp_path)
@@ -59,8 +69,9 @@ def test_the_recipes_keep_the_values_and_lead_back_to_the_old_code(settings, clu
         rows = cluster.raw.execute(f"SELECT net_weight_g, net_weight_g_double, fragile, version FROM {table}")
         assert [tuple(row.values()) for row in rows] == [
             (None, None, False, 2),
-            (None, 85.0, False, 3),
+            (85, 85.0, False, 4),
             (None, None, None, 1),
         ]
+        assert_a_fraction_stops_the_fill_until_it_is_rounded(cluster, own, table)
         monkeypatch.setattr(advice, "MAX_ROWS", 1)
         assert "It may hold values" in run_cli(own, "plan").stdout
