@@ -9,7 +9,7 @@ from flask_restx import fields as restx
 
 from store_manager.errors import CursorExpired, UpgradeUnfinished
 from store_manager.http.access import may
-from store_manager.http.fields import FlagField, IdField, TextField, WholeField
+from store_manager.http.fields import FlagField, IdField, TextField, TimeField, WholeField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation
 from store_manager.http.representations import Query, Representation
 from store_manager.models.events import CUSTOMER, KINDS, ORDER, PRODUCT, PURCHASE_ORDER, STOCK, TRANSFER
@@ -57,8 +57,11 @@ EVENT_QUERY = Query(
     "EventQuery",
     {
         "after": TextField(
-            description="The `next` value of the previous response; without it, the feed starts from now",
+            description="The `next` value of the previous response; without it or `since`, the feed starts from now",
             limits={"minLength": 1, "maxLength": 500},
+        ),
+        "since": TimeField(
+            description=f"Instead of `after`: catch up from a little before this time, within {feed.MAX_AGE.days} days"
         ),
         "limit": WholeField(
             description="Maximum number of changes; a change can have several events",
@@ -90,7 +93,7 @@ class Events(StoreResource):
         Take a cursor, copy what you need, then follow: read each resource that an event names. Events come up to 45
         seconds late, and may repeat. You get the kinds that your role may read, at the locations where you may work.
         """
-        page = feed.read(query["after"], query["limit"])
+        page = feed.read(query["after"], query["limit"], query["since"])
         kinds = {kind for kind, name in READ_BY.items() if may(name)}
         events = [
             one for one in page.events if one.kind in kinds and (not one.location or locations.is_allowed(one.location))

@@ -7,7 +7,7 @@ change. Each change writes an intent first, and the `watermark` passes an intent
 from __future__ import annotations
 
 import re
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
@@ -34,6 +34,9 @@ if TYPE_CHECKING:
 MAX_AGE = timedelta(days=28)
 """How old a position may be. Intents expire after 30 days."""
 
+OVERLAP = timedelta(minutes=2)
+"""How much earlier than a given time the feed begins: an intent is older than its change, and clocks differ."""
+
 MAX_INTENTS = 100
 ENOUGH_EVENTS = 500
 """A page ends with the change that reaches this number."""
@@ -56,19 +59,36 @@ class Page(NamedTuple):
     has_more: bool
 
 
-def read(cursor: str | None, limit: int = MAX_INTENTS) -> Page:
-    """Return the events of up to `limit` changes after a cursor; without one, only the cursor to start from.
+def read(cursor: str | None, limit: int = MAX_INTENTS, since: datetime | None = None) -> Page:
+    """Return the events of up to `limit` changes after a cursor, or since a time (naive UTC).
 
-    Raises `UpgradeUnfinished`, `RequestInvalid`, `CursorExpired`.
+    With neither, return only the cursor to start from. Raises `UpgradeUnfinished`, `RequestInvalid`, `CursorExpired`.
     """
     upgrades.TO_1_1.require_finished("Reading events")
     restored_at = restores.find_time()
     restore = (restored_at.isoformat() if restored_at else "") + clock_resets.find_mark()
-    if cursor is None:
+    if since is not None:
+        if cursor is not None:
+            raise field_error("since", "can't be combined with `after`; send it only in the first request")
+        page = read_after(_position_before(since, restored_at), watermark.find(), limit)
+    elif cursor is None:
         page = Page([], find_start(), has_more=False)
     else:
         page = read_after(_position_of(cursor, restore), watermark.find(), limit)
     return page._replace(next=paging.encode_cursor(f"{page.next}|{restore}"))
+
+
+def _position_before(since: datetime, restored_at: datetime | None) -> str:
+    now = clocks.now()
+    if since > now + OVERLAP:
+        raise field_error("since", "must not be in the future; check its offset from UTC")
+    if since < now - MAX_AGE + OVERLAP:
+        raise CursorExpired(f"The feed goes back less than {MAX_AGE.days} days.")
+    if (restored_at and since <= restored_at) or since.isoformat() <= clock_resets.find_mark():
+        raise CursorExpired("The store was restored from a backup, or its clock went back, after this time.")
+    if upgrades.TO_1_1.was_unfinished_at(since):
+        raise CursorExpired("The feed began after this time.")
+    return min(listings.time_of(since - OVERLAP), find_start())
 
 
 def _position_of(cursor: str, restore: str) -> str:

@@ -8,9 +8,9 @@ import pytest
 from PIL import Image
 
 from store_manager import clocks
-from store_manager.dao import metadata, products, stocks
+from store_manager.dao import clock_resets, metadata, products, stocks
 from store_manager.services.catalogue import products as catalogue
-from store_manager.services.events import watermark
+from store_manager.services.events import feed, watermark
 from store_manager.services.orders import crash_recovery
 from store_manager.services.purchasing import settling
 from store_manager.services.stock import balances
@@ -163,6 +163,39 @@ def test_a_write_that_arrives_after_its_event_is_refused(news, monkeypatch):
     assert news() == {("PRODUCT", str(key), None), ("STOCK", str(key), "main")}
     assert not products.change(product, {"name": "Late"})
     assert not stocks.commit(*late[0])
+
+
+def test_a_program_without_a_cursor_catches_up_from_a_time(api, travel):
+    def list_ids(since):
+        pages = [api.call("GET", f"/events?since={(since + timedelta(hours=2)).isoformat()}+02:00")]
+        while pages[-1]["has_more"]:
+            pages.append(api.call("GET", f"/events?after={pages[-1]['next']}"))
+        return {one["id"] for page in pages for one in page["events"]}
+
+    skip_earlier_events()
+    product_id = new_item()["product_id"]
+    after_change = clocks.now() + clocks.TICK
+    with travel.by(hours=1):  # the feed lags, so it still owes the event
+        cursor = api.call("GET", f"/events?since={clocks.now().isoformat()}Z")["next"]
+    advance_feed()
+    assert product_id in str(api.call("GET", f"/events?after={cursor}"))
+    with travel.by(days=3):
+        assert product_id in list_ids(after_change)  # the intent of a slow call is older than its change
+        assert product_id not in list_ids(after_change + feed.OVERLAP)
+
+
+def test_a_time_from_which_the_feed_would_have_gaps_is_refused(api, travel, monkeypatch):
+    url = f"/events?since={clocks.now().isoformat()}Z"
+    api.call("GET", f"{url}&after={api.call('GET', url)['next']}", status=400)
+    api.call("GET", "/events?since=9999-12-31T23:59Z", status=400)
+    api.call("GET", "/events?since=0001-01-01T00:00Z", status=410)
+    with travel.by(days=28):
+        api.call("GET", url, status=410)
+    with monkeypatch.context() as patch:
+        patch.setattr(restores, "find_time", clocks.now)
+        api.call("GET", url, status=410)
+    monkeypatch.setattr(clock_resets, "find_mark", clocks.now().isoformat)
+    api.call("GET", url, status=410)
 
 
 def test_a_cursor_expires_by_age_and_by_a_restore(api, travel):

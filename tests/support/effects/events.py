@@ -1,5 +1,6 @@
 """The event feed and webhooks."""
 
+from store_manager import clocks
 from store_manager.dao import webhooks
 from store_manager.services.events import feed, http_sender
 from tests.support.effects import Call, case
@@ -13,7 +14,10 @@ def list_events(shop):
     shop.product()
     shop.product()
     advance_feed()
-    return Call(f"/events?after={cursor}", None, {"?limit": 1, "?after": feed.read(None).next}, only=("events",))
+    return [
+        Call(f"/events?after={cursor}", None, {"?limit": 1, "?after": feed.read(None).next}, only=("events",)),
+        Call("/events", None, {"?since": f"{clocks.now().isoformat()}Z"}, only=("events",)),
+    ]
 
 
 @case("create_webhook")
