@@ -285,6 +285,11 @@ class Consignment:
         return Consignment(tuple(row for row in self.rows if row.step <= number))
 
     @property
+    def was_dispatched(self) -> bool:
+        """Whether it was ever sent. A closed one may be a draft that was given up."""
+        return any(step.row.action == DISPATCH for step in self.steps)
+
+    @property
     def was_closed_by_hand(self) -> bool:
         """Whether somebody has closed it. The arrival of its last unit closes it, too, but without such a step."""
         return any(step.row.action == CLOSING for step in self.steps)

@@ -65,6 +65,9 @@ PURCHASE_ORDER = shared.represent(
         "waiting_freight": CostField(
             description="Late freight of units that were all taken back; the next arrival brings it", **_OR_NULL
         ),
+        "lacking": WholeField(
+            description="Ordered units that have not arrived, also after the closing", required=True, example=20
+        ),
         "outstanding": WholeField(
             description="Units that are still expected", attribute="outstanding.units", required=True, example=20
         ),
@@ -371,5 +374,5 @@ class PurchaseClosing(StoreResource):
     def post(
         self, purchase_order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None
     ) -> Response:
-        """Expect no more goods, or give a draft up. Goods can still be returned."""
+        """Expect no more goods, or give a draft up. The rest can still arrive, and goods can be returned."""
         return answer(PURCHASE_ORDER, purchases.close(purchase_order_id, version, key, **body))

@@ -199,7 +199,7 @@ def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
     elif not order.head.step_key.endswith(_digest_of(line)):
         raise Conflict(f"Order {given['number']} was imported before, with another supplier, location or items.")
     elif missing and _was_closed(order):
-        raise ConsignmentStateConflict(f"Order {given['number']} is closed, so nothing more can arrive.")
+        raise ConsignmentStateConflict(f"Order {given['number']} is closed. Receive the rest as its delivery.")
     else:
         line.before = {"status": order.head.status, "received": arrived.total()}
         status = max(status, order.head.status, key=(DRAFT, SENT, CLOSED).index)
@@ -304,7 +304,7 @@ def _plan_arrival(line: Line) -> None:
     if (order := find_order(line.given["number"])) is None:
         problem = FieldError("number", "names no purchase order")
         raise ReferenceInvalid(f"There is no purchase order {line.given['number']}.", [problem])
-    if order.head.status == DRAFT or _was_closed(order):
+    if not order.was_dispatched:
         PURCHASE_ORDERS.require_status(order, "received", SENT)
     line.location = locations.resolve(order.head.destination)
     if others := [item["sku"] for item in line.given["items"] if item["product_id"] not in order.lines]:

@@ -153,13 +153,14 @@ def receive(
 ) -> Consignment:
     """Add goods to the stock at their cost, which an item may correct. The last ordered unit closes the order.
 
-    With `allow_more`, more or other goods than were ordered may arrive, until somebody closes the order.
+    The rest of a closed order may still arrive, and leaves it closed.
+    With `allow_more`, more or other goods than were ordered may arrive.
     Free units are not among the ordered ones. Damaged units reach no stock, and stay outstanding.
     Raises `TooManyUnits`, `RequestInvalid`, `ReferenceInvalid`, and as `ConsignmentKind.advance`.
     """
 
     def plan(order: Consignment) -> Plan:
-        if order.head.status == DRAFT or order.was_closed_by_hand:
+        if not order.was_dispatched:
             PURCHASE_ORDERS.require_status(order, "received", SENT)
         location, named = locations.resolve(order.head.destination), [item.product_id for item in items]
         lines: Lines = {one: line.row for one, line in order.lines.items()}
@@ -172,7 +173,7 @@ def receive(
             upgrades.TO_1_2.require_finished("An arrival of free, damaged or unordered goods")
         if not allow_more:
             message = "More units would arrive than were ordered. To accept them, send `allow_more`."
-            limits = {one: line.outstanding.units for one, line in order.lines.items()}
+            limits = {one: line.lacking for one, line in order.lines.items()}
             steps.require_at_most(named, units, limits, TooManyUnits, message)
         if freight and not units.total() and not any(item.free for item in items):
             raise field_error("freight", "needs goods that reach the stock")

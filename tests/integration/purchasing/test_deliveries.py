@@ -157,6 +157,22 @@ def test_a_file_brings_the_units_that_are_outstanding(api):
     assert (order.read()["status"], held(tea)[0]) == ("CLOSED", 12)
 
 
+def test_the_rest_of_a_closed_order_still_arrives(api):
+    tea = new_goods(cost=None)
+    order = purchase(api, item(tea, 10, unit_cost=4)).sent()
+    order.post("arrivals", item(tea, 6))
+    order.post("closing")
+    assert order.post("arrivals", item(tea, 5), status=409)["code"] == "TOO_MANY_UNITS"
+    body = order.post("arrivals", item(tea, 3))
+    assert (body["status"], line(body, "arrived", "lacking", "outstanding")) == ("CLOSED", (9, 1, 0))
+    assert not is_listed_as_open(api, order)
+    import_arrival(api, order, item(tea, 1))
+    assert books(api, tea, order) == {"purchases": "40.00", "closing": "40.00"}
+    draft = purchase(api, item(tea, 1, unit_cost=4))
+    draft.post("closing")
+    assert draft.post("arrivals", item(tea, 1), status=409)["code"] == "CONSIGNMENT_STATE_CONFLICT"
+
+
 def test_an_undone_arrival_takes_its_cost_along_and_late_freight_waits_for_the_next(api):
     tea = new_goods(10)
     order = purchase(api, item(tea, 10, unit_cost=4)).sent()

@@ -59,7 +59,7 @@ def test_an_order_in_packs_arrives_in_parts_with_a_surplus_and_some_goes_back(ap
     api.place(item(product, 9))
     assert order.post("returns", item(product, 2), status=409)["code"] == "STOCK_SHORT"
     order.post("closing")
-    assert order.post("arrivals", item(product, 1), allow_more=True, status=409)["code"] == "CONSIGNMENT_STATE_CONFLICT"
+    assert order.post("arrivals", item(product, 1), status=409)["code"] == "TOO_MANY_UNITS"
     assert held(product) == (10, "24.81")
     assert api.call("GET", f"/purchase-orders?supplier_id={supplier_id}")["purchase_orders"] == [order.read()]
 

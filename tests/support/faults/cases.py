@@ -360,6 +360,13 @@ case("dispatch_purchase_order")(lambda shop: Call(consignments.start(shop, "/pur
 case("close_transfer")(lambda shop: Call(consignments.start(shop, "/transfers", "dispatch")[0] + "/closing"))
 
 
+@case("receive_purchase_order-closed")
+def receive_after_the_closing(shop):
+    url, product_id, _ = consignments.start(shop, "/purchase-orders", "dispatch")
+    shop.send("POST", f"{url}/closing")
+    return Call(f"{url}/arrivals", units(product_id, quantity=4))
+
+
 @case("correct_arrival")
 def correct_after_a_sale(shop, step="corrections", body=None):
     url, product_id, _ = consignments.start(shop, "/purchase-orders", "dispatch")

@@ -554,6 +554,8 @@ class Clerk:
         supplier_id = self.as_owner("POST", "/suppliers", {"name": uuid4().hex})["supplier_id"]
         goods, ids = self.start_document("purchase_order", {"supplier_id": supplier_id})
         [one], reported = self.items(goods, 1), 0
+        if self.one_in(2):
+            self.as_owner("POST", "/purchase-orders/{purchase_order_id}/closing".format(**ids))
         for body in (
             {"items": [one | {"unit_cost": "0.00"}]},
             {"items": [one], "freight": "90.00"},

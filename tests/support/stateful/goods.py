@@ -174,13 +174,14 @@ class Transfer(Document):
 class Purchase(Document):
     unit_cost: str
     was_closed: bool = False  # by a person, not by its last unit
+    was_given_up: bool = False  # as a draft
     came: dict = field(default_factory=dict)  # by product, for each arrival: what came, what stays, and the freight
     counts: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
     moves: dict = field(default_factory=dict)  # by product, those of its stock at its first arrival
     SHOWN = ("arrived", "returned")
 
     def receive(self, shop, body):
-        require(self.status != "DRAFT" and not self.was_closed, STATE_CONFLICT)
+        require(self.status != "DRAFT" and not self.was_given_up, STATE_CONFLICT)
         come = units_of(body["items"])
         values = [shop.products[key].value_at(self.unit_cost, units) for key, units in come.items()]
         weights = values if any(values) else [Fraction(come[key], shop.products[key].price_per) for key in come]
@@ -265,6 +266,7 @@ class Purchase(Document):
             shop.stock(key, self.location).is_value_predicted = False
 
     def close(self, _shop, _body):
+        self.was_given_up |= self.status == "DRAFT"
         self.status, self.was_closed = "CLOSED", True
 
 
