@@ -57,6 +57,7 @@ class Condition:
     backup_age_s: float | None = None
     backup_overdue: bool | None = None
     backup_file: str | None = None
+    backup_on_data_disk: bool = False
     backup_failure: str | None = None
     backup_downloaded_at: datetime | None = None
     disk_free_mb: int | None = None
@@ -187,6 +188,9 @@ SUMMARY = Representation(
             example=3600.0,
         ),
         "backup_file": TextField(description="Where that backup was written", required=True, nullable=True),
+        "backup_on_data_disk": FlagField(
+            description="Whether that is the disk of `DISK_ALARM_PATH`, which has the data", required=True
+        ),
         "backup_downloaded_at": TimeField(
             description="When a backup was last made for a download, UTC; null if never", required=True, nullable=True
         ),
@@ -272,6 +276,7 @@ def _examine_with_maintenance() -> Condition:
         backup = backup_records.describe_overdue(age_s, settings.backup_alarm_hours)
         reasons += filter(None, (*repairs, backup, failure and f"The last scheduled backup failed: {failure}"))
         condition = replace(condition, backup_file=file, backup_failure=failure, backup_downloaded_at=downloaded_at)
+        condition = replace(condition, backup_on_data_disk=disks.are_same(file, settings.disk_alarm_path))
         condition = replace(condition, repairs_overdue=len(repairs), backup_age_s=age_s, backup_overdue=bool(backup))
     return replace(condition, status=DEGRADED if reasons else READY, reasons=reasons, unsafe_settings=unsafe)
 

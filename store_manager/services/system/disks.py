@@ -6,6 +6,7 @@ import os
 import shutil
 import tempfile
 from dataclasses import dataclass
+from pathlib import Path
 
 _ON_DISK = "/var/tmp"  # noqa: S108 - only `tempfile` creates files there
 
@@ -31,6 +32,14 @@ def measure(path: str, alarm_mb: int) -> Room:
         return Room(free_mb)
     warning = f"The disk of {path} has only {free_mb:,} MB left. A full disk stops sales: make room"
     return Room(free_mb, is_nearly_full=True, warning=warning)
+
+
+def are_same(path: str | None, other: str) -> bool:
+    """Tell whether two paths exist on one file system of this machine."""
+    try:
+        return bool(path and other and Path(path).stat().st_dev == Path(other).stat().st_dev)
+    except OSError:
+        return False
 
 
 def find_scratch_folder() -> str:

@@ -36,3 +36,11 @@ def test_the_age_of_the_last_backup_is_shown(database, settings, hours, is_overd
     metrics = dict(line.rsplit(" ", 1) for line in client.get("/metrics").text.splitlines())
     assert health["backup_age_s"] // 3600 == float(metrics["store_backup_age_seconds"]) // 3600 == hours
     assert any("backup" in one for one in health["reasons"]) == float(metrics["store_backup_overdue"]) == is_overdue
+
+
+def test_a_backup_on_the_disk_of_the_data_is_marked(database, settings, tmp_path):
+    client = create_app(replace(settings, disk_alarm_path=str(tmp_path)), database).test_client()
+    (beside := tmp_path / "backup").touch()
+    for file, is_marked in ((str(beside), True), ("/dev/null", False), ("s3://shop/backup", False)):
+        backup_records.record_backup(clocks.now(), file)
+        assert client.get("/health").json["backup_on_data_disk"] is is_marked
