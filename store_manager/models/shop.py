@@ -79,6 +79,18 @@ class SavedDiscount(UserType):
         return cls(**given)
 
 
+class PaymentMethod(UserType):
+    """A way to pay that the till offers beside cash and card. Payments store its code `method`, never its `name`."""
+
+    method = columns.Text()
+    name = columns.Text()
+
+    @classmethod
+    def from_json(cls, given: dict[str, Any]) -> Self:
+        """Return the method of a request."""
+        return cls(**given)
+
+
 class ShopVersion(StoreModel):
     """One version of the shop's settings. Serves: read the newest version, or the version that an order used.
 
@@ -100,6 +112,7 @@ class ShopVersion(StoreModel):
     loyalty = writable(columns.UserDefinedType(LoyaltyRule), "How customers earn points; null for no points")
     favourites = columns.List(columns.UUID)
     saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
+    payment_methods = columns.List(columns.UserDefinedType(PaymentMethod))
     street = detail("street")
     postcode = detail("postcode")
     city = detail("city")

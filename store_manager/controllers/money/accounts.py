@@ -16,7 +16,7 @@ from store_manager.controllers.money.receipts import (
     FRENCH_NUMBERS,
     POLICY,
     PRINT_OPTIONS,
-    TEXTS,
+    name_method,
     respond_with_page,
 )
 from store_manager.controllers.money.till_inputs import read_location
@@ -49,7 +49,7 @@ from store_manager.models.locations import ALL, MAIN
 from store_manager.models.orders import number_of
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.customers import users
-from store_manager.services.money import accounts, methods, receipts
+from store_manager.services.money import accounts, receipts
 from store_manager.services.orders import invoices
 from store_manager.services.reports import debts
 from store_manager.services.shop import locations, shop
@@ -352,7 +352,7 @@ class PrintedStatement(StoreResource):
             day_of=lambda at: clocks.day_of(at, timezone),
             number_of=number_of,
             money=lambda value: f"{value:,.{places}f}".translate(separators),
-            method_name=lambda method: TEXTS[language].get(f"method_{methods.key(method)}", method),
+            method_name=lambda method: name_method(method, settings, language),
         )
         headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
         return Response(page, headers=headers, mimetype="text/html")

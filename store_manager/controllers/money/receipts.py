@@ -32,6 +32,7 @@ from store_manager.services.access.roles import CLERK
 from store_manager.services.money import methods, receipts
 from store_manager.services.money.bookings import SALE
 from store_manager.services.orders import lifecycle
+from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -108,12 +109,15 @@ POINTS = Representation(
         "balance": WholeField(description="What the customer had then; null if no points changed", **_OR_NULL),
     },
 )
+SHOP = Representation(
+    "ReceiptShop", {**letterhead_fields(required=True), "tax_number": text("Its tax number", "IE1234567T", **_OR_NULL)}
+)
 RECEIPT = Representation(
     "Receipt",
     {
         "kind": text("SALE, DEPOSIT, REFUND or CORRECTION", "SALE", required=True),
         "shop": restx.Nested(
-            Representation("ReceiptShop", letterhead_fields(required=True)).model,
+            SHOP.model,
             description="The shop as it was when the order was placed or the payout was made",
             required=True,
         ),
@@ -208,6 +212,12 @@ def respond_with_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Respo
     return Response(_render(receipt, language, query), headers=headers, mimetype="text/html")
 
 
+def name_method(method: str | None, settings: shop.Shop, language: str) -> str | None:
+    """Return a payment method as papers name it. One that was added after these settings has its present name."""
+    code, own = methods.key(method), (*settings.payment_methods, *shop.current().payment_methods)
+    return next((one.name for one in own if one.method == code), TEXTS[language].get(f"method_{code}", method))
+
+
 def write_quantity(units: int, unit: str | None, language: str) -> str:
     """Return a quantity as people say it: 3, 350 g, 1.5 m."""
     thousands, rest = divmod(units, 1000)
@@ -256,5 +266,5 @@ def _render(receipt: receipts.Receipt, language: str, query: dict[str, Any]) -> 
         percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
         line_name=lambda row: texts["method_GIFT_CARD"] if read_pricing(row.pricing).card_id else row.name,
         tax_name=lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
-        method_name=lambda method: texts.get(f"method_{methods.key(method)}", method),
+        method_name=partial(name_method, settings=receipt.shop, language=language),
     )

@@ -1,6 +1,7 @@
 """An invoice, a credit note or a quote as a page, and the first two as XML by EN 16931 (UN/CEFACT CII).
 
 An issued invoice keeps every byte of both, so whatever is new depends on its `edition`.
+Only its cancellation adds a line to the page.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from store_manager.errors import Conflict
 from store_manager.http.html import read_texts
 from store_manager.http.shared_fields import write_rate
 from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE
+from store_manager.services.orders import invoices
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -77,6 +79,7 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
         paper=paper or ("letter" if invoice.seller.country in _LETTER_COUNTRIES else "a4"),
         texts=texts,
         notes=notes,
+        cancellation=None if invoice.kind == QUOTE else invoices.find_cancellation(invoice),
         large_units=LARGE_UNITS,
         money=write_amount,
         quantity=partial(write_quantity, language=language),

@@ -34,7 +34,7 @@ from store_manager.money import decimal_places
 from store_manager.services.access.roles import MANAGER, VIEWER
 from store_manager.services.catalogue import logos, photos
 from store_manager.services.mail import outbox
-from store_manager.services.money import shifts
+from store_manager.services.money import methods, shifts
 from store_manager.services.reports.accounting import FIXED_ACCOUNTS
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import countries, currencies, locations, presets, regions, shop
@@ -73,6 +73,30 @@ class IbanField(TextField):
         if not is_formed or int("".join(str(int(one, 36)) for one in iban[4:] + iban[:4])) % 97 != 1:
             raise ValueError("must be an IBAN whose check digits are right")
         return " ".join(re.findall(".{1,4}", iban))
+
+
+class MethodNameField(TextField):
+    """The name of one of the shop's own payment methods."""
+
+    def __init__(self, description: str, example: str) -> None:
+        super().__init__(
+            description=description, example=example, required=True, limits={"minLength": 1, "maxLength": 40}
+        )
+
+    def convert(self, given: Any) -> str:
+        """Return the name, unless it is reserved."""
+        name = super().convert(given)
+        if methods.is_reserved(name):
+            raise ValueError("must name a method that the till does not have already")
+        return name
+
+
+class MethodCodeField(MethodNameField):
+    """The code of such a method."""
+
+    def convert(self, given: Any) -> str:
+        """Return the code in the form in which methods are compared."""
+        return super().convert(methods.key(super().convert(given)))  # capitals can be longer
 
 
 _TAX_CODE = CodeField("a tax code of up to 16 capitals, digits, dots and hyphens", "QST", "[A-Z][A-Z0-9._-]{0,15}")
@@ -131,6 +155,13 @@ SAVED_DISCOUNT = Input(
         ),
     },
     example={"name": "Staff", "percent": 10},
+)
+PAYMENT_METHOD = Input(
+    "PaymentMethod",
+    {
+        "method": MethodCodeField("The code that its payments have, in capitals. Keep it when you rename", "CHEQUE"),
+        "name": MethodNameField("Its name at the till and on receipts", "Cheque"),
+    },
 )
 
 
@@ -204,6 +235,12 @@ def _settings_fields(*, required: bool) -> Fields:
         ),
         "loyalty": given_field(ShopVersion.column("loyalty"), required=required, nullable=True),
         "favourites": _favourites_field(required=required),
+        "payment_methods": list_of(
+            PAYMENT_METHOD,
+            "What the till offers beside cash and card. Payments may name any other method too",
+            required=required,
+            max_items=12,
+        ),
         "saved_discounts": list_of(
             SAVED_DISCOUNT, "The discounts that the till offers", required=required, max_items=20
         ),
@@ -219,6 +256,12 @@ SHOP = Representation(
             "What papers show: `address`, or else the lines in the form of the country",
             "12, rue Principale\nMontréal QC H2X 1Y4",
             1000,
+            required=True,
+            nullable=True,
+        ),
+        "printed_tax_number": text(
+            "What receipts add: `tax_number`, unless a tax or `business_number` has it",
+            "IE1234567T",
             required=True,
             nullable=True,
         ),

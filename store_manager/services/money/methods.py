@@ -9,6 +9,12 @@ ACCOUNT = "STORE_ACCOUNT"
 
 _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINTS": POINTS}
 
+_RESERVED = {
+    *("CASH", "CARD", "POINTS", "STOREACCOUNT", "ONACCOUNT", *_CARD_METHODS),
+    *("ESPECES", "COMPTANT", "CARTE", "CARTECADEAU", "AVOIR", "PORTEAUCOMPTE"),
+}
+"""The letters of the codes and names of the methods that every till has."""
+
 
 def key(method: str | None) -> str:
     """Return a method in the form in which methods are compared, which is that of SKUs. No method is empty text."""
@@ -18,6 +24,12 @@ def key(method: str | None) -> str:
 def is_cash(method: str | None) -> bool:
     """Tell whether money that is paid by this method goes into the drawer of a till."""
     return key(method) == CASH
+
+
+def is_reserved(spelling: str) -> bool:
+    """Tell whether a code or name could be taken for a method that every till has, or for no method."""
+    letters = "".join(filter(str.isalnum, normalization.normalize_category(spelling)))
+    return not letters or letters.removeprefix(UNVERIFIED.rstrip("_")) in _RESERVED
 
 
 def card_method(method: str | None) -> str | None:

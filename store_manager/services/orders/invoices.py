@@ -81,8 +81,7 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     wrong = get(number)
     if wrong.is_cancellation:
         raise Conflict(f"{wrong.number} is itself a cancellation. Issue the document again instead.")
-    issued = list_of_order(wrong.order_id, serial=True)
-    if done := next((one for one in issued if one.is_cancellation and one.corrects == wrong.number), None):
+    if done := find_cancellation(wrong, serial=True):
         return done, False
     draft = wrong.replace(
         kind=CREDIT_NOTE if wrong.kind == INVOICE else INVOICE,
@@ -256,6 +255,12 @@ def list_of_order(order_id: UUID, *, serial: bool = False) -> list[Invoice]:
     """Return all invoices and credit notes of an order. Of those of one booking, the latest comes last."""
     found = (invoices.find_pinned(pin, serial=serial) for pin in invoices.list_pins(order_id, serial=serial))
     return [one for one in found if one is not None]
+
+
+def find_cancellation(invoice: Invoice, *, serial: bool = False) -> Invoice | None:
+    """Return the document that has cancelled this one, if any."""
+    issued = list_of_order(invoice.order_id, serial=serial)
+    return next((one for one in issued if one.is_cancellation and one.corrects == invoice.number), None)
 
 
 def _find_latest(order_id: UUID, *, serial: bool = False) -> dict[int, Invoice]:

@@ -24,7 +24,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.parties import DETAILS
-from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
+from store_manager.models.shop import LoyaltyRule, PaymentMethod, Promotion, SavedDiscount, ShopVersion  # noqa: TC001
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_plans
 from store_manager.services.requests import optimistic_locking
@@ -151,6 +151,7 @@ class Shop(JsonValue):
     loyalty: LoyaltyRule | None = None
     favourites: tuple[UUID, ...] = ()
     saved_discounts: tuple[SavedDiscount, ...] = ()
+    payment_methods: tuple[PaymentMethod, ...] = ()
     street: str | None = None
     postcode: str | None = None
     city: str | None = None
@@ -179,6 +180,13 @@ class Shop(JsonValue):
     def printed_address(self) -> str | None:
         """The address that papers show: the free text if there is one, else the lines in the country's form."""
         return self.address or addresses.write(self, self.country) or None
+
+    @property
+    def printed_tax_number(self) -> str | None:
+        """The tax number that receipts add, unless they already show it as that of a tax or of the business."""
+        numbers = (self.tax_number, self.business_number, *(tax.number for tax in self.taxes))
+        own, *shown = ("".join(filter(str.isalnum, one or "")).upper() for one in numbers)
+        return None if any(own in one for one in shown) else self.tax_number
 
     @cached_property
     def offers(self) -> tuple[savings.Offer, ...]:
@@ -317,12 +325,13 @@ def _from_row(row: ShopVersion) -> Shop:
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
+        payment_methods=tuple(row.payment_methods),
         **{name: row[name] for name in (*FOR_INVOICES, *FOR_PAPERS)},
     )
 
 
 def _insert(shop: Shop, listed: Change | None) -> bool:
-    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id"}
+    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
     document = replace(shop, **{name: getattr(Shop, name) for name in names}).encode()
     columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
     change_id = uuid4()
@@ -405,20 +414,27 @@ def update(apply: Callable[[Shop], Shop], describe: Callable[[Shop, Shop], Chang
         after = apply(before)
         if after == before:
             return before
-        for name, what in _IN_COLUMNS.items():
-            if getattr(after, name) != getattr(before, name):
-                upgrades.TO_1_1.require_finished(what)
-        if any(getattr(after, name) != getattr(before, name) for name in FOR_INVOICES):
-            upgrades.TO_1_2.require_finished("A detail for invoices")
-        for name, what in FOR_PAPERS.items():
-            if getattr(after, name) != getattr(before, name):
-                upgrades.TO_1_3.require_finished(what)
+        _require_upgrades(before, after)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if after.promotions != before.promotions:  # a list that no version comes to name does no harm
             after.promotions_id = shop_versions.insert_promotions(after.promotions) if after.promotions else None
         if _insert(after, describe(before, after)):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")
+
+
+def _require_upgrades(before: Shop, after: Shop) -> None:
+    """Raise `UpgradeUnfinished` for a change that an older server would drop."""
+    for name, what in _IN_COLUMNS.items():
+        if getattr(after, name) != getattr(before, name):
+            upgrades.TO_1_1.require_finished(what)
+    if any(getattr(after, name) != getattr(before, name) for name in FOR_INVOICES):
+        upgrades.TO_1_2.require_finished("A detail for invoices")
+    for name, what in FOR_PAPERS.items():
+        if getattr(after, name) != getattr(before, name):
+            upgrades.TO_1_3.require_finished(what)
+    if after.payment_methods != before.payment_methods:
+        upgrades.TO_1_4.require_finished("A payment method")
 
 
 def _locate_tills(
@@ -456,6 +472,8 @@ def _find_repeats(shop: Shop) -> Iterator[FieldError]:
         "accounts[{}].account": [one.account for one in shop.accounts],
         "favourites[{}]": list(shop.favourites),
         "saved_discounts[{}].name": [normalization.normalize_category(one.name) for one in shop.saved_discounts],
+        "payment_methods[{}].method": [one.method for one in shop.payment_methods],
+        "payment_methods[{}].name": [normalization.normalize_category(one.name) for one in shop.payment_methods],
     }
     for index, tax in enumerate(shop.taxes):
         lists[f"taxes[{index}].rates[{{}}].from"] = [rate.first_day for rate in tax.rates]

@@ -119,3 +119,10 @@ def test_a_receipt_on_account_names_the_customer_and_the_debt_that_it_left(api, 
     assert all("Garage &lt;Roy&gt;" in page for page in (receipt_of(api, sales[1]), payment))
     assert "Now owed on the account</th><td>72.00" in receipt_of(api, sales[1])
     assert not any(text in receipt_of(api, sales[1], "&gift=true") for text in ("Roy", "72.00"))
+
+
+def test_a_receipt_has_the_tax_number_once(api, item):
+    api.call("PATCH", "/shop", tax_number="IE 1234567T")
+    assert "Tax no. IE 1234567T" in receipt_of(api, api.sell(item))
+    api.call("PATCH", "/shop", business_number="VAT ie1234567T")
+    assert receipt_of(api, api.sell(item)).count("1234567T") == 1

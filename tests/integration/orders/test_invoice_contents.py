@@ -76,7 +76,9 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_without_moving_money_or_s
     assert pick(right, "kind on_account corrects") == ("INVOICE", "120.00", None)
     assert (cancel(api, wrong, 200), api.on(sale, "invoices", status=200)) == (note, right)
     assert "is itself a cancellation" in cancel(api, note, 409)["detail"]
-    assert ([api.get(path) for path in books], text_of(api, wrong)) == (before, page)
+    mark = f'<p class="cancelled"><strong>CANCELLED on {note["issued_on"]} by {note["number"]}</strong></p>'
+    assert ([api.get(path) for path in books], text_of(api, wrong)) == (before, page.replace("</h1>", f"</h1>{mark}"))
+    assert "CANCELLED" not in text_of(api, right)
     assert InvoiceCheck(GracePeriod(timedelta(0))).inspect(note["series"]) == []
 
 

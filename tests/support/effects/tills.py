@@ -115,6 +115,13 @@ def batch_exemption(shop):
     return Call("/batches/customers", {"lines": [line]}, vary, read=f"/users?email={line['email']}")
 
 
+@case("change_shop")
+def change_payment_methods(shop):
+    open_till(shop)
+    vary = {"payment_methods.method": "CHECK", "payment_methods.name": "Check"}
+    return Call("/shop", {"payment_methods": [{"method": "CHEQUE", "name": "Cheque"}]}, vary, only=("payment_methods",))
+
+
 @case("move_cash")
 def move_cash(shop):
     url = f"{open_till(shop)}/cash-movements"
