@@ -25,11 +25,12 @@ servers of  removed in  shim
 1.1.0       2.0.0       a late change is noted for each of their sums: `services/indexes/sales_sums.py`
 1.1.0       2.0.0       reports accept their cursors: `services/reports/stock_value.py`,
                         `services/reports/write_offs.py`
-1.1.0       2.0.0       the till omits `for_sale` if they refuse it: `web/static/till/checkout.js`
+1.1.0       2.0.0       the till omits `for_sale` if they refuse it: `web/static/till/shortages.js`
 1.1.0       2.0.0       the dashboard omits `counted` if they refuse it: `web/static/office/home/tasks.js`
 1.2.0       2.0.0       every use of `TO_1_3`
 1.2.0       2.0.0       a reprint omits `copy` if they refuse it: `web/static/shared/orders/printing.js`
 1.3.0       2.0.0       every use of `TO_1_4`
+1.3.0       2.0.0       every use of `needsUpgrade` in the pages: `web/static/shared/upgrades.js`
 """
 
 from __future__ import annotations

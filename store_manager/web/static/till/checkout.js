@@ -3,10 +3,9 @@
 import { toDecimal } from "../shared/amounts.js";
 import { pricedAt } from "../shared/at-location.js";
 import { nameUnits } from "../shared/orders/labels.js";
-import { call, hooks, isFromOlderServer, newKey, Refused, url } from "../ui/api.js";
+import { call, hooks, newKey, Refused, url } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
-import { quantity } from "../ui/formats.js";
 import { loadLocations, locationName } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { loadShop, session } from "../ui/session.js";
@@ -19,17 +18,20 @@ import { now } from "./offline/connection.js";
 import { DuplicateSale } from "./offline/outbox.js";
 import { numberOfSlip } from "./offline/slip-numbers.js";
 import { orderRequestOf, saleRequestsOf, slipOf } from "./offline/slips.js";
+import { confirmShortages, sendAllowingShort } from "./shortages.js";
 
 /**
  * @import {Sale} from "./offline/outbox.js"
  * @import {Till} from "./till.js"
- * @typedef {{product_id: string, requested: number, available: number}} Shortage
  */
 
 const t = texts("counter");
 
 /** So long the payment step waits for present prices. A later change is caught by `expected_total`. */
 const CHECK_PATIENCE_MS = 1500;
+
+/** @param {Promise<unknown>} check */
+const awaitBriefly = (check) => Promise.race([check, new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
 
 /** Tell whether the basket has a discount that the caller may not give alone. @param {Till} till */
 export const needsApproval = (till) => Boolean(till.cart.request().discounts) && !till.may("batch_prices");
@@ -67,9 +69,9 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
     }
   }
   const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read()]);
-  await Promise.race([checking, new Promise((resolve) => setTimeout(resolve, CHECK_PATIENCE_MS))]);
+  await awaitBriefly(checking);
   if (cart.shortages.length > 0) {
-    await checking; // no units are booked as found because of an old count
+    await checking; // the clerk is not asked because of an old count
   }
   const shown = cart.total;
   till.followPromotions();
@@ -81,49 +83,8 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
   if (retired) {
     throw new Mistake(t("remove_retired", { name: nameOf(retired.product) }));
   }
-  return !cart.isEmpty && (!needsOwnStock || cart.shortages.length === 0 || (await bookAsFound(till, cart.shortages)));
+  return !cart.isEmpty && (!needsOwnStock || (await confirmShortages({ till, cart, action: "sell" })));
 }
-
-/**
- * Ask whether the goods that the stock lacks are there, and book them as found. Tell whether to go on.
- * @param {Till} till @param {Shortage[]} shortages
- */
-async function bookAsFound(till, shortages) {
-  const short = [...new Map(shortages.map((one) => [one.product_id, one])).values()];
-  const sentences = short.map(({ product_id, requested, available }) => {
-    const inBasket = till.cart.basket.lines.find((line) => line.product.product_id === product_id)?.product;
-    const product = inBasket ?? till.copy.catalogue.get(product_id);
-    const counts = { requested: quantity(requested, product?.unit), available: quantity(available, product?.unit) };
-    return t("short_line", { name: product && nameOf(product), ...counts });
-  });
-  if (!till.mayAsk("adjust_stock")) {
-    throw new Mistake(sentences.join(" "));
-  }
-  const text = [...sentences, t("short_text")].join(" ");
-  if (!(await confirm({ title: t("short_title"), text, action: t("sell_anyway") }))) {
-    return false;
-  }
-  for (const { product_id, requested, available } of short) {
-    const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
-    const options = { path: { product_id }, query: { location: till.namedLocation }, summary: sentences };
-    /** @param {{ for_sale?: boolean }} more */
-    const book = (more) =>
-      till.connection.attempt(
-        call("POST", "/stocks/{product_id}/adjustments", { ...options, body: { ...body, ...more }, key: newKey() }),
-      );
-    // Without a response the sale goes on offline, and the server books the missing units with it.
-    const first = await book({ for_sale: true });
-    const { refusal } = isFromOlderServer(first.refusal) ? await book({}) : first;
-    if (refusal) {
-      throw refusal;
-    }
-    till.copy.available.delete(product_id);
-  }
-  return true;
-}
-
-/** @param {Refused} refusal */
-const shortagesOf = (refusal) => /** @type {Shortage[]} */ (refusal.problem.lines ?? []);
 
 /** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
 const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, total }) => [
@@ -168,7 +129,7 @@ async function store(till, sale, body, headers) {
 }
 
 /**
- * Make the basket a sale or an order, and settle refusals with the clerk.
+ * Make the basket a sale or an order. Throws the refusal if nothing was sold.
  * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip" | "isLocked">} content @param {object} body
  * @returns {Promise<void>}
  */
@@ -209,8 +170,8 @@ async function submit(till, content, body) {
   if (refusal.code === "STOCK_SHORT" && location !== till.location) {
     throw new Mistake(t("short_elsewhere", { location: locationName(location) }));
   }
-  if (refusal.code === "STOCK_SHORT" && (await bookAsFound(till, shortagesOf(refusal)))) {
-    return submit(till, content, body);
+  if (refusal.code === "STOCK_SHORT") {
+    throw refusal;
   }
   await refresh(till);
   if (
@@ -241,16 +202,32 @@ export function sell(till, payments, paid) {
   };
   const { online, offline } = saleRequestsOf(cart.basket, cart.priced, details);
   const slip = slipOf(cart.basket, cart.priced, paid, places);
-  return cart.hold(() => submit(till, { at, path: "/sales", body: offline, slip, isLocked }, online));
+  return cart.hold(async () => {
+    if (cart.shortages.length > 0) {
+      await awaitBriefly(cart.check()); // the flag also covers what another till has just taken
+    }
+    return sendAllowingShort({ till, cart, action: "sell" }, (flag) =>
+      submit(till, { at, path: "/sales", body: offline, slip, isLocked }, { ...online, ...flag }),
+    );
+  });
 }
 
 /** Reserve the basket, by default at the till's location. @param {Till} till */
 export function keepForPickUp(till, location = till.namedLocation) {
   const { cart, places } = till;
   const { basket, priced } = basketAt(till, location ?? till.location);
-  const body = { ...orderRequestOf(basket, priced, places), location };
   const slip = { ...slipOf(basket, priced, [], places), points: 0, pickupLocation: location };
-  return cart.hold(() => submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body));
+  /** @param {import("./shortages.js").Flag} flag */
+  function send(flag) {
+    const body = { ...orderRequestOf(basket, priced, places), location, ...flag };
+    return submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body);
+  }
+  if (!till.isOnline && till.may("adjust_stock")) {
+    // Nobody knows the stock, and the customer leaves with a slip. So the order may wait for its goods.
+    return cart.hold(() => send({ allow_short: true }));
+  }
+  const shortages = location === till.namedLocation ? cart.shortages : [];
+  return cart.hold(() => sendAllowingShort({ till, cart, action: "order" }, send, shortages));
 }
 
 /**
@@ -260,7 +237,6 @@ export function keepForPickUp(till, location = till.namedLocation) {
  */
 export async function saveOrder(till, order, expected_total = till.cart.total) {
   const { cart } = till;
-  const path = { order_id: order.order_id };
   try {
     const body = { ...cart.request(), expected_total };
     const slip = slipOf(cart.basket, cart.priced, [], till.places);
@@ -268,22 +244,15 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
       nameUnits({ name: nameOf(line.product), unit: line.product.unit ?? null }, line.quantity),
     );
     const summary = [goods.join(", "), ...summaryOf(till, slip)];
-    await call("PUT", "/orders/{order_id}/items", { path, body, version: order.version, summary });
+    await sendAllowingShort({ till, cart, action: "order" }, (flag) =>
+      putItems(till, order, { ...body, ...flag }, summary),
+    );
     till.endSale();
     till.say(t("order_changed", { number: order.number, total: till.money(expected_total) }));
     go("orders", order.number);
   } catch (error) {
     if (!(error instanceof Refused)) {
       throw error;
-    }
-    if (error.code === "VERSION_STALE") {
-      const present = await readBasketOfOrder(order.order_id, till);
-      // A new note or a refused change moves the version on, too.
-      if (present.order && contentOf(present.order) === contentOf(order)) {
-        return saveOrder(till, present.order, expected_total);
-      }
-      cart.set(present);
-      throw new Mistake(t("order_stale"));
     }
     if (error.code === "TOTAL_CHANGED") {
       const total = String(error.problem.total);
@@ -293,10 +262,30 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
       });
       return isAccepted ? saveOrder(till, order, total) : undefined;
     }
-    if (error.code !== "STOCK_SHORT") {
+    throw error;
+  }
+}
+
+/**
+ * @param {Till} till @param {import("./basket/basket.js").ChangedOrder} order
+ * @param {ReturnType<Till["cart"]["request"]>} body @param {string[]} summary
+ * @returns {Promise<unknown>}
+ */
+async function putItems(till, order, body, summary) {
+  const { order_id, version } = order;
+  try {
+    return await call("PUT", "/orders/{order_id}/items", { path: { order_id }, body, version, summary });
+  } catch (error) {
+    if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
       throw error;
     }
-    return (await bookAsFound(till, shortagesOf(error))) ? saveOrder(till, order, expected_total) : undefined;
+    const present = await readBasketOfOrder(order_id, till);
+    // A new note or a refused change moves the version on, too.
+    if (present.order && contentOf(present.order) === contentOf(order)) {
+      return putItems(till, present.order, body, summary);
+    }
+    till.cart.set(present);
+    throw new Mistake(t("order_stale"));
   }
 }
 

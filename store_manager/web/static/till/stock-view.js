@@ -2,6 +2,7 @@
 
 import { pricedAt } from "../shared/at-location.js";
 import { LARGE_UNITS, parseUnits } from "../shared/measures.js";
+import { changeStock, shortageNotice } from "../shared/shortages.js";
 import { call, callOnce, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
@@ -53,8 +54,9 @@ function LowStock({ till }) {
       h(
         "ul",
         { class: "products" },
-        stocks.map(({ product_id, name, sku, available }) => {
-          const left = t("left", { quantity: quantity(available, till.copy.catalogue.get(product_id)?.unit) });
+        stocks.map(({ product_id, name, sku, available, short }) => {
+          const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);
+          const left = short ? texts("stock")("units_short", { units }) : t("left", { quantity: units });
           return h(
             "li",
             null,
@@ -125,6 +127,7 @@ function OneStock({ till, id }) {
                   ` ${t("available")} `,
                   h("span", { class: "soft small" }, counts),
                 ),
+                shortageNotice(stock, units),
                 till.may("adjust_stock") && h(Booking, { till, product, stock, reload: all.reload }),
                 otherLocations(till).length > 0 && h(StockElsewhere, { till, product }),
               ],
@@ -184,13 +187,21 @@ function Booking({ till, product, stock, reload }) {
     }
     const query = { location: till.namedLocation };
     if (kind === "recount") {
-      await callOnce("POST", "/stocks", { query, body: { product_id, quantity: amount }, version: stock?.version });
-    } else {
-      const reason = /** @type {"RECEIVED"} */ (kind === "receive" ? "RECEIVED" : values.reason);
-      const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
-      await callOnce("POST", "/stocks/{product_id}/adjustments", { path: { product_id }, query, body });
+      return changeStock((flag) =>
+        callOnce("POST", "/stocks", {
+          query,
+          body: { product_id, quantity: amount, ...flag },
+          version: stock?.version,
+        }),
+      );
     }
-    return true;
+    const reason = /** @type {"RECEIVED"} */ (kind === "receive" ? "RECEIVED" : values.reason);
+    const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
+    const path = { product_id };
+    return changeStock(
+      (flag) => callOnce("POST", "/stocks/{product_id}/adjustments", { path, query, body: { ...body, ...flag } }),
+      -body.delta,
+    );
   }
 
   /** @param {string} typed */

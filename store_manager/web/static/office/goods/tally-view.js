@@ -38,8 +38,9 @@ export const isMeant = async (units, product) =>
   });
 
 /**
- * `area` names the texts and the stored list, of which each location has its own. `review` tells whether to book.
- * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<boolean>, children?: ComponentChildren }} props
+ * `area` names the texts and the stored list, of which each location has its own.
+ * `review` returns the ids of the products that may fall below their reservations, or null to book nothing.
+ * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, children?: ComponentChildren }} props
  */
 export function TallyView({ area, send, review, children }) {
   const own = texts(area);
@@ -87,12 +88,14 @@ export function TallyView({ area, send, review, children }) {
       }
     }
     const place = (/** @type {Line} */ line) => ({ ...line, location, cost: costOf(line) ?? undefined });
-    if (review && !pending && !(await review(lines.map(place)))) {
+    const shortIds = review && !pending ? await review(lines.map(place)) : [];
+    if (!shortIds) {
       return;
     }
     if (JSON.stringify(tally.draft.lines) !== JSON.stringify(lines)) {
       throw new Mistake(t("list_changed"));
     }
+    tally.edit({ lines: lines.map((line) => ({ ...line, allowsShort: shortIds.includes(line.product.product_id) })) });
     setBooked([]);
     setBooking(true);
     await tally

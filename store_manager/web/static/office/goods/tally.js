@@ -9,7 +9,7 @@ import { parseUnits, unitsInput } from "./units.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Pick<Schema<"CompactProduct">, "product_id" | "name" | "sku" | "unit" | "options"> & { price_per?: number | null }} Item */
-/** @typedef {{ product: Item, typed: string, at: string, problem?: Schema<"Problem"> }} Line */
+/** @typedef {{ product: Item, typed: string, at: string, allowsShort?: boolean, problem?: Schema<"Problem"> }} Line */
 /** @typedef {{ key: string, ids: string[], request?: any }} Pending */
 /**
  * `extras` has what else was typed: a cost by its product's id, or a value of the whole list by its name.

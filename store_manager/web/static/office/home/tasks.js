@@ -1,6 +1,7 @@
 // What is low, due or flagged, by name. Each entry leads to where one acts on it.
 
 import { CustomerName } from "../../shared/orders/labels.js";
+import { needsUpgrade } from "../../shared/upgrades.js";
 import { call, Refused } from "../../ui/api.js";
 import { dayAndMonth, money, shopClock, timeOfDay, timezoneOf } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
@@ -52,11 +53,41 @@ const showTasks =
     ];
   };
 
+/** @param {Scope} scope */
+const locationsOf = ({ location }) =>
+  (isChain() ? ownLocations().map((one) => one.location) : [MAIN]).filter((one) => !location || one === location);
+
+/** What was sold or promised, and is not there. A shop without a shortage has no such card. @param {Scope} props */
+export function Shortages(props) {
+  const load = useFigures(props, async () => {
+    const shown = locationsOf(props);
+    /** @type {Tasks} */
+    const found = { tasks: [], isPartial: false };
+    for (const location of shown) {
+      const query = { short: true, limit: PAGE, location: named(location) };
+      const { stocks, next } = await call("GET", "/stocks/reports/low-stock", { query });
+      const tasks = stocks.map((line) => ({
+        name: nameOf(line),
+        address: href("stock", line.product_id),
+        note: [t(line.sold_ahead ? "count_it" : "orders_wait"), shown.length > 1 && locationName(location)]
+          .filter(Boolean)
+          .join(" · "),
+        mark: [texts("stock")("units_short", { units: showUnits(line.short, line) }), "bad"],
+        onClick: () => chooseLocation(location),
+      }));
+      found.tasks.push(...tasks);
+      found.isPartial ||= Boolean(next);
+    }
+    return found;
+  });
+  const isShown = load.error ? !needsUpgrade(load.error) : Boolean(load.data?.tasks.length);
+  return isShown && card({ title: t("short"), address: href("stock"), load, show: showTasks("") });
+}
+
 /** @param {Scope} props */
 export function LowStock(props) {
   const load = useFigures(props, async () => {
-    const places = isChain() ? ownLocations().map((one) => one.location) : [MAIN];
-    const shown = places.filter((one) => !props.location || one === props.location);
+    const shown = locationsOf(props);
     const found = [];
     // One after the other, because the tills share the server.
     for (const one of shown) {
@@ -121,10 +152,12 @@ export function Due(props) {
     ]);
     const [unpaid, paid, { purchase_orders }, { transfers }] = pages;
     const all = [
-      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, user_id, pickup_at, location }) => ({
+      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, user_id, pickup_at, location, waiting }) => ({
         name: [h(CustomerName, { id: user_id }), " ", h("span", { class: "number" }, number)],
         address: `${pageUrl("/counter")}${href("orders", order_id)}`,
-        note: [t("pickup"), isChain() && locationName(location)].filter(Boolean).join(" · "),
+        note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(location)]
+          .filter(Boolean)
+          .join(" · "),
         when: pickup_at && shopClock(pickup_at, timezoneOf(location)),
       })),
       ...purchase_orders.map((order) => ({

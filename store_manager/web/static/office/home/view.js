@@ -15,7 +15,7 @@ import { useFigures } from "./cards.js";
 import { compareDays } from "./days.js";
 import { FirstSteps, readProgress } from "./first-steps.js";
 import { BestSellers, Clerks, Locations } from "./rankings.js";
-import { Debtors, Due, Flagged, LowStock } from "./tasks.js";
+import { Debtors, Due, Flagged, LowStock, Shortages } from "./tasks.js";
 import { Today } from "./today.js";
 import { findWarnings } from "./warnings.js";
 
@@ -79,7 +79,15 @@ export function View() {
       h(Clerks, shown),
       comparesLocations && h(Locations, { ...shown, onChoose: choose }),
     ),
-    h("div", { class: "cards" }, h(LowStock, shown), h(Due, shown), h(Flagged, shown), h(Debtors, shown)),
+    h(
+      "div",
+      { class: "cards" },
+      h(Shortages, shown),
+      h(LowStock, shown),
+      h(Due, shown),
+      h(Flagged, shown),
+      h(Debtors, shown),
+    ),
     lesser.length > 0 &&
       h(
         Section,

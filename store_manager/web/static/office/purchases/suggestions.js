@@ -97,6 +97,7 @@ function explainWhy(one) {
       available: units(one.available),
       incoming: units(one.incoming),
     }),
+    ...(one.short ? [t("why_short", { short: units(one.short) })] : []),
     t(one.reason === "LEVELS" ? "why_levels" : "why_sales", {
       ...values,
       wait: Number(lead_days) + Number(safety_days),

@@ -1,8 +1,8 @@
 // The stock of one product: its units and value, its movements, and the ways to change it.
 
+import { changeStock, shortageNotice } from "../../shared/shortages.js";
 import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
-import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -15,7 +15,6 @@ import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { explainProblem } from "../goods/batches.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
@@ -119,6 +118,7 @@ export function Units({ product, stock }) {
     null,
     h("p", null, h("strong", { class: "figure" }, showUnits(stock.available, product)), " ", t("units_available")),
     Boolean(stock.reserved) && h("p", { class: "soft" }, t("units_reserved", values)),
+    shortageNotice(stock, (units) => showUnits(units, product)),
   );
 }
 
@@ -130,14 +130,19 @@ function Booking({ kind, product, location, onClose }) {
   const { product_id } = product;
 
   /** @param {Record<string, any>} values */
-  async function onSubmit({ units: typed, reason, note, unit_cost }) {
+  async function onSubmit({ units: typed, ...values }) {
     const units = Number(parseUnits(typed, product));
     if (units === 0 && kind !== "recount") {
       return form.fail("units", t("not_zero"));
     }
-    if (!(await isMeant(units, product))) {
-      return;
+    if ((await isMeant(units, product)) && (await changeStock((flag) => send(units, values, flag), units))) {
+      notify(t(`done_${kind}`, { quantity: showUnits(units, product) }));
+      onClose();
     }
+  }
+
+  /** @param {number} units @param {Record<string, any>} values @param {{ allow_short?: boolean }} flag */
+  async function send(units, { reason, note, unit_cost }, flag) {
     if (kind === "recount") {
       count.current =
         count.current.units === units ? count.current : { units, at: new Date(serverNow()).toISOString() };
@@ -147,10 +152,12 @@ function Booking({ kind, product, location, onClose }) {
         counted_at: count.current.at,
         note: note ?? undefined,
         location: named(location),
+        ...flag,
       };
       const [{ problem }] = (await call("POST", "/batches/counts", { body: { lines: [line] } })).lines;
       if (problem) {
-        throw new Mistake(explainProblem(problem));
+        const known = /** @type {Schema<"Problem">} */ (problem);
+        throw new Refused(known.status, known);
       }
     } else {
       const change =
@@ -160,11 +167,9 @@ function Booking({ kind, product, location, onClose }) {
       await callOnce("POST", "/stocks/{product_id}/adjustments", {
         path: { product_id },
         query: { location: named(location) },
-        body: { ...change, note: note ?? undefined },
+        body: { ...change, note: note ?? undefined, ...flag },
       });
     }
-    notify(t(`done_${kind}`, { quantity: showUnits(units, product) }));
-    onClose();
   }
 
   const reasons = ["DAMAGED", "LOST", "CORRECTION"].map((reason) => [reason, t(`reason_${reason}`)]);

@@ -22,8 +22,9 @@ export function stateOf(line) {
   return line.available < minimumOf(line) ? "low" : null;
 }
 
-/** Sort by the share of its minimum that a product has left. Products that were never counted come last. @param {Line} a @param {Line} b */
+/** Sort by the share of its minimum that a product has left. Short products come first, uncounted ones last. @param {Line} a @param {Line} b */
 export const byUrgency = (a, b) =>
   Number(b.counted) - Number(a.counted) ||
+  Number(b.short > 0) - Number(a.short > 0) ||
   a.available * minimumOf(b) - b.available * minimumOf(a) ||
   a.name.localeCompare(b.name);

@@ -79,7 +79,9 @@ function availableCell(line) {
   return h(
     "span",
     { class: "available" },
-    state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
+    line.short > 0
+      ? h("span", { class: "mark bad" }, t("units_short", { units: showUnits(line.short, line) }))
+      : state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
     line.counted && showUnits(line.available, line),
   );
 }

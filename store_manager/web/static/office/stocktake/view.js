@@ -1,5 +1,6 @@
 // Counts goods while the shop sells. Each count has its time, and the store adds the movements since then.
 
+import { needsUpgrade } from "../../shared/upgrades.js";
 import { call } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { h } from "../../ui/preact.js";
@@ -17,11 +18,12 @@ const t = texts("stocktake");
 const goods = texts("goods");
 
 /** @param {PlacedLine} line */
-const countOf = ({ product, typed, at, location }) => ({
+const countOf = ({ product, typed, at, location, allowsShort }) => ({
   product_id: product.product_id,
   quantity: Number(parseUnits(typed, product)),
   location,
   counted_at: at,
+  allow_short: allowsShort || undefined,
 });
 
 /** @type {Send} */
@@ -32,25 +34,36 @@ const send = (lines, reference, key) =>
     body: { reference: reference.trim() || undefined, lines: lines.map(countOf) },
   });
 
-/** Return the lines that would change a stock, or be refused. @param {PlacedLine[]} lines */
-async function findDifferences(lines) {
+/** @param {PlacedLine[]} lines @param {boolean} allowsShort */
+async function preview(lines, allowsShort) {
   const results = [];
   for (let start = 0; start < lines.length; start += MAX_BATCH_LINES) {
-    const body = { lines: lines.slice(start, start + MAX_BATCH_LINES).map(countOf) };
+    const body = {
+      lines: lines.slice(start, start + MAX_BATCH_LINES).map((line) => countOf({ ...line, allowsShort })),
+    };
     const options = { query: { preview: true }, timeoutMs: BATCH_TIMEOUT_MS, body };
     results.push(...(await call("POST", "/batches/counts", options)).lines);
   }
-  return results
-    .map(({ from, to, problem }, index) => ({
-      product: lines[index].product,
-      before: Number(from?.quantity ?? 0),
-      after: Number(to?.quantity ?? 0),
-      problem,
-    }))
+  return results.map(({ from, to, problem }, index) => ({
+    product: lines[index].product,
+    before: Number(from?.quantity ?? 0),
+    after: Number(to?.quantity ?? 0),
+    problem: /** @type {{ code: string } | null} */ (problem),
+    allowsShort,
+  }));
+}
+
+/** Return the lines that would change a stock, or be refused. @param {PlacedLine[]} lines */
+async function findDifferences(lines) {
+  const rows = await preview(lines, false);
+  const belowReserved = lines.filter((_, index) => rows[index].problem?.code === "COUNT_BELOW_RESERVED");
+  const short = await preview(belowReserved, true).catch((error) => (needsUpgrade(error) ? [] : Promise.reject(error)));
+  return rows
+    .map((row) => short.find((one) => one.product === row.product && !one.problem) ?? row)
     .filter(({ before, after, problem }) => problem || before !== after);
 }
 
-/** Show what the counts would change, and tell whether to book them. @param {PlacedLine[]} lines */
+/** Show what the counts would change, and ask whether to book them. @param {PlacedLine[]} lines */
 async function review(lines) {
   const rows = await findDifferences(lines);
   const matching = lines.length - rows.length;
@@ -60,8 +73,9 @@ async function review(lines) {
     columns: [
       {
         title: goods("product"),
-        cell: ({ product, problem }) => [
+        cell: ({ product, problem, allowsShort }) => [
           nameOf(product),
+          allowsShort && h("span", { class: "failure" }, t("below_reserved")),
           problem && h("span", { class: "failure" }, explainProblem(problem)),
         ],
       },
@@ -79,13 +93,14 @@ async function review(lines) {
       },
     ],
   });
-  return confirm({
+  const isConfirmed = await confirm({
     title: rows.length > 0 ? t("differing", { count: rows.length }) : t("no_difference"),
     text: matching > 0 ? t("matching", { count: matching }) : undefined,
     content: rows.length > 0 && differences,
     cancel: t("count_again"),
     action: t("book"),
   });
+  return isConfirmed ? rows.filter((row) => row.allowsShort).map((row) => row.product.product_id) : null;
 }
 
 export const View = () => h(TallyView, { area: "stocktake", send, review });

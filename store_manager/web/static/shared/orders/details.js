@@ -12,6 +12,7 @@ import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
+import { isOpen, Readiness } from "./readiness.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Line, Order } from "./refunds.js" */
@@ -31,6 +32,7 @@ export const collected = ({ kind, amount, rounding }) =>
 /** @param {{ order: Order }} props */
 export function OrderDetails({ order }) {
   return [
+    isOpen(order) && h(Readiness, { order }),
     (order.pickup_at || order.note) &&
       h(
         Notice,

@@ -7,6 +7,7 @@ import { h } from "../../ui/preact.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { CustomerName, locationMark, nameUnits, statusMark } from "./labels.js";
+import { isOpen, readinessMark } from "./readiness.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -56,9 +57,8 @@ const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pick
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
 
 /** @param {Schema<"OrderSummary">} order @param {string} href @param {boolean} showsLocation */
-function describe({ number, user_id, lines, pickup_at, status, created_at, location }, href, showsLocation) {
+function describe({ number, user_id, lines, pickup_at, status, created_at, location, waiting }, href, showsLocation) {
   const named = lines.slice(0, MAX_NAMED_LINES).map((line) => nameUnits(line, line.quantity));
-  const isOpen = status === "CONFIRMED" || status === "PAID";
   return h(
     "div",
     { class: "order-summary" },
@@ -68,9 +68,12 @@ function describe({ number, user_id, lines, pickup_at, status, created_at, locat
       h("a", { href }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
       " ",
       showsLocation && locationMark({ location }),
+      isOpen({ status }) && [" ", readinessMark(waiting)],
     ),
     h("span", { class: "soft small" }, named.join(", "), lines.length > named.length && ", …"),
     h("span", { class: "soft small narrow-only" }, dateTime(created_at)),
-    isOpen && pickup_at && h("span", { class: "small" }, t("pickup_at", { time: dateTimeAt(pickup_at, location) })),
+    isOpen({ status }) &&
+      pickup_at &&
+      h("span", { class: "small" }, t("pickup_at", { time: dateTimeAt(pickup_at, location) })),
   );
 }

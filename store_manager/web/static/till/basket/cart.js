@@ -30,6 +30,8 @@ export class Cart {
   isReturn = false;
   /** What the customer has put down so far. @type {import("./tenders.js").Tender[]} */
   tenders = [];
+  /** What the clerk sells or orders although the stock lacks it. @type {import("../shortages.js").Shortage[]} */
+  agreedShortages = [];
   /** The line that the last scan went to. @type {number | undefined} */
   newestLineId;
   /** @type {Promise<unknown> | undefined} */
@@ -108,6 +110,7 @@ export class Cart {
   clear() {
     this.isPaying = false;
     this.tenders = [];
+    this.agreedShortages = [];
     this.set(EMPTY);
   }
 

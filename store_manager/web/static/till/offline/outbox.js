@@ -3,6 +3,7 @@
 // Invariant: a sale leaves the disk unbooked only if its first request was refused while the clerk waited, or if a
 // person discards it. Every request for a sale has the same idempotency key, so it is booked once, whichever tab sends it.
 
+import { needsUpgrade } from "../../shared/upgrades.js";
 import { isFromOlderServer } from "../../ui/api.js";
 import { ownStoreId, HEADER as STORE_HEADER } from "../../ui/store-id.js";
 import { sendFormer } from "./former-page.js";
@@ -193,11 +194,17 @@ export class Outbox {
   /**
    * Return whether to go on with the next sale.
    * @param {Sale} sale
+   * @returns {Promise<boolean>}
    */
   async #sendOne(sale) {
     const { order, refusal, hasFailed } = await (sale.former
       ? sendFormer(sale.former, sale.body, this.#post)
       : this.#post(sale.path, sale.body, sale.key, sale.storeId ? { [STORE_HEADER]: sale.storeId } : undefined));
+    if ("allow_short" in sale.body && needsUpgrade(refusal)) {
+      const { allow_short: _, ...body } = sale.body;
+      await this.#advance(sale.id, { body });
+      return this.#sendOne({ ...sale, body });
+    }
     if (isFromOlderServer(refusal)) {
       // It would misread the sale without that field. An upgraded server gets a later attempt.
       this.obstacle = "older server";

@@ -28,6 +28,7 @@ import { nameOf } from "../catalogue.js";
 import { Picks } from "../picks.js";
 import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
+import { confirmShortages, sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
@@ -140,6 +141,9 @@ export function Exchange({ till, order, onEnd }) {
   const due = unitsOf(cart.total) - credit;
   const payback = usePayback(order, { refund: -due, chosen, credit: credit + due }, form.values.method);
   const contents = `${contentsOf(chosen)} ${contentsOfCart(cart)}`;
+  // Only the server knows whether the units that come back become available.
+  const restocked = form.values.restock ? chosen.map(({ line }) => line.pack_of ?? line.product_id) : [];
+  const shortages = cart.shortages.filter(({ product_id }) => !restocked.includes(product_id));
   const [isDiscounting, setDiscounting] = useState(false);
   useSavingWhile(cart, `${contentsOf(chosen)} ${nameGoods(cart)}`);
 
@@ -177,11 +181,12 @@ export function Exchange({ till, order, onEnd }) {
     if (await endIfChanged("changed_meanwhile")) {
       return;
     }
-    await book(async () => {
+    /** @param {import("../shortages.js").Flag} flag */
+    async function send(flag) {
       try {
         const { returned: after, sale } = await callOnce("POST", "/orders/{order_id}/exchanges", {
           path,
-          body,
+          body: { ...body, ...flag },
           summary,
         });
         const entries = entriesOfExchange(after.entries.slice(order.entries.length));
@@ -205,15 +210,18 @@ export function Exchange({ till, order, onEnd }) {
           throw error;
         }
       }
-    });
+    }
+    await sendAllowingShort({ till, cart, action: "sell" }, (flag) => book(() => send(flag)), shortages);
   }
 
-  function onSubmit() {
+  async function onSubmit() {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
     }
     requireGoods(cart);
-    return due > 0n ? cart.setPaying(true) : exchange([]);
+    if (await confirmShortages({ till, cart, action: "sell" }, shortages)) {
+      await (due > 0n ? cart.setPaying(true) : exchange([]));
+    }
   }
 
   if (question) {

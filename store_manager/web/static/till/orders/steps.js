@@ -21,7 +21,8 @@ import {
   unitsToHandOver,
   unitsToReturn,
 } from "../../shared/orders/refunds.js";
-import { call, callOnce, versionOf } from "../../ui/api.js";
+import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../../ui/formats.js";
@@ -110,9 +111,15 @@ export function HandOver({ order, finish, onCancel }) {
     const isAll =
       sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
     const items = chosen.map(({ line, quantity }) => ({ product_id: line.product_id, quantity, unit: line.unit }));
-    const request = callOnce("POST", "/orders/{order_id}/fulfilment", {
-      ...targetOf(order),
-      body: isAll ? {} : { items },
+    const send = (flag = {}) =>
+      callOnce("POST", "/orders/{order_id}/fulfilment", {
+        ...targetOf(order),
+        body: isAll ? flag : { items, ...flag },
+      });
+    const request = send().catch(async (error) => {
+      const isWaiting = error instanceof Refused && error.code === "STOCK_SHORT";
+      const question = { title: t("waiting"), text: t("hand_over_anyway_text"), action: t("hand_over_anyway") };
+      return isWaiting && (await confirm(question)) ? send({ allow_short: true }) : Promise.reject(error);
     });
     return finish(request, t(isAll ? "handed_over" : "handed_over_partly"));
   }

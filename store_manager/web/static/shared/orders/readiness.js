@@ -1,0 +1,35 @@
+// Whether the goods of an open order are there.
+
+import { call } from "../../ui/api.js";
+import { useLoad } from "../../ui/loading.js";
+import { Notice } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+import { nameUnits } from "./labels.js";
+
+/** @import { Order } from "./refunds.js" */
+
+const t = texts("orders");
+
+/** @param {{ status: string }} order */
+export const isOpen = ({ status }) => status === "CONFIRMED" || status === "PAID";
+
+/** A server of 1.3.0 does not say whether an order waits. @param {boolean | undefined} isWaiting */
+export const readinessMark = (isWaiting) =>
+  isWaiting !== undefined &&
+  h("span", { class: isWaiting ? "mark bad" : "mark good" }, t(isWaiting ? "waiting" : "ready"));
+
+/** A pack waits for units of its base product. @param {Order} order @param {{ product_id: string, quantity: number }} item */
+function nameMissing({ lines }, { product_id, quantity }) {
+  const pack = lines.find((one) => one.pack_of === product_id);
+  const line = lines.find((one) => one.product_id === product_id);
+  return nameUnits(line ?? { name: t("single_units_of", { name: pack?.name }), unit: null }, quantity);
+}
+
+/** Says nothing if the server does not tell. @param {{ order: Order }} props */
+export function Readiness({ order }) {
+  const path = { order_id: order.order_id };
+  const { data } = useLoad(() => call("GET", "/orders/{order_id}/waiting", { path, quiet: true }), [order]);
+  const items = data?.items.map((item) => nameMissing(order, item)).join(", ");
+  return data && h(Notice, { kind: items ? "warn" : "good" }, items ? t("waits_for", { items }) : t("all_there"));
+}

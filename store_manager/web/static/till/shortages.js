@@ -1,0 +1,103 @@
+// Takes more than is available, once the clerk has agreed. The request itself carries `allow_short`, so a basket that is
+// corrected or abandoned leaves nothing in the stock.
+
+import { needsUpgrade } from "../shared/upgrades.js";
+import { call, isFromOlderServer, newKey, Refused } from "../ui/api.js";
+import { confirm } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
+import { quantity } from "../ui/formats.js";
+import { texts } from "../ui/texts.js";
+import { nameOf } from "./catalogue.js";
+
+/**
+ * @import {Cart} from "./basket/cart.js"
+ * @import {Till} from "./till.js"
+ * @typedef {{product_id: string, requested: number, available: number}} Shortage
+ * @typedef {{till: Till, cart: Cart, action: "sell" | "order"}} Purchase
+ * @typedef {{allow_short?: boolean}} Flag
+ */
+
+const t = texts("counter");
+
+/** Return a sentence for each shortage. @param {Till} till @param {Shortage[]} shortages */
+export const describeShortages = (till, shortages) =>
+  shortages.map(({ product_id, requested, available }) => {
+    const inBasket = till.cart.basket.lines.find((line) => line.product.product_id === product_id)?.product;
+    const product = inBasket ?? till.copy.catalogue.get(product_id);
+    const counts = { requested: quantity(requested, product?.unit), available: quantity(available, product?.unit) };
+    return t("short_line", { name: product && nameOf(product), ...counts });
+  });
+
+/** Ask about the shortages to which the clerk has not agreed yet. Tell whether to go on. @param {Purchase} purchase */
+export async function confirmShortages({ till, cart, action }, shortages = cart.shortages) {
+  const isAgreed = (/** @type {Shortage} */ { product_id, requested }) =>
+    cart.agreedShortages.some((one) => one.product_id === product_id && one.requested >= requested);
+  if (shortages.every(isAgreed)) {
+    return true;
+  }
+  const sentences = describeShortages(till, shortages);
+  if (!till.mayAsk("adjust_stock")) {
+    throw new Mistake(sentences.join(" "));
+  }
+  const text = [...sentences, t(`${action}_anyway_text`)].join(" ");
+  const isConfirmed = await confirm({ title: t("short_title"), text, action: t(`${action}_anyway`) });
+  cart.agreedShortages = isConfirmed ? shortages : [];
+  return isConfirmed;
+}
+
+/**
+ * Send a request, with the flag if goods are short and the clerk agrees. Throws what `send` throws.
+ * @template T
+ * @param {Purchase} purchase @param {(flag: Flag) => Promise<T>} send
+ * @returns {Promise<T>}
+ */
+export async function sendAllowingShort(purchase, send, shortages = purchase.cart.shortages) {
+  if (shortages.length > 0 && !(await confirmShortages(purchase, shortages))) {
+    throw new Mistake(texts("errors")("STOCK_SHORT"));
+  }
+  try {
+    return await (shortages.length > 0 ? sendShort(purchase, send, shortages) : send({}));
+  } catch (error) {
+    const lines = error instanceof Refused && error.code === "STOCK_SHORT" && error.problem.lines;
+    if (!lines || lines.length === 0) {
+      throw error;
+    }
+    purchase.cart.agreedShortages = [];
+    const byProduct = new Map(/** @type {Shortage[]} */ (lines).map((one) => [one.product_id, one]));
+    return sendAllowingShort(purchase, send, [...byProduct.values()]);
+  }
+}
+
+/** @template T @param {Purchase} purchase @param {(flag: Flag) => Promise<T>} send @param {Shortage[]} shortages */
+async function sendShort({ till }, send, shortages) {
+  try {
+    return await send({ allow_short: true });
+  } catch (error) {
+    if (!needsUpgrade(error)) {
+      throw error;
+    }
+    await addAsFound(till, shortages);
+    return send({});
+  }
+}
+
+/** Add the missing units to the stock, for as long as servers of 1.3.0 may run. @param {Till} till @param {Shortage[]} shortages */
+async function addAsFound(till, shortages) {
+  const summary = describeShortages(till, shortages);
+  for (const { product_id, requested, available } of shortages) {
+    const body = { delta: requested - available, reason: /** @type {const} */ ("FOUND"), note: t("found_note") };
+    const options = { path: { product_id }, query: { location: till.namedLocation }, summary };
+    /** @param {{ for_sale?: boolean }} more */
+    const adjust = (more) =>
+      till.connection.attempt(
+        call("POST", "/stocks/{product_id}/adjustments", { ...options, body: { ...body, ...more }, key: newKey() }),
+      );
+    // Without a response the sale goes on offline, and the server books the missing units with it.
+    const first = await adjust({ for_sale: true });
+    const { refusal } = isFromOlderServer(first.refusal) ? await adjust({}) : first;
+    if (refusal) {
+      throw refusal;
+    }
+    till.copy.available.delete(product_id);
+  }
+}
