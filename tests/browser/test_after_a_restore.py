@@ -20,7 +20,7 @@ from tests.support.waiting import until
 def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site, request):
     tea, here, gone = site.product(price="10.00"), unique_word(), unique_word()
     with configured_shop(tills=[{"till": here}, {"till": gone, "name": "Cellar"}]):
-        page.open("/office#/settings")
+        page.open("/office#/settings/tills")
         page.see("Printer and cash drawer", "System and backup")
         assert "After a restore" not in page.text()
         page.open("/office#/restore")
@@ -49,7 +49,7 @@ def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site,
         page.click("Apply the records")
         page.see("No record is waiting", "Came back: 0. Already on the server: 4.", "still be missing from: Cellar")
         page.click("Shop settings")
-        page.see("Printer and cash drawer", "After a restore")
+        page.see("Shop and receipts", "After a restore")
 
 
 @pytest.fixture

@@ -87,7 +87,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         items = [{"product_id": site.product()["product_id"], "quantity": 1}]
         order_id = site.post("/sales", {"items": items, "payments": [{}], "user_id": user_id})["order_id"]
         wrong = site.post(f"/orders/{order_id}/invoices", {})["number"]
-        page.open("/office#/settings")
+        page.open("/office#/settings/invoices")
         page.click("Enter the details for invoices")
         page.fill("IBAN", "FR76 1234")
         page.click("Save")

@@ -7,7 +7,7 @@ from tests.support.browser.till_driver import open_counter, scan, total_is
 def test_an_owner_says_how_the_scale_prints_and_the_counter_reads_its_labels(page, site):
     site.product(5000, unit="g", price="32.00", scale_code="2054321")
     try:
-        page.open("/office#/settings")
+        page.open("/office#/settings/tills")
         page.click("Edit Scale labels")
         page.fill("After the product\N{RIGHT SINGLE QUOTATION MARK}s code", "A verifier digit and four digits")
         page.fill("For goods sold by weight", "The barcode has the price")

@@ -58,6 +58,7 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
             page.see_no("Loading")
             assert "location" not in page.text().lower()
         page.click("Shop settings")
+        page.click("Locations")
         page.see("A second shop")
         page.click("Add a location")
         page.fill("Name of the location", "Rive Nord")
@@ -69,7 +70,9 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
         page.click("Add a till Rive Nord")
         page.fill("Name of the till", unique_word())
         page.click("Save")
+        page.click("Tills")
         page.see("(Rive Nord)")
+        page.click("Locations")
         page.check("locations")
         place = site.get("/locations/rive-nord")
         assert (place["timezone"], place["tax_classes"]) == ("America/Regina", [{"name": "standard", "taxes": ["GST"]}])
@@ -86,6 +89,7 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
         assert on_hand(site, tea) == [10, 4]
 
         page.click("Shop settings")
+        page.click("Locations")
         page.click("Edit Rive Nord")
         page.click("Close this location")
         page.see("Close Rive Nord?", "It still has stock.")

@@ -56,7 +56,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site):
 
 
 def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, site):
-    page.open("/office#/settings", language="fr", width=390)
+    page.open("/office#/settings/taxes", language="fr", width=390)
     page.see("Aucune taxe")
     page.check("settings-empty-phone")
     page.click("Ajouter une taxe")
@@ -74,7 +74,12 @@ def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, sit
     page.fill("Nom de la classe", "livres")
     page.click("TVP")
     page.click("Enregistrer")
-    page.click("Modifier Prix et espèces")
+    page.click("Modifier Prix")
+    page.click("Mes prix comprennent les taxes")
+    page.click("Enregistrer")
+    page.see("Les prix comprennent les taxes")
+    page.click("Paiements")
+    page.click("Modifier Arrondi des espèces")
     page.fill("Plus petite pièce", "0,05")
     page.click("Enregistrer")
     page.see("Les espèces sont arrondies à 0,05")
@@ -89,7 +94,7 @@ def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, sit
         "zero": [],
         "livres": ["TVP"],
     }
-    page.open("/office#/settings", dark=True)
+    page.open("/office#/settings/taxes", dark=True)
     page.see("7.5%")
     page.check("settings")
     page.click("Edit TVP")
@@ -101,7 +106,7 @@ def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, sit
 
 
 def test_a_colleagues_change_of_the_settings_is_kept_or_shown_before_it_is_replaced(page, site):
-    page.open("/office#/settings")
+    page.open("/office#/settings/tills")
     page.click("Add a till")
     page.fill("Name of the till", "Entrée 2")
     site.patch("/shop", {"tills": [{"till": "back", "name": "Back"}]})
@@ -109,6 +114,7 @@ def test_a_colleagues_change_of_the_settings_is_kept_or_shown_before_it_is_repla
     page.see("The settings are saved")
     assert [one["till"] for one in site.get("/shop")["tills"]] == ["back", "entree-2"]
 
+    page.click("Shop")
     page.click("Edit Shop and receipts")
     page.fill("Name of the shop", "Mine")
     theirs = unique_word()

@@ -26,7 +26,7 @@ def test_an_owner_chooses_the_time_zone_and_a_till_elsewhere_warns(page, site):
 
 def test_a_tax_preset_keeps_the_language_that_the_owner_has_chosen_for_receipts(page, site):
     with configured_shop(preset=None, name="Chez Léa", language="en"):
-        page.open("/office#/settings")
+        page.open("/office#/settings/taxes")
         page.click("Use a preset")
         page.click("Quebec")
         page.see("GST 5%, QST 9.975%", "Cash is rounded to $0.05", "Language of receipts")

@@ -1,4 +1,4 @@
-// What only invoices show of the shop, and its logo. The address and the numbers are those of receipts.
+// What only invoices show of the shop. The address and the numbers are those of receipts.
 
 import { usesInvoices } from "../../shared/invoices.js";
 import { Field, useForm } from "../../ui/form.js";
@@ -6,7 +6,6 @@ import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { opener, Section } from "../section.js";
 import { Editor, editOfFields } from "./editing.js";
-import { Logo } from "./logo.js";
 
 /** @import { EditorProps, Shop } from "./editing.js" */
 
@@ -18,12 +17,11 @@ const NAMES = /** @type {const} */ (["iban", "invoice_note"]);
 export function Invoicing({ shop, open }) {
   const edit = open((props) => h(InvoicingDialog, props));
   const values = NAMES.map((name) => [h("dt", null, t(name)), h("dd", null, shop[name] || "—")]);
-  const section = h(
+  return h(
     Section,
     { title: t("title"), buttons: opener(t("set_up"), edit) },
     usesInvoices() ? h("dl", { class: "values" }, values) : h("p", { class: "soft" }, t("set_up_text")),
   );
-  return [section, h(Logo, { shop })];
 }
 
 /** @param {EditorProps} props */

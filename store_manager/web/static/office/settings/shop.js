@@ -25,7 +25,6 @@ export const DETAILS = /** @type {const} */ ([
   "receipt_footer",
   "language",
 ]);
-export const PRICES = /** @type {const} */ (["prices_include_tax", "cash_step"]);
 const SCALE_CHOICES = {
   scale_label_layout: ["FIVE_DIGITS", "VERIFIER_AND_FOUR_DIGITS", "VERIFIER_AND_FIVE_DIGITS"],
   scale_label_value: ["QUANTITY", "PRICE"],
@@ -74,15 +73,22 @@ export function DetailsDialog({ shop, onClose }) {
 
 /** @param {EditorProps} props */
 export function PricesDialog({ shop, onClose }) {
-  const form = useForm({ prices_include_tax: shop.prices_include_tax, cash_step: decimalInput(shop.cash_step) });
-  /** @param {Values} values */
-  function edit(values) {
-    return editOfFields(shop, { ...values, cash_step: Number(values.cash_step) ? values.cash_step : null }, showValue);
-  }
+  const form = useForm({ prices_include_tax: shop.prices_include_tax });
   return h(
     Editor,
-    { title: t("prices"), shop, form, onClose, edit },
+    { title: t("prices"), shop, form, onClose, edit: (values) => editOfFields(shop, values, showValue) },
     h(Field, { name: "prices_include_tax", label: t("include_tax"), hint: t("include_tax_hint"), kind: "checkbox" }),
+  );
+}
+
+/** @param {EditorProps} props */
+export function CashDialog({ shop, onClose }) {
+  const form = useForm({ cash_step: decimalInput(shop.cash_step) });
+  /** @param {Values} values */
+  const edit = ({ cash_step }) => editOfFields(shop, { cash_step: Number(cash_step) ? cash_step : null }, showValue);
+  return h(
+    Editor,
+    { title: t("cash_step"), shop, form, onClose, edit },
     h(Field, { name: "cash_step", label: t("coin"), hint: t("coin_hint"), kind: "money", max: 1000 }),
   );
 }

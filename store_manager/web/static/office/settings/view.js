@@ -1,25 +1,27 @@
-// The shop's settings: its name, taxes, cash rounding, scale labels, tills and locations. Each part is edited in a dialog.
+// The shop's settings, on several pages. Each part of a page is edited in a dialog.
 
 import { choices } from "../../shared/equipment/choices.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { isChain, loadLocations, useLocation } from "../../ui/locations.js";
+import { loadLocations, useLocation } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
+import { Logo } from "./logo.js";
 import { Region } from "./region.js";
 import {
+  CashDialog,
   DETAILS,
   DetailsDialog,
   nameOfTill,
-  PRICES,
   PricesDialog,
   SCALES,
   ScalesDialog,
@@ -36,7 +38,23 @@ import { ClassDialog, describeClass, describeRates, PresetDialog, TaxDialog } fr
 const t = texts("settings");
 const ui = texts("ui");
 
-export function View() {
+/** @type {{ name: string, icon: import("../icons.js").IconName, parts: (shop: Shop, open: Open) => ComponentChildren }[]} */
+const PAGES = [
+  {
+    name: "shop",
+    icon: "shop",
+    parts: (shop, open) => [details(shop, open), h(Logo, { shop }), h(Region, { shop, open })],
+  },
+  { name: "taxes", icon: "taxes", parts: (shop, open) => [taxes(shop, open), classes(shop, open), prices(shop, open)] },
+  { name: "payments", icon: "payments", parts: (shop, open) => [cash(shop, open)] },
+  { name: "tills", icon: "tills", parts: (shop, open) => [tills(shop, open), printer(), scales(shop, open)] },
+  { name: "invoices", icon: "file", parts: (shop, open) => h(Invoicing, { shop, open }) },
+  { name: "locations", icon: "locations", parts: (shop, open) => h(Locations, { shop, open }) },
+];
+
+/** @param {import("../../ui/routes.js").Route} route */
+export function View({ parts: [name] }) {
+  const page = PAGES.find((one) => one.name === name) ?? PAGES[0];
   const { shop } = useSession();
   useLocation();
   const isRead = useLoad(() => Promise.all([loadShop(), loadLocations()]).then(() => true), []);
@@ -45,29 +63,24 @@ export function View() {
     show(null);
     loadShop();
   }
+  const links = PAGES.map((one) =>
+    h(
+      "a",
+      { href: href("settings", one.name), "aria-current": one === page ? "page" : undefined },
+      icon(one.icon),
+      t(`page_${one.name}`),
+    ),
+  );
   return [
     h(Heading, { title: t("title") }),
+    h("nav", { class: "page-tabs", "aria-label": t("title") }, links),
     loaded(isRead, () => {
       if (!shop) {
         return h(Notice, { kind: "bad" }, ui("unreachable"));
       }
       /** @type {Open} */
       const open = (draw) => () => show(draw({ shop, onClose }));
-      const locations = h(Locations, { shop, open });
-      return [
-        details(shop, open),
-        h(Region, { shop, open }),
-        isChain() && locations,
-        taxes(shop, open),
-        classes(shop, open),
-        prices(shop, open),
-        tills(shop, open),
-        printer(),
-        scales(shop, open),
-        h(Invoicing, { shop, open }),
-        !isChain() && locations,
-        footer(shop),
-      ];
+      return h("div", { key: page.name, class: "stack settings" }, page.parts(shop, open), footer(shop));
     }),
     dialog,
   ];
@@ -133,7 +146,21 @@ function classes(shop, open) {
 /** @param {Shop} shop @param {Open} open */
 function prices(shop, open) {
   const edit = open((props) => h(PricesDialog, props));
-  return h(Section, { title: t("prices"), buttons: editButton(t("prices"), edit) }, values(shop, PRICES));
+  return h(
+    Section,
+    { title: t("prices"), buttons: editButton(t("prices"), edit) },
+    h("p", null, showValue("prices_include_tax", shop.prices_include_tax)),
+  );
+}
+
+/** @param {Shop} shop @param {Open} open */
+function cash(shop, open) {
+  const edit = open((props) => h(CashDialog, props));
+  return h(
+    Section,
+    { title: t("cash_step"), buttons: editButton(t("cash_step"), edit) },
+    h("p", null, showValue("cash_step", shop.cash_step)),
+  );
 }
 
 /** @param {Shop} shop @param {Open} open */

@@ -32,7 +32,7 @@ export function ShiftView({ till, path: [number] }) {
   const toSettings =
     may("change_shop") &&
     till.isOnline &&
-    h("a", { class: "button", href: pageUrl("/office") + href("settings") }, t("to_settings"));
+    h("a", { class: "button", href: pageUrl("/office") + href("settings", "tills") }, t("to_settings"));
   const choice = {
     label: t("this_till"),
     value: code ?? "",
