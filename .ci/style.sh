@@ -14,7 +14,7 @@ job_style() {
 check_openapi() {
     say 'The OpenAPI document'
     npm --prefix .ci/redocly ci --ignore-scripts --no-progress --loglevel=error
-    .venv/bin/python -m tests.support.openapi "$work/openapi.json" --as-served
+    .venv/bin/python -m tests.support.openapi "$work/openapi.json"
     REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true \
         .ci/redocly/node_modules/.bin/redocly lint --config .ci/redocly/redocly.yaml "$work/openapi.json"
 }

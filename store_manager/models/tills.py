@@ -34,8 +34,10 @@ class Shift(StoreModel):
     change_id = hidden(columns.UUID())
     figures = hidden(columns.Text())
     """The sum of the postings (`store_manager.models.journal.Figures`)."""
-    opened_at = shown(columns.DateTime(), "When it began, UTC")
-    opening_cash = shown(columns.Decimal(), "The cash that the previous shift left in the drawer", example="100.00")
+    opened_at = shown(columns.DateTime(), "When it began, UTC", nullable=False)
+    opening_cash = shown(
+        columns.Decimal(), "The cash that the previous shift left in the drawer", example="100.00", nullable=False
+    )
     receipts_before = hidden(columns.BigInt())
     last_number = hidden(columns.BigInt())
     closed_at = shown(columns.DateTime(), "When it was closed, UTC; null while it is open")
@@ -70,9 +72,12 @@ class Posting(StoreModel):
         columns.Text(),
         "SALE, DEPOSIT, REFUND, CORRECTION, PAYOUT, ACCOUNT_PAYMENT, FLOAT, IN, OUT or RECOUNT",
         example="SALE",
+        nullable=False,
     )
-    amount = shown(columns.Decimal(), "The money that came in; negative if it went out", example="29.99")
-    at = shown(columns.DateTime(), "When the money changed hands, UTC")
+    amount = shown(
+        columns.Decimal(), "The money that came in; negative if it went out", example="29.99", nullable=False
+    )
+    at = shown(columns.DateTime(), "When the money changed hands, UTC", nullable=False)
     order_id = shown(columns.UUID(), "The order, if there is one")
     entry = shown(columns.Integer(), "The order's entry, by which to ask for the receipt", example=1)
     made_by = staff_name(columns.Text(), "Who did it; null if the request needed no key")
