@@ -76,6 +76,8 @@ BOUNDS = {
     "product_photos": Bound(1, "one photo", 1_000_000),
     "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
     "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),
+    "category_names": Bound(100_000, "100,000 categories", 200),
+    "product_lookups": Bound(1_000, "a SKU that was retired 1,000 times", 100),
     "user_listing": Bound(CUSTOMERS // listings.USERS.shards, "all customers on one day"),
     "consignments": Bound(4_500, "the most items of one transfer or purchase order", 1_000),
     "consignment_listing": Bound(10_000, "10,000 transfers or purchase orders on one day", 200),

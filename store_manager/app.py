@@ -59,6 +59,7 @@ if TYPE_CHECKING:
 
 NAMESPACES = (
     products.ns,
+    products.categories_ns,
     stocks.ns,
     order_changes.ns,
     sales.ns,

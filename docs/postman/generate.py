@@ -657,6 +657,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step(
             "check_availability", 200, body={"product_ids": ["{{product_id}}"]}, checks=("answer.stocks.length === 1",)
         ),
+        Step("list_categories", 200),
         Step("scan_product", 200, query={"code": "{{product_sku}}"}, checks=("answer.quantity === 1",)),
         Step("set_photo", 400, name="Upload a photo that is no image", path=THE_PRODUCT, file="Choose a file here"),
         Step("remove_photo", 204, path=THE_PRODUCT),

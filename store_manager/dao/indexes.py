@@ -68,6 +68,9 @@ class IndexTable:
     change wins, whichever write arrives last. With `batch_rows`, its rows are sent in separate batches of this size.
     """
 
+    keeps_rows = False
+    """Whether a row stays when a resource no longer needs it."""
+
     def __init__(self, model: type[StoreModel], *, is_dated: bool = False, batch_rows: int = 0) -> None:
         self.model, self.is_dated, self.batch_rows = model, is_dated, batch_rows
         self.name = str(model.__table_name__)

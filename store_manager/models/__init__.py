@@ -45,10 +45,12 @@ from store_manager.models.photos import ProductPhoto
 from store_manager.models.products import (
     CategoryListing,
     CategoryListingDirectory,
+    CategoryName,
     LowStock,
     Product,
     ProductListing,
     ProductListingDirectory,
+    ProductLookup,
 )
 from store_manager.models.repairs import Repair
 from store_manager.models.sales import LargeSalesSum, LocationSum, SalesSum
@@ -71,6 +73,8 @@ MODELS: tuple[type[StoreModel], ...] = (
     ProductListingDirectory,
     CategoryListing,
     CategoryListingDirectory,
+    CategoryName,
+    ProductLookup,
     LowStock,
     ProductPhoto,
     FormerCost,
@@ -149,6 +153,7 @@ __all__ = [
     "CardOperation",
     "CategoryListing",
     "CategoryListingDirectory",
+    "CategoryName",
     "Change",
     "Claim",
     "ConfirmedLayout",
@@ -189,6 +194,7 @@ __all__ = [
     "Product",
     "ProductListing",
     "ProductListingDirectory",
+    "ProductLookup",
     "ProductPhoto",
     "PromotionList",
     "RecoveryCheckpoint",

@@ -57,7 +57,7 @@ class Product(UniqueModel):
     __keeps_null__ = frozenset({"options", "option_names", "barcodes", "requested_claims", *BY_LOCATION})
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")
-    sku = on_create(
+    sku = writable(
         columns.Text(required=True),
         "Stock keeping unit: unique among the products that are not retired",
         example="MOUSE-7",
@@ -299,3 +299,37 @@ class CategoryListingDirectory(ListingDirectory):
     """
 
     __table_name__ = "category_listing_directory"
+
+
+class CategoryName(StoreModel):
+    """The categories that have ever had a product. Serves: `GET /categories`. Scope `all`.
+
+    Plain, idempotent writes. A row stays when its category is emptied, so readers look for a product of it.
+
+    Partition size: 1 short row for each category.
+    """
+
+    __table_name__ = "category_names"
+
+    scope = columns.Text(partition_key=True)
+    category = columns.Text(primary_key=True)
+    """Its normalized form."""
+    key = columns.UUID()
+    """The product that joined it last."""
+
+
+class ProductLookup(StoreModel):
+    """The few products with a value. Serves: the retired products of a SKU, and the packs of a base product.
+
+    Plain, idempotent writes. A row may be outdated, so readers read the product itself.
+
+    Partition size: 1 row for each of these products.
+    """
+
+    __table_name__ = "product_lookups"
+
+    kind = columns.Text(partition_key=True)
+    value = columns.Text(partition_key=True)
+    product_id = columns.UUID(primary_key=True)
+    key = columns.UUID()
+    """The id again, because the audit needs a write time, which a primary key lacks."""

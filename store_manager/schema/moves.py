@@ -22,6 +22,7 @@ from store_manager.schema.backfills import Backfill, Change, Create, Put, change
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, shape_of_table
+from store_manager.services.catalogue.products import complete_indexes
 from store_manager.services.text.normalization import normalize_category, normalize_code, normalize_email
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
@@ -93,6 +94,13 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
             products.copy_details(product)
 
     conditional.retry_until_response(copy, TRANSIENT_ERRORS)
+
+
+def index_product(row: Mapping[str, Any]) -> None:
+    """Write those index rows of a row of `products` that version 1.3.0 does not know."""
+    conditional.retry_until_response(
+        lambda: complete_indexes(products.find_many([row["product_id"]]).values()), TRANSIENT_ERRORS
+    )
 
 
 def _rebuild_one(indexed: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:

@@ -17,4 +17,5 @@ PACKAGED: tuple[str, ...] = (
     "0011_list_consignments_by_location",
     "0012_begin_the_upgrade_to_1_3",
     "0013_begin_the_upgrade_to_1_4",
+    "0014_find_products_by_more_values",
 )

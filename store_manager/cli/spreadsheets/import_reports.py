@@ -106,7 +106,10 @@ def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
         stock += [f"{after['points']} points"] if after.get("points") else []
         stock += [f"{after['received']} received"] if after.get("received") else []
         return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
-    changes = (f"{field} {_show(value)} -> {_show(after.get(field))}" for field, value in done.before.items())
+    changes = (
+        "restored" if field == "state" else f"{field} {_show(value)} -> {_show(after.get(field))}"
+        for field, value in done.before.items()
+    )
     product = f" ({line.product_name})" if line.product_name and sheet.kind.name not in FROM_SUPPLIERS else ""
     return f"row {line.row} {name}: {', '.join(changes)}{product}"
 

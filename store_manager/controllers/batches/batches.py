@@ -13,7 +13,7 @@ from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.controllers.stock.stocks import UNIT_COST, require_cost_allowed
 from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished, field_error
 from store_manager.http import problems
-from store_manager.http.access import require_exemption_allowed, require_operation
+from store_manager.http.access import may, require_exemption_allowed, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     COST_IS_SHOWN,
@@ -72,7 +72,7 @@ from store_manager.models.exposure import RARELY_SET
 from store_manager.models.gift_cards import MAX_DUE_DAYS
 from store_manager.models.locations import MAIN
 from store_manager.services.access.roles import CLERK, MANAGER, OWNER
-from store_manager.services.batches import runs
+from store_manager.services.batches import restored_products, runs
 from store_manager.services.batches.arrived_lines import ARRIVED_AS
 from store_manager.services.batches.balance_lines import (
     CREDIT,
@@ -91,6 +91,7 @@ from store_manager.services.batches.stock_lines import OTHER_STOCKS
 from store_manager.services.catalogue import products
 from store_manager.services.money.opening_balances import MAX_CODE_LENGTH, MAX_POINTS
 from store_manager.services.requests.paging import Page
+from store_manager.services.shop import promotions
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -130,6 +131,12 @@ def _outcome_field(description: str, *outcomes: str, **options: Any) -> TextFiel
     return TextField(description=description, limits={"enum": list(outcomes)}, required=True, **options)
 
 
+def _name_lost_promotions(line: runs.Line) -> list[str]:
+    former, category = ((values or {}).get("category") for values in (line.before, line.after))
+    has_moved = line.outcome == CHANGED and line.taken_back != CHANGED
+    return [one.name for one in promotions.find_lost(former, category)] if has_moved else []
+
+
 BATCH_LINE = Representation(
     "BatchLine",
     {
@@ -162,6 +169,13 @@ BATCH_LINE = Representation(
             "`Problem` that a single request would return",
             required=True,
             nullable=True,
+        ),
+        "lost_promotions": restx.List(
+            TextField(example="Tea week"),
+            attribute=_name_lost_promotions,
+            required=True,
+            description="A warning: these promotions name the category that the product leaves, but not its new one. "
+            "To keep them, add the new category to them",
         ),
         "taken_back": _outcome_field(
             "The outcome of undoing it; null if nobody has tried",
@@ -250,8 +264,8 @@ def input_of(name: str, line: Fields, *, example: dict[str, Any] | None = None, 
 PRODUCT_BATCH = input_of(
     "Product",
     {
-        "sku": given_field(Product.column("sku")),
         **fields_on_change(Product),
+        "sku": given_field(Product.column("sku")),
         **DETAILS,
         BASE_SKU: TextField(
             description="In place of `pack_of`: the SKU of the base product. This batch or an earlier one may create "
@@ -488,9 +502,16 @@ class ProductBatches(StoreResource):
         A line whose `sku` exists changes the other fields that it names; any other line creates a product, which needs
         a name and a price. To set the stock too, the caller's role needs `batch_counts`. To retire, it needs
         `retire_product`.
+
+        If a retired product with the SKU has units or has had an order, the line restores it instead of creating one.
+        Its `from` then has the `state` RETIRED, and the role needs `restore_product`. With `expected` null, it creates.
         """
         if any(RETIRED_FIELD in line for line in body["lines"]):
             require_operation("retire_product")
+        if not may("restore_product"):
+            found = products.find_named([{"sku": line["sku"]} for line in body["lines"]])
+            if restored_products.find(line for line, own in zip(body["lines"], found, strict=True) if not own):
+                require_operation("restore_product")
         _check_stock_fields(body["lines"])
         return run_batch(PRODUCTS, body, query, key, store().currency)
 

@@ -59,7 +59,10 @@ CATALOGUE_QUERY = page_query(
             default=MAX_PRODUCTS,
             example=MAX_PRODUCTS,
         ),
-        "since": TimeField(description="Only the products that were created, changed or retired since this time"),
+        "since": TimeField(
+            description="Only the products that were created, changed or retired since this time. Their packs come "
+            "with them, beyond the `limit`"
+        ),
     },
 )
 AVAILABLE = Representation(

@@ -9,7 +9,12 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.barcode_images import draw_for_label
-from store_manager.controllers.catalogue.product_fields import CHANGEABLE_DETAILS, DETAILS, shown_details
+from store_manager.controllers.catalogue.product_fields import (
+    CHANGEABLE_DETAILS,
+    DETAILS,
+    NAMED_PRODUCTS,
+    shown_details,
+)
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken, UpgradeUnfinished
 from store_manager.http.contexts import store
@@ -36,7 +41,7 @@ from store_manager.http.representations import (
 )
 from store_manager.models import Product
 from store_manager.services.access.roles import MANAGER, VIEWER
-from store_manager.services.catalogue import photos, products, scans
+from store_manager.services.catalogue import categories, photos, products, scans
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -45,6 +50,7 @@ if TYPE_CHECKING:
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 ns = Namespace("products", description="The products of the store")
+categories_ns = Namespace("categories", description="The categories that products have")
 
 PRODUCT = Representation("Product", shown_fields(Product) | shown_details(required=True), version="version")
 PRODUCT_PAGE = page_of("ProductPage", "products", PRODUCT)
@@ -55,14 +61,27 @@ PRODUCT_CHANGE = Input(
 PRODUCT_QUERY = page_query(
     "ProductQuery",
     {
-        "search": search_field("name, SKU, barcode or category"),
-        # As it is typed: products of version 0.1.0 may differ by a space alone.
-        "sku": given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100),
+        "search": search_field("name, options, SKU, barcode, supplier's code or category"),
+        **NAMED_PRODUCTS,
         "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
         "category": given_field(Product.column("category"), required=False, nullable=False),
         "family": TextField(description="Only the variants of this family", limits={"minLength": 1, "maxLength": 200}),
     },
 )
+CATEGORY = Representation(
+    "Category",
+    {
+        "name": TextField(
+            attribute="category",
+            description="As `GET /products?category=` takes it",
+            example="peripherals",
+            required=True,
+        )
+    },
+)
+CATEGORY_PAGE = page_of("CategoryPage", "categories", CATEGORY)
+CATEGORY_QUERY = page_query("CategoryQuery")
+CATEGORY_QUERY.model["cursor"].limits["maxLength"] = 6_000  # it holds a whole name
 SCAN = Representation(
     "Scan",
     {
@@ -122,8 +141,8 @@ class Products(StoreResource):
     def get(self, query: dict[str, Any]) -> Response:
         """List products, newest first.
 
-        Filter by `sku` or `barcode` alone, or by `category` and `search`, together or alone. Letter case and surplus
-        spaces make no difference.
+        Filter by `sku`, `skus`, `ids` or `barcode` alone, or by `category` and `search`, together or alone. Letter
+        case and surplus spaces make no difference. A pack is listed only while its base product is on sale.
         """
         return answer(PRODUCT_PAGE, products.find_page(**query))
 
@@ -155,7 +174,7 @@ class OneProduct(StoreResource):
             body=PRODUCT_CHANGE,
             if_match=True,
             needs=MANAGER,
-            refuses=(ProductNotFound, BarcodeTaken, Conflict, UpgradeUnfinished),
+            refuses=(ProductNotFound, SkuTaken, BarcodeTaken, Conflict, UpgradeUnfinished),
             writes=True,
         ),
     )
@@ -163,6 +182,7 @@ class OneProduct(StoreResource):
         """Change a product.
 
         Fields that are left out do not change; null clears an optional field. Existing orders keep their prices.
+        With a new `sku`, the product keeps its id, stock and history, and the former SKU is free at once.
         """
         return answer(PRODUCT, products.change(product_id, body, version))
 
@@ -306,3 +326,25 @@ class BarcodeImage(StoreResource):
         """
         product = products.get(product_id)
         return Response(draw_for_label(product.barcode or product.sku), content_type="image/svg+xml")
+
+
+@categories_ns.route("")
+class Categories(StoreResource):
+    """The categories."""
+
+    @operation(
+        categories_ns,
+        Contract(
+            "list_categories",
+            {200: Answer("A page of categories", CATEGORY_PAGE)},
+            query=CATEGORY_QUERY,
+            needs=VIEWER,
+            reads=READS_CATALOGUE,
+        ),
+    )
+    def get(self, query: dict[str, Any]) -> Response:
+        """List the categories of the products on sale, in alphabetical order.
+
+        Names that differ only by letter case, accents or spaces are one category. To create one, give it to a product.
+        """
+        return answer(CATEGORY_PAGE, categories.find_page(**query))

@@ -215,7 +215,8 @@ SPREADSHEET = Representation(
         "surprises": restx.List(
             restx.Nested(_SURPRISE.model),
             required=True,
-            description="Prices that would fall by half or to the cost, and new names of products. Show them first",
+            description="Prices that would fall by half or to the cost, retired products that would come back, lost "
+            "promotions, and new names. Show them first",
         ),
         "has_new_costs": FlagField(
             required=True, description="Whether a delivery has other costs than the store; `kind=costs` reads them"

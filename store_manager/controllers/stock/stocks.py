@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from flask_restx import Namespace
 
-from store_manager.controllers.catalogue.product_fields import shown_details
+from store_manager.controllers.catalogue.product_fields import NAMED_PRODUCTS, shown_details
 from store_manager.controllers.shop.location_fields import LOCATION, LocationField
 from store_manager.errors import (
     CountBelowReserved,
@@ -61,8 +61,8 @@ if TYPE_CHECKING:
 ns = Namespace("stocks", description="Units on hand, reserved and available, and their movements")
 
 
-def _available(source: str) -> Fields:
-    description = "Units that can still be sold: `quantity` minus `reserved`"
+def _available(source: str, remark: str = "") -> Fields:
+    description = f"Units that can still be sold: `quantity` minus `reserved`{remark}"
     return {"available": WholeField(attribute=source, description=description, required=True, example=54)}
 
 
@@ -98,7 +98,7 @@ STOCK_LINE = Representation(
             Product, only=("product_id", "sku", "name", "price", "currency", "low_stock_at"), under="product"
         ),
         **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
-        **_available("stock.available"),
+        **_available("available", ". For a pack, the whole packs that its base product fills"),
         "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
         **shown_details("unit", "price_per", "tracked", under="product.details", required=True),
         **shown_fields(Stock, only=("value",), under="stock"),
@@ -137,7 +137,7 @@ REVALUATION = Input(
     },
 )
 LOCATION_QUERY = Query("StockLocationQuery", LOCATION)
-STOCK_QUERY = page_query("StockQuery", LOCATION)
+STOCK_QUERY = page_query("StockQuery", {**LOCATION, **NAMED_PRODUCTS})
 LOW_STOCK_QUERY = page_query(
     "LowStockQuery",
     {
@@ -231,7 +231,10 @@ class Stocks(StoreResource):
         ),
     )
     def get(self, query: dict[str, Any]) -> Response:
-        """List the stocks, newest product first, without products that were never counted."""
+        """List the stocks, newest product first, without products that were never counted.
+
+        A pack has no units of its own, so it is listed only if `sku`, `skus` or `ids` names it.
+        """
         with _reading(query) as checked:
             return answer(STOCK_PAGE, stock_lists.find_page(**checked))
 
@@ -253,9 +256,13 @@ class OneStock(StoreResource):
         ),
     )
     def get(self, product_id: UUID, query: dict[str, Any]) -> Response:
-        """Read the stock of a product."""
+        """Read the stock of a product.
+
+        That of a pack counts the whole packs that the stock of its base product fills. To find a stock by its SKU, use
+        `GET /stocks?sku=`.
+        """
         with _reading(query) as checked:
-            return answer(STOCK, balances.get_shown(product_id, **checked))
+            return answer(STOCK, stock_lists.get(product_id, **checked))
 
     @operation(
         ns,

@@ -11,8 +11,8 @@ from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
 from store_manager.models.product_details import DEFAULTS, FIXED
-from store_manager.models.products import Product
-from store_manager.services.batches import new_products, steps, stock_lines
+from store_manager.models.products import RETIRED, Product
+from store_manager.services.batches import new_products, restored_products, steps, stock_lines
 from store_manager.services.batches.product_value_lines import end_open_price
 from store_manager.services.batches.resources import (
     ResourceKind,
@@ -24,6 +24,7 @@ from store_manager.services.catalogue import products, rules
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from store_manager.services.batches.kinds import Batch
@@ -38,7 +39,7 @@ BASE_SKU = "pack_of_sku"
 
 
 class ProductKind(ResourceKind[Product]):
-    """New products, and new values for those whose SKU exists.
+    """New products, and new values for those whose SKU exists. A line never changes a SKU.
 
     A line that is done by itself writes the product first and its stock second; an undo goes the other way. After a
     crash between the two, the line has no outcome, and the next call finds which step is left.
@@ -54,11 +55,19 @@ class ProductKind(ResourceKind[Product]):
         """Return where the line counts the stock."""
         return [one.location for one in _given_counts(line)] or _planned_locations(line)
 
+    def find_rows(self, lines: list[Line]) -> list[Product | None]:
+        """Also find the retired products that come back, unless a line expects to create a new one."""
+        found = list(zip(lines, super().find_rows(lines), strict=True))
+        unknown = [line for line, row in found if row is None and not (line.was_previewed and line.expected is None)]
+        retired = restored_products.find(line.given for line in unknown)
+        return [retired.get(line.given["sku"]) if row is None else row for line, row in found]
+
     def check(self, line: Line, row: Product | None) -> None:
         """Complete the values of a line, and raise if they don't fit together."""
         super().check(line, row)
         if line.given.get(BASE_SKU):
-            line.given = {"tracked": False} | line.given | _find_base(line, is_needed=row is not None)
+            base = _find_own_base(line, row) or _find_base(line, is_needed=row is not None)
+            line.given = {"tracked": False} | line.given | base
         line.given = rules.complete(line.given, is_new=row is None)
         values = {name: value for name, value in line.given.items() if name not in self.foreign}
         product = (row or Product()).replace(**values)
@@ -69,6 +78,8 @@ class ProductKind(ResourceKind[Product]):
     def _compare(self, line: Line, row: Product) -> None:
         super()._compare(line, row)
         end_open_price(line, row)
+        if row.state == RETIRED:
+            restored_products.plan(line, row)
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
@@ -106,15 +117,16 @@ class ProductKind(ResourceKind[Product]):
         return self.do(batch, line)
 
     def do(self, batch: Batch, line: Line) -> str:
-        """Create or change the product, then count its stocks."""
-        outcome = super().do(batch, _without_stock(line))
+        """Create, restore or change the product, then count its stocks."""
+        own = _without_stock(line)
+        outcome = restored_products.do(own) if restored_products.is_planned(own) else super().do(batch, own)
         if not (counts := _planned_counts(line)):
             return outcome
         try:
             _note_units(line, counts[0].location, stock_lines.change_units(batch, counts[0]))
         except Conflict:  # the stock has changed since the plan, and a refused line must change nothing
             if outcome != UNCHANGED:
-                super().undo(batch, _without_stock(line))
+                super().undo(batch, own)
             raise
         _count_further(batch, line, counts[1:])
         return CHANGED if outcome == UNCHANGED else outcome
@@ -125,7 +137,7 @@ class ProductKind(ResourceKind[Product]):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
-        if line.before is not None and not _planned_locations(line):
+        if line.before is not None and not (_planned_locations(line) or restored_products.is_planned(line)):
             return super().undo(batch, line)
         product, own = self.find_created(line), _without_stock(line)
         if product is None:  # it was retired since, or never created
@@ -148,6 +160,13 @@ class ProductKind(ResourceKind[Product]):
 
 def _lacks_base(line: Line) -> bool:
     return bool(line.given.get(BASE_SKU)) and not line.given.get("pack_of")
+
+
+def _find_own_base(line: Line, pack: Product | None) -> dict[str, Any]:
+    """Return the `pack_of` of a stored pack if the line names that base, which another line may be restoring."""
+    base = products.PRODUCTS.rows.find(pack.pack_of) if pack and pack.pack_of and _lacks_base(line) else None
+    is_named = base and normalize_code(base.sku) == normalize_code(line.given[BASE_SKU])
+    return {"pack_of": base.product_id} if base and is_named else {}
 
 
 def _find_base(line: Line, *, is_needed: bool) -> dict[str, Any]:

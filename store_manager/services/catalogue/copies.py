@@ -18,7 +18,7 @@ from store_manager.errors import field_error
 from store_manager.models.changes import KEPT_DAYS, PRODUCT
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import packs, products
 from store_manager.services.indexes import change_log
 from store_manager.utils import parallel
 
@@ -73,7 +73,9 @@ def find_page(*, limit: int, cursor: str | None, since: datetime | None) -> Cata
     if since < now - timedelta(days=KEPT_DAYS):
         raise field_error("since", f"must be at most {KEPT_DAYS} days ago; leave it out to read all products")
     changed = change_log.find_page(limit=limit, cursor=cursor, kind=PRODUCT, since=since)
-    return CataloguePage(*_read(change.key for change in changed.items), changed.next, now - OVERLAP)
+    keys = [change.key for change in changed.items]
+    keys += packs.list_of(keys)  # they leave and come back with their base product
+    return CataloguePage(*_read(keys), changed.next, now - OVERLAP)
 
 
 def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availability:
@@ -93,16 +95,16 @@ def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availabi
 def _with_packs(own: Availability, location: str) -> Availability:
     asked = [product for product in own.products if product.pack_of]
     bases = find_availability([pack.pack_of for pack in asked], location)
-    stopped = [pack.product_id for pack in asked if pack.pack_of in bases.retired]
-    on_sale = {one.product_id: one for one in (*own.products, *bases.products) if one.product_id not in stopped}
+    on_sale = {one.product_id: one for one in (*own.products, *bases.products)}
     found = {one.product_id: one for one in (*own.stocks, *bases.stocks)}
     for pack in asked:
         if base := found.get(pack.pack_of):
             found[pack.product_id] = Available(pack.product_id, base.available // pack.pack_units, base.counted)
-    return Availability(list(on_sale.values()), own.retired + stopped, list(found.values()))
+    return Availability(list(on_sale.values()), own.retired, list(found.values()))
 
 
 def _read(product_ids: Iterable[UUID]) -> tuple[list[Product], list[UUID]]:
     keys = list(dict.fromkeys(product_ids))
-    on_sale = {key: row for key, row in product_rows.find_many(keys).items() if products.is_on_sale(row)}
+    found = filter(products.is_on_sale, product_rows.find_many(keys).values())
+    on_sale = {one.product_id: one for one in packs.drop_unsellable(found)}
     return list(on_sale.values()), [key for key in keys if key not in on_sale]

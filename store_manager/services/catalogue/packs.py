@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import products
+from store_manager.dao import product_lookups, products
 from store_manager.errors import FieldError
 from store_manager.models.claims import ACTIVE
 from store_manager.models.products import RETIRED, Product
@@ -54,6 +54,19 @@ def find_for_sale(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
     if missing := {pack.pack_of for pack in packs} - found.keys():
         found |= products.find_many(missing)
     return found | {pack.product_id: _with_base(pack, found.get(pack.pack_of)) for pack in packs}
+
+
+def drop_unsellable(found: Iterable[Product]) -> list[Product]:
+    """Return these products without the packs whose base product is retired."""
+    found = list(found)
+    bases = products.find_many({one.pack_of for one in found if one.pack_of})
+    on_sale = {None, *(key for key, base in bases.items() if base.state == ACTIVE)}
+    return [one for one in found if one.pack_of in on_sale]
+
+
+def list_of(base_ids: Iterable[UUID]) -> list[UUID]:
+    """Return the ids of the packs of these products."""
+    return product_lookups.find(product_lookups.PACK_OF, map(str, base_ids))
 
 
 def _with_base(pack: Product, base: Product | None) -> Product:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import conditional, former_costs, listings, products
+from store_manager.dao import conditional, former_costs, indexes, listings, product_lookups, products
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
@@ -15,13 +16,14 @@ from store_manager.errors import (
     ProductNotFound,
     RequestInvalid,
     SkuTaken,
+    field_error,
 )
 from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
 from store_manager.models.products import RETIRED, Product
-from store_manager.services.catalogue import low_stock, rules, sample_products
-from store_manager.services.indexes import legacy_search
+from store_manager.services.catalogue import low_stock, packs, rules, sample_products
+from store_manager.services.indexes import indexed_resources, legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
@@ -65,14 +67,28 @@ _UNIQUE_DETAILS = (
 )
 
 
+def _lookups_of(product: Product) -> list[indexes.IndexRow]:
+    if product.state == RETIRED and product.sku:
+        return [product_lookups.row_of(product_lookups.RETIRED_SKU, _SKU.normalize(product.sku), product.product_id)]
+    if product.pack_of and INDEXED.is_listed(product):
+        return [product_lookups.row_of(product_lookups.PACK_OF, str(product.pack_of), product.product_id)]
+    return []
+
+
+def _category_names_of(product: Product) -> list[indexes.IndexRow]:
+    return [product_lookups.row_of_category(name, product.product_id) for name in category_scopes(product.category)[:1]]
+
+
 INDEXED = declare_indexed(Product, products)
 INDEXED.listing(listings.PRODUCTS, lambda _: [listings.ALL])
 INDEXED.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
+INDEXED.index(product_lookups.TABLE, _lookups_of, of_unlisted=True)
+INDEXED.index(product_lookups.CATEGORY_NAMES, _category_names_of, is_exact=False)
 SEARCH = Search(
     "product",
     INDEXED,
-    names=("name", "category"),
-    codes={"sku": words.words_of_code, "barcode": words.words_of_code},
+    names=("name", "category", "options"),
+    codes=dict.fromkeys(("sku", "barcode", "supplier_sku"), words.words_of_code),
     exact={
         "sku": lambda text: [normalization.normalize_code(text)],
         "name": lambda text: [normalization.normalize_code(text)],
@@ -102,7 +118,8 @@ class _Products(UniqueResource[Product]):
     def _change(self, row: Product, changes: dict[str, Any]) -> bool:
         after = row.replace(**changes)
         rules.check(after, row)
-        if any(column.texts_in(one) for column in _UNIQUE_DETAILS for one in (row, after)):
+        has_unique_details = any(column.texts_in(one) for column in _UNIQUE_DETAILS for one in (row, after))
+        if has_unique_details or (after.sku, after.state) != (row.sku, row.state):
             return several_claims.change(self, row, changes)
         return super()._change(row, changes)
 
@@ -154,6 +171,17 @@ def category_scopes(category: str | None) -> list[str]:
     )
 
 
+def complete_indexes(found: Iterable[Product]) -> None:
+    """Write the index rows that these products lack because a server of 1.3.0 or older has written them. Idempotent."""
+    rows: list[indexes.IndexRow] = []
+    for product in filter(INDEXED.can_check, found):
+        has_new_terms = product.options or product.supplier_sku
+        for table in (None,) if has_new_terms else (product_lookups.TABLE, product_lookups.CATEGORY_NAMES):
+            rows += INDEXED.rows_of(product, table)
+    for _, own in groupby(indexes.find_missing(rows), key=lambda row: row.key):
+        indexed_resources.restore(list(own))
+
+
 def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = None) -> Product:
     """Create a product.
 
@@ -184,21 +212,23 @@ def find_page(
     barcode: str | None = None,
     category: str | None = None,
     family: str | None = None,
+    skus: list[str] | None = None,
+    ids: list[UUID] | None = None,
 ) -> Page[Product]:
     """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
 
+    The products of `skus` or `ids` come on one page, in that order. A pack is left out while its base is retired.
     Several products have one SKU only if version 0.1.0 told them apart by letter case or spaces.
     """
-    unique = {name: text for name, text in (("sku", sku), ("barcode", barcode)) if text is not None}
+    unique = [
+        name for name, one in {"sku": sku, "barcode": barcode, "skus": skus, "ids": ids}.items() if one is not None
+    ]
     if unique:
         if len(unique) > 1 or search is not None or category is not None or family is not None:
             message = "can't be combined with other filters: use it alone, or `category` and `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
-        keys = _claims_of_sku(sku) if sku is not None else _claims_of_scan(unique["barcode"])
-        if not keys:
-            message = "must be the digits of a barcode, such as 4006381333931, or a GS1 label"
-            raise RequestInvalid("This is not a barcode.", [FieldError("barcode", message)])
-        return Page(PRODUCTS.find_by(*keys), None)
+        found = _find_several(skus or (), ids or ()) if sku is None and barcode is None else _find_by_code(sku, barcode)
+        return Page(packs.drop_unsellable(found), None)
     scopes = category_scopes(category)
 
     def keep(product: Product) -> bool:
@@ -208,9 +238,35 @@ def find_page(
 
     search = family if search is None else search
     if search is not None:
-        return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
+        page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
+        return Page(packs.drop_unsellable(page.items), page.next)
     table, scope = (listings.CATEGORIES, scopes[0]) if scopes else (listings.PRODUCTS, listings.ALL)
-    return read_page(partial(listings.walk, table, scope), products.find_many, cursor=cursor, limit=limit, keep=keep)
+    return read_page(partial(listings.walk, table, scope), read_for_lists, cursor=cursor, limit=limit, keep=keep)
+
+
+def read_for_lists(product_ids: list[UUID]) -> dict[UUID, Product]:
+    """Return these products in any state, by id, except for the packs whose base product is retired."""
+    found = products.find_many(product_ids)
+    if any(one.pack_of for one in found.values()):
+        return {one.product_id: one for one in packs.drop_unsellable(found.values())}
+    return found
+
+
+def _find_by_code(sku: str | None, barcode: str | None) -> list[Product]:
+    keys = _claims_of_sku(sku) if sku is not None else _claims_of_scan(barcode or "")
+    if not keys:
+        message = "must be the digits of a barcode, such as 4006381333931, or a GS1 label"
+        raise RequestInvalid("This is not a barcode.", [FieldError("barcode", message)])
+    found = PRODUCTS.find_by(*keys)
+    # A SKU may contain a comma, so the text counts as a list only if it names several products.
+    if not found and sku and "," in sku and len(_find_several(map(normalization.trim, sku.split(",")))) > 1:
+        raise field_error("sku", "takes one SKU: send several as `skus`")
+    return found
+
+
+def _find_several(skus: Iterable[str], ids: Iterable[UUID] = ()) -> list[Product]:
+    found = find_named([*({"sku": sku} for sku in skus), *({"product_id": key} for key in ids)])
+    return list({one.product_id: one for named in found for one in named}.values())
 
 
 def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
@@ -248,7 +304,7 @@ def _claims_of_sku(sku: str) -> list[ClaimKey]:
 def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Product:
     """Change a product if it still has this version; None accepts any.
 
-    Raises `ProductNotFound`, `VersionStale`, `BarcodeTaken`.
+    Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `UpgradeUnfinished`.
     """
     shop.require_known(changes)
     return PRODUCTS.change(product_id, rules.complete(changes, is_new=False), version)
@@ -262,8 +318,8 @@ def retire(product_id: UUID, version: int | None) -> None:
     PRODUCTS.end(product_id, version)
 
 
-def restore(product_id: UUID) -> Product:
-    """Put a retired product on sale again, with its stock. Idempotent.
+def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
+    """Put a retired product on sale again, with its stock and these checked changes. One on sale stays as it is.
 
     Raises `ProductNotFound`, and `SkuTaken`, `BarcodeTaken` or `Conflict` if another product has one of its values now.
     """
@@ -273,8 +329,9 @@ def restore(product_id: UUID) -> Product:
             return product
         if product is None or product.state != RETIRED:
             return get(product_id)
-        shop.require_known({"tax_class": product.tax_class})
+        values = {**(changes or {}), "state": ACTIVE}
+        shop.require_known({"tax_class": product.tax_class} | values)
         outcomes.locate(f"/products/{product_id}")
-        if several_claims.change(PRODUCTS, product, {"state": ACTIVE}):
+        if several_claims.change(PRODUCTS, product, values):
             return PRODUCTS.read(product_id)
     raise Contended("Other requests keep changing this product; nothing was changed.")

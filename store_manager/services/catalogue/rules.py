@@ -47,7 +47,7 @@ def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
 def check(product: Product, before: Product | None = None) -> None:
     """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
 
-    Raises `UpgradeUnfinished` for a detail that servers of version 1.0.0 do not know, and `OperationNotAllowed`
+    Raises `UpgradeUnfinished` for a detail or a change that older servers do not know, and `OperationNotAllowed`
     for a price or a reorder level at a location where the caller may not work, or for a change of the whole chain.
     """
     _check_later_details(product, before)
@@ -55,8 +55,10 @@ def check(product: Product, before: Product | None = None) -> None:
         own, former = getattr(product, name) or {}, getattr(before, name, None) or {}
         for location in {code for code, _ in own.items() ^ former.items()}:
             locations.require_allowed(location)
-    if before and any(getattr(product, name) != getattr(before, name) for name in _OF_THE_CHAIN):
+    if before and any(getattr(product, name) != getattr(before, name) for name in ("sku", "state", *_OF_THE_CHAIN)):
         locations.require_everywhere()
+    if before and product.sku != before.sku:
+        upgrades.TO_1_4.require_finished("Changing a SKU")
     fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
     errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
     errors = errors or list(packs.find_errors(product, before))

@@ -12,7 +12,7 @@ from store_manager.errors import ProductNotFound
 from store_manager.models.claims import SCALE_CODE
 from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import packs, products
 from store_manager.services.shop import shop
 from store_manager.services.text import scale_labels
 from store_manager.services.unique_values.resources import ClaimKey
@@ -33,7 +33,7 @@ class Scan:
 def read(code: str, location: str = MAIN) -> Scan:
     """Return what a barcode, a SKU or a scale label means, in this order. Raises `ProductNotFound`."""
     for name in ("barcode", "sku"):
-        for product in products.find_named([{name: code}])[0]:
+        for product in packs.drop_unsellable(products.find_named([{name: code}])[0]):
             return Scan(product, scale_labels.read_gs1_quantity(code, product.unit) if product.unit else 1)
     settings = shop.current()
     if label := scale_labels.read(code, settings.scale_label_layout):

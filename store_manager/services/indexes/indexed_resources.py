@@ -39,6 +39,7 @@ class Index(Generic[T]):
     table: IndexTable
     rows_of: Callable[[T], Iterable[IndexRow]]
     is_exact: bool
+    of_unlisted: bool
 
 
 @dataclass(eq=False)
@@ -51,7 +52,7 @@ class IndexedResource(Generic[T]):
     """Returns a resource in any state by its id; takes `serial`."""
     find_many: Callable[[Iterable[UUID]], Mapping[UUID, T]]
     is_listed: Callable[[T], bool] = lambda _: True
-    """False for a resource that belongs in no index, such as a retired product."""
+    """False for a resource that belongs in no list or search, such as a retired product."""
     is_settled: Callable[[T], bool] = lambda _: True
     """False while a request or recovery still has to write its rows. The audit then leaves the rows alone."""
     head_of: Callable[[T], Any] = lambda row: row
@@ -63,9 +64,16 @@ class IndexedResource(Generic[T]):
     def __post_init__(self) -> None:
         (self.id_column,) = self.model.partition_key_names()
 
-    def index(self, table: IndexTable, rows_of: Callable[[T], Iterable[IndexRow]], *, is_exact: bool = True) -> None:
-        """Declare an index by the rows that a listed resource needs."""
-        self.indexes.append(Index(table, rows_of, is_exact))
+    def index(
+        self,
+        table: IndexTable,
+        rows_of: Callable[[T], Iterable[IndexRow]],
+        *,
+        is_exact: bool = True,
+        of_unlisted: bool = False,
+    ) -> None:
+        """Declare an index by the rows that a listed resource needs, or with `of_unlisted`, any resource."""
+        self.indexes.append(Index(table, rows_of, is_exact, of_unlisted))
 
     def listing(self, table: ListingTable, scopes_of: Callable[[T], Iterable[str]]) -> None:
         """Declare a listing by the scopes in which a resource stands, in the order of creation."""
@@ -86,9 +94,8 @@ class IndexedResource(Generic[T]):
 
     def rows_of(self, resource: T, table: IndexTable | None = None) -> list[IndexRow]:
         """Return the rows that a resource needs in all indexes, or in one table."""
-        if not self.is_listed(resource):
-            return []
-        return [row for index in self.indexes if table in (None, index.table) for row in index.rows_of(resource)]
+        own = self.indexes if self.is_listed(resource) else [index for index in self.indexes if index.of_unlisted]
+        return [row for index in own if table in (None, index.table) for row in index.rows_of(resource)]
 
     def add(self, resource: T, table: IndexTable | None = None, *, others: Iterable[BatchPart] = ()) -> None:
         """Add a resource to all indexes, or to one table, in one round trip with `others`. Idempotent."""
@@ -115,7 +122,7 @@ class IndexedResource(Generic[T]):
         if not write():
             return False
         with suppress(DatabaseUnavailable, OutcomeUnknown):
-            _send(indexes.remove, [row for row in old if row not in new], at, afterwards)
+            _send(indexes.remove, [row for row in old if row not in new and not row.table.keeps_rows], at, afterwards)
         return True
 
     def remove(self, resource: T) -> None:

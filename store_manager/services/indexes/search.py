@@ -51,7 +51,7 @@ _CURSOR = re.compile(r"[0-9a-f]{24}/\d{1,2}")
 
 @dataclass
 class Search(Generic[T]):
-    """Declares that the resources of one kind are searched. A column may hold one text or several."""
+    """Declares that the resources of one kind are searched. A column may hold one text, a list or a map of texts."""
 
     kind: str
     indexed: IndexedResource[T]
@@ -166,7 +166,7 @@ def _list_texts(row: object, columns: Iterable[str]) -> list[tuple[str, str]]:
         (name, text)
         for name in columns
         if (value := getattr(row, name))
-        for text in ((value,) if isinstance(value, str) else value)
+        for text in ((value,) if isinstance(value, str) else value.values() if isinstance(value, dict) else value)
     ]
 
 

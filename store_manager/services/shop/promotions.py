@@ -21,7 +21,7 @@ from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPa
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
-from store_manager.services.shop import locations, shop
+from store_manager.services.shop import locations, savings, shop
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
@@ -107,6 +107,19 @@ def _find_obstacle(promotion: Promotion, at: datetime, location: str) -> str | N
     if (status := status_at(promotion, at)) != RUNNING:
         return "has ended" if status == ENDED else "has not begun"
     return "applies at other locations" if promotion.locations and location not in promotion.locations else None
+
+
+def find_lost(former: str | None, category: str | None) -> list[Promotion]:
+    """Return the running and scheduled promotions that name a product's former category, but not its new one."""
+    if not former or former == category:
+        return []
+    old, new = (savings.keys_of([name], (), ()) for name in (former, category))
+    return [
+        offer.promotion
+        for offer in shop.current().offers
+        if any(part.keys & old and not part.keys & new for part in offer.parts)
+        and status_at(offer.promotion, clocks.now()) != ENDED
+    ]
 
 
 def list_all(settings: Shop) -> list[Listed]:

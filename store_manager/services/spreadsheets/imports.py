@@ -20,14 +20,14 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
 from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, REFUSED
-from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, runs
+from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, restored_products, runs
 from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products, supplier_matches
 from store_manager.services.customers import users
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastSale
 from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
-from store_manager.services.shop import regions, shop
+from store_manager.services.shop import promotions, regions, shop
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout.headers import original_headers
 from store_manager.services.spreadsheets.layout.kinds import COSTS, DELIVERY, FROM_SUPPLIERS, STOCK
@@ -102,6 +102,8 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
         may=may,
         check=check,
         find_products=_find_products,
+        find_restored=restored_products.find,
+        name_lost_promotions=lambda former, category: [one.name for one in promotions.find_lost(former, category)],
         find_by_name=_find_by_name,
         find_by_supplier_skus=supplier_matches.find_by_supplier_skus,
         recall_matches=supplier_matches.recall,

@@ -109,6 +109,9 @@ class Target:
     check: Check = lambda _batch, _values: ()
     find_products: Callable[[list[dict[str, str]]], list[Product | None]] = lambda codes: [None] * len(codes)
     """Returns the product with each `sku` or `barcode`, or None."""
+    find_restored: Callable[[list[dict[str, Any]]], dict[str, Product]] = lambda _lines: {}
+    """Returns the retired products that lines with unknown SKUs would restore, by SKU."""
+    name_lost_promotions: Callable[[str | None, str | None], list[str]] = lambda _former, _category: []
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
     find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _codes: []
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}

@@ -1,10 +1,11 @@
-"""Finds what an owner would not expect of a file: prices that fall by half or to the cost, and new names."""
+"""Finds what an owner would not expect of a file, such as a price that falls by half, or a retired product's return."""
 
 from __future__ import annotations
 
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from store_manager.models.products import RETIRED
 from store_manager.money import round_amount
 from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.faults import Fault
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from store_manager.services.spreadsheets.options import Target
     from store_manager.services.spreadsheets.sheets import Sheet
 
-REASONS = ("below_cost", "price_halved", "renamed")
+REASONS = ("below_cost", "price_halved", "restored", "promotion_lost", "renamed")
 """The most harmful first."""
 
 
@@ -35,7 +36,11 @@ def find(sheet: Sheet, target: Target) -> list[Surprise]:
     found: list[Surprise] = []
     for _, lines in imports.split(sheet) if sheet.kind.name in (kinds.PRODUCTS, kinds.PRICES, kinds.COSTS) else ():
         codes = [{key: line.values[key]} for line in lines for key in ["sku" if "sku" in line.values else "barcode"]]
-        for line, product in zip(lines, target.find_products(codes), strict=True):
+        known = list(zip(lines, target.find_products(codes), strict=True))
+        unknown = [line.values for line, product in known if product is None]
+        restored = target.find_restored(unknown) if sheet.kind.name == kinds.PRODUCTS else {}
+        for line, on_sale in known:
+            product = restored.get(line.values.get("sku", ""), on_sale)
             faults = _compare(line.values, product, target, sheet.language)
             found += [Surprise(line.row, one.reason, one.say(sheet.language)) for one in faults]
     return sorted(found, key=lambda one: REASONS.index(one.reason))
@@ -57,3 +62,8 @@ def _compare(values: dict[str, Any], product: Product | None, target: Target, la
             yield Fault("price_halved", name=name, before=show(old_price), price=show(price))
     if product and normalize_code(values.get("name", product.name)) != normalize_code(product.name):
         yield Fault("renamed", name=name, after=values["name"])
+    if product and product.state == RETIRED:
+        yield Fault("restored", name=name, sku=product.sku)
+    if product and "category" in values:
+        for promotion in target.name_lost_promotions(product.category, values["category"]):
+            yield Fault("promotion_lost", name=name, category=product.category, promotion=promotion)

@@ -3,23 +3,23 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import listings, products, stocks
 from store_manager.dao import low_stock as low_stock_rows
-from store_manager.errors import ProductNotFound
+from store_manager.errors import ProductNotFound, StockNotFound
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
 from store_manager.models.products import RETIRED, Product
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
 from store_manager.money import round_to_step
 from store_manager.services.catalogue import low_stock
-from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.catalogue import products as catalogue
 from store_manager.services.requests import paging
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
@@ -47,6 +47,13 @@ class StockLine:
     product: Product
     stock: Stock
     counted: bool = True
+    in_packs: Stock | None = None
+    """For a pack: the stock of its base product in whole packs, if that is counted. Sums must leave it out."""
+
+    @property
+    def available(self) -> int:
+        """The units or packs that can be sold."""
+        return (self.in_packs or self.stock).available
 
 
 @dataclass(frozen=True)
@@ -78,15 +85,53 @@ def find_everywhere(product_id: UUID) -> list[LocatedStock]:
     return [line for line in lines if line.stock.on_hand or not line.location.closed]
 
 
-def find_page(*, limit: int, cursor: str | None, location: str = MAIN) -> Page[Stock]:
-    """Return a page of the stocks of products on sale that were ever counted, newest product first."""
+def get(product_id: UUID, location: str = MAIN) -> Stock:
+    """Return the stock of a product. That of a pack is derived from its base product. Raises `StockNotFound`."""
+    try:
+        return balances.get_shown(product_id, location)
+    except StockNotFound:
+        product = products.find(product_id)
+        if product and product.state == ACTIVE and (found := _count_packs([product], location)):
+            return found[product_id]
+        raise
+
+
+def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
+    """Return, for the packs among these products, the whole packs that the stocks of their base products fill."""
+    bases = products.find_many({one.pack_of for one in found if one.pack_of})
+    heads = balances.find_many((key for key, base in bases.items() if base.state == ACTIVE and base.tracked), location)
+    derived = {}
+    for pack in found:
+        if head := heads.get(pack.pack_of):
+            on_hand, available = head.on_hand // pack.pack_units, head.available // pack.pack_units
+            balance = Balance(on_hand=on_hand, reserved=on_hand - available, version=head.version)
+            derived[pack.product_id] = build_head(StockPlace(pack.product_id, location), balance, head.updated_at)
+    return derived
+
+
+def find_page(*, limit: int, cursor: str | None, location: str = MAIN, **named: Any) -> Page[Stock]:
+    """Return a page of the stocks of products on sale that were ever counted, newest product first.
+
+    With `sku`, `skus` or `ids`, return only the stocks of these products, which may be packs.
+    """
+    if any(named.values()):
+        lines = overview(limit=limit, cursor=cursor, location=location, **named).items
+        return Page([line.in_packs or line.stock for line in lines if line.counted or line.in_packs], None)
     page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda line: line.counted)
     return Page([line.stock for line in page.items], page.next)
 
 
-def overview(*, limit: int, cursor: str | None, location: str = MAIN) -> Page[StockLine]:
-    """Return a page of the products on sale, each with its stock, newest first."""
-    return _find_lines(location, limit=limit, cursor=cursor, keep=lambda _: True)
+def overview(*, limit: int, cursor: str | None, location: str = MAIN, **named: Any) -> Page[StockLine]:
+    """Return a page of the products on sale, each with its stock, newest first; or those of `sku`, `skus` or `ids`."""
+    if any(named.values()):
+        keys = [one.product_id for one in catalogue.find_page(limit=limit, cursor=cursor, **named).items]
+        lines = _read_lines(location, keys)
+        page = Page([lines[key] for key in keys if key in lines], None)
+    else:
+        page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda _: True)
+    if packs := _count_packs([line.product for line in page.items], location):
+        return Page([replace(line, in_packs=packs.get(line.product.product_id)) for line in page.items], page.next)
+    return page
 
 
 def find_low(
@@ -129,13 +174,13 @@ def _find_lines(
         partial(_read_lines, location),
         cursor=cursor,
         limit=limit,
-        keep=lambda line: keep(line) and is_on_sale(line.product),
+        keep=lambda line: keep(line) and catalogue.is_on_sale(line.product),
     )
 
 
 def _read_lines(location: str, product_ids: list[UUID]) -> dict[UUID, StockLine]:
     found, counted = parallel.run(
-        partial(products.find_many, product_ids), partial(balances.find_many, product_ids, location)
+        partial(catalogue.read_for_lists, product_ids), partial(balances.find_many, product_ids, location)
     )
     return {
         key: StockLine(

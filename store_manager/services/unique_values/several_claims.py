@@ -1,4 +1,4 @@
-"""A change that needs several new claims (uniqueness locks) at once, such as more barcodes or a restored product.
+"""A change that needs several new claims (uniqueness locks) at once, such as a new SKU or a restored product.
 
 1. The row notes the claims that it requests.
 2. Each value is claimed.
@@ -18,7 +18,7 @@ from store_manager.services.unique_values.resources import ClaimKey, RowT, Uniqu
 def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
     """Change a row; return False if it was changed meanwhile. Raises the `error` of a value that another row has."""
     row_id, after = resource.id_of(row), row.replace(**changes)
-    had, needed = {} if row.state == resource.ended else resource.claims_of(row), resource.claims_of(after)
+    had, needed = ({} if one.state == resource.ended else resource.claims_of(one) for one in (row, after))
     new = [key for key in needed if key not in had]
     for key in new:
         if (holder_id := resource.find_holder(key)) and holder_id != row_id:

@@ -70,7 +70,7 @@ def test_an_import_refuses_the_rows_whose_values_a_colleague_has_changed_since_i
     assert f"3 {same.sku}: Somebody has changed price since the preview" in done.stdout
     assert (done.exit_code, "Done: 1 changed, 3 refused" in done.stdout, is_sold(retired.sku)) == (1, True, False)
     assert [str(find_product(one.sku).price) for one in (dearer, same, repriced)] == ["31.99", "11.11", "11.11"]
-    assert "Done: 1 unchanged, 2 changed, 1 new" in run("import", "file.csv", "--yes").stdout
+    assert "Done: 1 unchanged, 3 changed" in run("import", "file.csv", "--yes").stdout
 
 
 def test_an_import_goes_on_after_the_write_of_its_record_has_timed_out(run, tmp_path):

@@ -1,5 +1,7 @@
 """Products and customers."""
 
+from functools import partial
+
 from tests.support.effects import Call, case
 
 
@@ -28,7 +30,7 @@ def create_product(shop):
 @case("change_product")
 def change_product(shop):
     url = f"/products/{shop.product()}"
-    return Call(url, {"name": "Chair"}, product_values(shop), read=url)
+    return Call(url, {"name": "Chair"}, product_values(shop) | {"sku": f"{shop.word}-b"}, read=url)
 
 
 @case("list_products")
@@ -37,6 +39,26 @@ def list_products(shop):
     shop.product(sku=f"other-{shop.digits}")
     filters = {"?search": shop.word, "?sku": f"{shop.word}-1", "?barcode": shop.digits, "?category": shop.word}
     return shop.pages("/products", filters)
+
+
+def named_products(path, shop):
+    first, _ = shop.product(3), shop.product(5)
+    return Call(path, vary={"?sku": f"{shop.word}-1", "?skus": f"{shop.word}-1,none", "?ids": first})
+
+
+for operation, path in (
+    ("list_products", "/products"),
+    ("list_stocks", "/stocks"),
+    ("report_stocks", "/stocks/reports/overview-stocks"),
+):
+    case(operation)(partial(named_products, path))
+
+
+@case("list_categories")
+def list_categories(shop):
+    shop.product(category=f"{shop.word} a")
+    shop.product(category=f"{shop.word} b")
+    return shop.pages("/categories", {})
 
 
 @case("create_user")

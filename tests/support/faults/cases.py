@@ -459,6 +459,17 @@ def import_products(shop):
     return Call("/batches/products", {"lines": [line, {"sku": "B", "name": "Cup"}]})
 
 
+@case("change_product-sku")
+def change_sku(shop):
+    return Call(f"/products/{shop.product(8)}", {"sku": "Corrected"})
+
+
+@case("batch_products-restoration")
+def import_retired_product(shop):
+    shop.client.delete(f"/products/{shop.product(8, sku='SLED')}")
+    return Call("/batches/products", {"lines": [{"sku": "SLED", "name": "Sled", "price": 9, "category": "Winter"}]})
+
+
 @case("batch_products-pack")
 def import_pack_with_its_base(_shop):
     pack = {"sku": "SIX", "name": "Six", "price": 9, "pack_of_sku": "CAN", "pack_units": 6}

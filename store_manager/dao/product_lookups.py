@@ -1,0 +1,63 @@
+"""The small indexes of the catalogue: retired SKUs, the packs of a product, and the names of the categories."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao import chunks
+from store_manager.dao.indexes import IndexRow, IndexTable
+from store_manager.dao.listings import ALL
+from store_manager.dao.versioned import MAX_KEYS
+from store_manager.database.queries import param, prepare
+from store_manager.models.products import CategoryName, ProductLookup
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+    from uuid import UUID
+
+RETIRED_SKU, PACK_OF = "retired sku", "pack of"
+"""The kinds of look-ups."""
+
+
+class _NameTable(IndexTable):
+    """All products of a category share one row, so none of them removes it."""
+
+    keeps_rows = True
+
+    def find_stored(self, rows: Sequence[IndexRow]) -> Iterator[IndexRow]:
+        """Yield those of these rows whose name is stored, whichever product has written it."""
+        names = {row.values[:-1] for row in super().find_stored(rows)}
+        return (row for row in rows if row.values[:-1] in names)
+
+
+TABLE = IndexTable(ProductLookup, is_dated=True)
+CATEGORY_NAMES = _NameTable(CategoryName)
+
+_FIND = prepare(ProductLookup.objects.filter(kind=param(), value__in=param("wanted")).only(["key"]))
+_LIST_CATEGORIES = prepare(CategoryName.objects.filter(scope=ALL, category__gt=param("after")).limit(param()))
+
+
+def row_of(kind: str, value: str, product_id: UUID) -> IndexRow:
+    """Return the row by which a value finds a product."""
+    return IndexRow(TABLE, (kind, value, product_id, product_id))
+
+
+def row_of_category(normalized: str, product_id: UUID) -> IndexRow:
+    """Return the row that lists the category of a product."""
+    return IndexRow(CATEGORY_NAMES, (ALL, normalized, product_id))
+
+
+def find(kind: str, values: Iterable[str]) -> list[UUID]:
+    """Return the ids of the products that may have one of these values.
+
+    Consistency: the read level. Idempotent. Partitions: each (kind, value), `MAX_KEYS` a statement.
+    """
+    return [row["key"] for some in chunks.split(values, MAX_KEYS) for row in _FIND.rows(kind=kind, wanted=some)]
+
+
+def list_categories(*, after: str, limit: int) -> list[CategoryName]:
+    """Return the next categories that have ever had a product, in alphabetical order.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return list(_LIST_CATEGORIES.all(after=after, limit=limit))
