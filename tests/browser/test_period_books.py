@@ -13,9 +13,9 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     site.post("/batches/counts", {"lines": [line]})
     page.open("/office#/reports/period")
     page.see("Gross profit")
-    assert "Gross profit $12.00 Losses -$12.00" in " ".join(
-        page.driver.find_element("css selector", "main").text.split()
-    )
+    shown = " ".join(page.driver.find_element("css selector", "main").text.split())
+    assert "Gross profit $12.00 Losses -$12.00 Result before other expenses $0.00" in shown
+    assert "Stock brought in (first counts) $40.00" in shown
     page.check("period")
     assert "stock,closing_stock,20.00" in save_file(page, tmp_path, "Save as CSV", "*.csv").read_text()
     page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
@@ -24,6 +24,7 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": ""})
     page.open("/office?lang=fr#/reports/period", width=390)
     page.see("Marge brute")
+    page.see("Stock repris")
     page.check("period-phone")
 
     page.open("/office?lang=en#/reports/roll-forward")

@@ -37,7 +37,7 @@ _SECTIONS = {
         "cost_of_sales": "The value of the stock that left for customers, less what they brought back",
         "gross_profit": "`revenue` less `cost_of_sales`",
         "losses": "Goods that were written off, less those that turned up",
-        "surpluses": "Goods that came without a delivery, also by a first count",
+        "surpluses": "Goods that came without a delivery, other than `initial_stock`",
         "revaluations": "What revaluations added to the stock",
         "bad_debts": "Debts that were written off",
         "loyalty_costs": "The value of the points that customers earned",
@@ -47,6 +47,7 @@ _SECTIONS = {
     },
     "stock": {
         "opening_stock": "The value on hand and in transit before the first day",
+        "initial_stock": "Goods that the shop already owned, by their first count or value. No part of `result`",
         "purchases": "Deliveries and arrivals from suppliers, with freight",
         "supplier_returns": "What went back to suppliers; negative",
         "transfers": "What has arrived from other locations, less what has arrived at them from here",

@@ -34,14 +34,15 @@ ns = Namespace(
 
 _MEANINGS = {
     "opening": "The value on hand and in transit before the first day",
+    "initial_stock": "Goods that the shop already owned, by their first count or value, with its corrections",
     "purchases": "Deliveries and arrivals from suppliers, with freight",
     "supplier_returns": "What went back to suppliers; negative",
     "transfers": "What has arrived from other locations, less what has arrived at them from here",
     "cost_of_sales": "What left for customers, less what they brought back; usually negative",
     "losses": "The write-offs, also in transit, less what has turned up; usually negative",
-    "surpluses": "Units that came without a delivery, such as those of a first count",
-    "revaluations": "Changes of value without units, also a first valuation and a changed estimate",
-    "closing": "The value at the end of the last day, and the sum of the other eight amounts",
+    "surpluses": "Units that came without a delivery, other than `initial_stock`",
+    "revaluations": "Changes of value without units, also of an estimate, other than `initial_stock`",
+    "closing": "The value at the end of the last day, and the sum of the other nine amounts",
 }
 
 
@@ -100,7 +101,8 @@ ROLL_FORWARD = Representation(
     },
     rows=("totals",),  # it has no such list, so the table has one row
 )
-ROLL_FORWARD.last_columns = ("booked_late",)
+_INITIAL_COLUMNS = ("initial_stock", "initial_stock_unknown_units")
+ROLL_FORWARD.last_columns = ("booked_late", *_INITIAL_COLUMNS)
 ROLL_FORWARD_QUERY = Query(
     "RollForwardQuery", {**_DAYS, **ONE_PRODUCT, "cursor": page_query("AnyPage").model["cursor"]}
 )
@@ -116,6 +118,7 @@ STOCKS = Representation(
     },
     rows=("stocks",),
 )
+STOCKS.last_columns = _INITIAL_COLUMNS
 STOCKS_QUERY = page_query(
     "RollForwardStocksQuery",
     {**_DAYS, **ONE_PRODUCT, "figure": _figure(roll_forward.FIGURES, "Only the stocks that add to it")},

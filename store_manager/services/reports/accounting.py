@@ -174,8 +174,16 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     return {account: amount for account, amount in debits.items() if amount}
 
 
+def account_numbers_of(settings: shop.Shop) -> dict[str, str]:
+    """Return the numbers by account. Without a number of its own, the initial stock has that of the surpluses."""
+    numbers = {one.account: one.number for one in settings.accounts}
+    if "stock_surpluses" in numbers:
+        numbers.setdefault("initial_stock", numbers["stock_surpluses"])
+    return numbers
+
+
 def _list_lines(named: Iterable[tuple[date, date, str, Mapping[str, Decimal]]]) -> list[JournalLine]:
-    numbers = {one.account: one.number for one in shop.current().accounts}
+    numbers = account_numbers_of(shop.current())
     return [
         JournalLine(
             day, name, account, numbers.get(account), max(ZERO, debit), max(ZERO, -debit), on if on > day else None

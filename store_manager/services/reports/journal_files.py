@@ -103,7 +103,7 @@ def write(lines: Sequence[JournalLine], days: DayRange, choices: Choices, settin
 
 def _list_rows(lines: Sequence[JournalLine], choices: Choices, settings: Shop, currency: str) -> list[Row]:
     language = LAYOUTS[choices.layout].language or settings.language
-    numbers = {one.account: " ".join(one.number.split()) for one in settings.accounts}
+    numbers = {account: " ".join(one.split()) for account, one in accounting.account_numbers_of(settings).items()}
     labels = {account: _label(account, settings, language) for account in {line.account for line in lines}}
     entries: dict[str, int] = {}
     rows = []

@@ -24,7 +24,7 @@ _MAX_JOURNAL_NO = 21
 _CLASSES = {
     "assets": ("payments", "receivables", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
     "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits", "goods_received"),
-    "equity": ("opening_balances",),
+    "equity": ("opening_balances", "initial_stock"),
     "revenues": ("sales", "returns", "voided_balances"),
     "expenses": (
         *("cash_rounding", "cash_differences", "loyalty_costs", "bad_debts"),

@@ -57,6 +57,7 @@ def read(days: DayRange) -> PeriodBooks:
         "cash_differences": debits.get("cash_differences", ZERO) + debits.get("cash_rounding", ZERO),
         "voided_balances": ZERO - debits.get("voided_balances", ZERO),
         "opening_stock": goods["opening"],
+        "initial_stock": goods["initial_stock"],
         "closing_stock": goods["closing"],
         "late_stock": stock.booked_late,
         "debts": balances.get("receivables", ZERO),

@@ -21,8 +21,8 @@ from store_manager.models.consignments import CLOSING
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
-from store_manager.services.reports import stock_scans
 from store_manager.services.reports.holdings import Inventory
+from store_manager.services.reports.initial_stock import INITIAL_STOCK, InitialStock
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from store_manager.services.reports.holdings import Holding
     from store_manager.services.reports.sales import DayRange
 
-CHANGES = tuple(dict.fromkeys(flow.amount for flow in Flow))
+CHANGES = (INITIAL_STOCK, *dict.fromkeys(flow.amount for flow in Flow))
 """The figures between the opening and the closing value."""
 
 ESTIMATE = "ESTIMATE"
@@ -108,12 +108,13 @@ class StockBooks:
 
     def read(self, stock: Stock, estimator: Estimator, known: Sequence[StockMovement | LedgerMovement] = ()) -> Account:
         """Return the books of a stock. It reads the movements since the first day once, unless they are `known`."""
-        to_opening, to_closing, movements = tee(known or stock_scans.walk_back(stock), 3)
+        initial = InitialStock(stock, known)
+        to_opening, to_closing, movements = tee(initial.walk_back(), 3)
         in_transit = self._in_transit.get(stock.place, [])
         opening = _sum_holding(self._opening.look_back(stock, estimator, to_opening), in_transit, self._opening.at)
         closing = _sum_holding(self._closing.look_back(stock, estimator, to_closing), in_transit, self.until)
         found = chain(
-            self._list_moved(stock.place.product_id, movements) if stock.updated_at >= self._since else (),
+            self._list_moved(stock.place.product_id, movements, initial) if stock.updated_at >= self._since else (),
             reversed(in_transit),
         )
         dated = [
@@ -123,10 +124,12 @@ class StockBooks:
         ]
         opening, closing = _add_late(opening, dated, self._opening.at), _add_late(closing, dated, self.until)
         entries = [one for one in dated if one.at >= self._since]
-        entries += self._adjust_estimate(opening, entries, closing)
+        entries += self._adjust_estimate(opening, entries, closing, initial)
         return Account(opening, sorted(entries, key=attrgetter("at"), reverse=True), closing)
 
-    def _list_moved(self, product_id: UUID, movements: Iterable[StockMovement | LedgerMovement]) -> Iterator[Entry]:
+    def _list_moved(
+        self, product_id: UUID, movements: Iterable[StockMovement | LedgerMovement], initial: InitialStock
+    ) -> Iterator[Entry]:
         at = datetime.max  # noqa: DTZ901 - naive UTC
         for movement, parts in flows.split_since(movements, self._since, self._transfers):
             at = min(at, movement.created_at)  # as in the value report, if the clocks of two servers differ
@@ -135,12 +138,15 @@ class StockBooks:
             if arrived and arrived.value and (document_id, product_id) in self._sent_without_value:
                 first_value = {Flow.REVALUATIONS: Lot(0, arrived.value)}
                 booked = flows.add_parts(parts | {Flow.TRANSFERS: Lot(arrived.units, None)}, first_value)
-            for flow, (units, value) in booked.items():
+            first, others = initial.split(movement, booked)
+            named = [(INITIAL_STOCK, flow, part) for flow, part in first.items()]
+            named += [(flow.amount, flow, part) for flow, part in others.items()]
+            for figure, flow, (units, value) in named:
                 # A first value replaces an estimate, which the value report shows until the booking.
                 is_earlier = self._by_event and movement.happened_at and flow is not Flow.REVALUATIONS
                 yield Entry(
                     min(movement.happened_at, at) if is_earlier else at,
-                    flow.amount,
+                    figure,
                     movement.reason,
                     units,
                     value,
@@ -153,16 +159,19 @@ class StockBooks:
                     booked_at=at if is_earlier else None,
                 )
 
-    def _adjust_estimate(self, opening: Amount, entries: list[Entry], closing: Amount) -> list[Entry]:
+    def _adjust_estimate(
+        self, opening: Amount, entries: list[Entry], closing: Amount, initial: InitialStock
+    ) -> list[Entry]:
         """Return the entry for what the estimate has changed by without a movement, if it has."""
         estimated = [one for one in entries if one.unknown_units]
         value = closing.estimate - opening.estimate - sum(one.value or ZERO for one in estimated)
         units = closing.unknown_units - opening.unknown_units - sum(one.unknown_units for one in estimated)
         if not value and not units:
             return []
-        revalued = [one.at for one in entries if one.unknown_units or one.figure == Flow.REVALUATIONS]
+        figure = INITIAL_STOCK if initial.came_without_value else Flow.REVALUATIONS.amount
+        revalued = [one.at for one in entries if one.unknown_units or one.figure == figure]
         at = max(revalued) if revalued and not closing.unknown_units else self.until
-        return [Entry(at, Flow.REVALUATIONS.amount, ESTIMATE, 0, value, unknown_units=units)]
+        return [Entry(at, figure, ESTIMATE, 0, value, unknown_units=units)]
 
 
 def _add_late(held: Amount, entries: list[Entry], at: datetime) -> Amount:

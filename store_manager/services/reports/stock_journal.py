@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.services.reports import stock_scans
+from store_manager.services.reports.initial_stock import INITIAL_STOCK
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
@@ -31,6 +32,7 @@ _OTHER_SIDE = {
     "losses": "stock_losses",
     "surpluses": "stock_surpluses",
     "revaluations": "stock_revaluations",
+    INITIAL_STOCK: INITIAL_STOCK,
 }
 ACCOUNTS = (INVENTORY, GOODS_IN_TRANSIT, *dict.fromkeys(_OTHER_SIDE.values()))
 

@@ -19,6 +19,7 @@ from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.purchasing import transit
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
+from store_manager.services.reports.initial_stock import InitialStock
 from store_manager.services.requests import paging
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
@@ -83,10 +84,12 @@ class WriteOffs:
         (since, before), product = self._bounds, estimator.product
         place = stock.place if stock else StockPlace(product.product_id, self._location)
         found = {flow: list[Valued]() for flow in flows.LOSSES}
-        movements = (known or stock_scans.walk_back(stock)) if stock and self._may_have_loss(stock) else ()
-        for movement, parts in flows.split_since(movements, since):
-            for flow in found.keys() & parts.keys() if movement.created_at < before else ():
-                found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
+        if stock and self._may_have_loss(stock):
+            initial = InitialStock(stock, known)
+            for movement, booked in flows.split_since(initial.walk_back(), since):
+                _, parts = initial.split(movement, booked)  # the correction of a first count is no loss
+                for flow in found.keys() & parts.keys() if movement.created_at < before else ():
+                    found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
         sums = {flow: sum_valued(some) for flow, some in found.items()}
         in_transit, incoming = (
             sum_valued(estimator.value((one.quantity, one.value), one.at) for one in lost)

@@ -96,7 +96,7 @@ def test_a_stock_is_counted_adjusted_revalued_and_reported(api, travel):
         assert read(api, listing, "stocks", "quantity value", **own) == [(8, "40.00")], listing
     assert read(api, f"{reports}/value", "categories", "at_cost", category="Cups") == [("40.00",)]
     assert read(api, f"{reports}/write-offs", "write_offs", "damaged damaged_value", **own) == [(2, "8.00")]
-    figures, rolled = "opening surpluses losses revaluations closing", ("0.00", "40.00", "-8.00", "8.00", "40.00")
+    figures, rolled = "opening initial_stock losses revaluations closing", ("0.00", "40.00", "-8.00", "8.00", "40.00")
     assert pick(api.get(f"{reports}/roll-forward?product_id={product_id}"), figures) == rolled
     assert read(api, f"{reports}/roll-forward/stocks", "stocks", figures, **own) == [rolled]
     losses = f"{reports}/roll-forward/movements?product_id={product_id}&figure=losses"

@@ -87,9 +87,9 @@ def value_on(api, day, location="all"):
 @pytest.mark.parametrize(
     ("location", "expected"),
     [
-        ("main", [40, 40, -8, -20, 4, -16, 0, 10, 50]),
-        ("north", [0, 0, 0, 20, -12, 0, 8, 0, 16]),
-        ("all", [40, 40, -8, 0, -8, -16, 8, 10, 66]),
+        ("main", [40, 0, 40, -8, -20, 4, -16, 0, 10, 50]),
+        ("north", [0, 0, 0, 0, 20, -12, 0, 8, 0, 16]),
+        ("all", [40, 0, 40, -8, 0, -8, -16, 8, 10, 66]),
     ],
 )
 def test_a_month_leads_from_one_value_report_to_the_next(api, location, expected):
@@ -102,7 +102,7 @@ def test_a_month_leads_from_one_value_report_to_the_next(api, location, expected
 
 @pytest.mark.usefixtures("lamp")
 def test_any_days_have_a_roll_forward_also_as_a_table(api):
-    assert amounts_of(api.get(f"{URL}?from=2019-07-01&to=2019-07-01")) == [50, 0, 0, -10, 0, 0, 0, 0, 40]
+    assert amounts_of(api.get(f"{URL}?from=2019-07-01&to=2019-07-01")) == [50, 0, 0, 0, -10, 0, 0, 0, 0, 40]
     assert not any(amounts_of(api.get(f"{URL}?from=0001-01-01&to=0001-01-02")))
     opening, *changes, closing = amounts_of(api.get(f"{URL}?from=9999-12-30&to=9999-12-31"))
     assert (opening > 0, any(changes), closing) == (True, False, opening)
@@ -133,7 +133,8 @@ def test_the_pages_of_a_large_store_add_up(api, monkeypatch):
     monkeypatch.setattr(roll_forward, "_read_stocks", lambda *given: (read_stocks(*given), seconds.append(0.1))[0])
     pages = read_pages(api, f"{URL}?{JUNE}&location=all")
     assert [page["complete"] for page in pages[:1]] == [False]
-    assert [sum(column) for column in zip(*map(amounts_of, pages), strict=True)] == [40, 40, -8, 0, -8, -16, 8, 10, 66]
+    sums = [sum(column) for column in zip(*map(amounts_of, pages), strict=True)]
+    assert sums == [40, 0, 40, -8, 0, -8, -16, 8, 10, 66]
 
 
 def test_a_shop_reads_only_its_own_stocks_and_follows_an_older_servers_cursor(api, lamp, monkeypatch):
@@ -185,10 +186,10 @@ def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuat
     with on("03-04", 2021):
         api.revalue(item(key, 1), 3)
         sent.post("arrivals", item(key, 2))
-    assert read("03-01") == ([0] * 9, [0, 0, 0, 0, -1, 0, 10, 0, 9])
-    assert read("03-02") == ([0, 0, 0, 0, 0, 0, 0, 18, 18], [9, 0, 0, 0, 0, 0, 0, 0, 9])
-    assert read("03-03") == ([18, 0, 0, 0, 0, -2, 0, 0, 16], [9, 0, 0, 0, 0, -1, 0, 0, 8])
-    assert read("03-04") == ([16, 0, 0, 0, 0, 0, 0, 6, 22], [8, 0, 0, 0, 0, 0, 0, -8, 0])
+    assert read("03-01") == ([0] * 10, [0, 10, 0, 0, 0, -1, 0, 0, 0, 9])
+    assert read("03-02") == ([0, 18, 0, 0, 0, 0, 0, 0, 0, 18], [9, 0, 0, 0, 0, 0, 0, 0, 0, 9])
+    assert read("03-03") == ([18, 0, 0, 0, 0, 0, -2, 0, 0, 16], [9, 0, 0, 0, 0, 0, -1, 0, 0, 8])
+    assert read("03-04") == ([16, 6, 0, 0, 0, 0, 0, 0, 0, 22], [8, -6, 0, 0, 0, 0, 0, 0, -2, 0])
 
 
 @pytest.mark.usefixtures("lamp")

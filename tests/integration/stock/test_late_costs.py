@@ -239,7 +239,7 @@ def test_the_audit_accepts_a_first_value_that_an_undo_has_moved_to_the_next_deli
     shop.count(6)
     mistake, order = shop.buy(4, 400), shop.buy(5, 4)
     mistake.post("corrections", shop.units(4))
-    assert books(shop, order) == {"purchases": 20, "revaluations": 24, "closing": 44}
+    assert books(shop, order) == {"purchases": 20, "initial_stock": 24, "closing": 44}
 
 
 @pytest.mark.parametrize(
@@ -254,16 +254,17 @@ def test_a_surplus_is_reversed_until_a_count_confirms_it(shop, counts, surpluses
     assert (found.get("surpluses", 0), found.get("losses", 0)) == (surpluses, losses)
 
 
-def test_a_first_count_is_no_surplus_to_reverse_and_an_undo_brings_a_reversed_one_back(shop):
+def test_a_first_count_is_no_surplus_to_reverse_and_an_undo_brings_a_reversed_one_back(shop, travel):
     shop.count(10)
     shop.revalue(shop.units(1), 4)
+    travel.by(days=8)
     shop.count(9)
     shop.adjust(shop.units(1), 91, reason="FOUND")
     line = {"product_id": shop.product_id, "delta": -91, "reason": "CORRECTION"}
     batch = shop.call("POST", "/batches/adjustments", lines=[line], status=207)
-    assert books(shop) == {"losses": -4, "revaluations": 40, "closing": 36}
+    assert books(shop) == {"losses": -4, "initial_stock": 40, "closing": 36}
     shop.call("DELETE", f"/batches/{batch['batch_id']}", status=207)
-    assert books(shop) == {"surpluses": 360, "revaluations": 40, "closing": 400}
+    assert books(shop) == {"surpluses": 360, "initial_stock": 40, "closing": 400}
 
 
 @pytest.mark.parametrize("stops_at", ["propagate", "_correct_documents"])

@@ -33,7 +33,10 @@ def judge(get, product_id, *, sku=None):
     assert all(value >= 0 for value in held.values()), "a stock is worth less than nothing"
     total = Counter()
     for location in LOCATIONS:
-        line = {name: cents(lines.get(location, {}).get(name, 0)) for name in ("opening", *CHANGES, "closing")}
+        line = {
+            name: cents(lines.get(location, {}).get(name, 0))
+            for name in ("opening", "initial_stock", *CHANGES, "closing")
+        }
         assert sum(line.values()) == 2 * line["closing"], "the roll-forward does not add up"
         assert (line["opening"], line["closing"]) == (0, held.get(location, 0)), "its ends are not the stock's value"
         assert -line["losses"] == lost.get(location, 0), "its losses are not the write-offs"

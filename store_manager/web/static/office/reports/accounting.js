@@ -13,7 +13,7 @@ import { shop, useSession } from "../../ui/session.js";
 import { nameOfTax, signedBy } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { JournalTools, numberOf } from "./journal-file.js";
+import { exportedNumberOf, JournalTools } from "./journal-file.js";
 import { cutNote, lateNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
 import { barPlot } from "./plots.js";
 
@@ -136,7 +136,7 @@ export function Journal(props) {
         query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },
         {
           title: t("account"),
-          cell: (row) => [numberOf(settings, row.account), accountName(row.account)].filter(Boolean).join(" "),
+          cell: (row) => [exportedNumberOf(settings, row.account), accountName(row.account)].filter(Boolean).join(" "),
         },
         { title: t("debit"), isNumber: true, cell: (row) => unlessZero(row.debit) },
         { title: t("credit"), isNumber: true, cell: (row) => unlessZero(row.credit) },

@@ -85,8 +85,11 @@ function ExportDialog({ query, onClose }) {
 }
 
 /** @param {EditorProps["shop"] | null | undefined} settings @param {string} account */
-export const numberOf = (settings, account) =>
-  settings?.accounts.find((one) => one.account === account)?.number ?? null;
+const numberOf = (settings, account) => settings?.accounts.find((one) => one.account === account)?.number ?? null;
+
+/** Return the number that a file gives an account. @type {typeof numberOf} */
+export const exportedNumberOf = (settings, account) =>
+  numberOf(settings, account) ?? (account === "initial_stock" ? numberOf(settings, "stock_surpluses") : null);
 
 /** @param {EditorProps & { accounts: Accounts }} props */
 function NumbersDialog({ shop: opened, accounts, onClose }) {
@@ -106,6 +109,14 @@ function NumbersDialog({ shop: opened, accounts, onClose }) {
     Editor,
     { title: t("numbers"), shop: opened, form, onClose, edit },
     h("p", { class: "soft" }, t("numbers_text")),
-    accounts.map(([name, label]) => h(Field, { key: name, name, label, maxLength: 40 })),
+    accounts.map(([name, label]) =>
+      h(Field, {
+        key: name,
+        name,
+        label,
+        hint: name === "initial_stock" ? t("initial_stock_hint") : undefined,
+        maxLength: 40,
+      }),
+    ),
   );
 }

@@ -22,7 +22,7 @@ const SECTIONS = {
   income:
     "revenue -cost_of_sales =gross_profit -losses ?surpluses ?revaluations ?-bad_debts ?-loyalty_costs ?-cash_differences ?voided_balances =result",
   stock:
-    "opening_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations =closing_stock",
+    "opening_stock ?initial_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations =closing_stock",
   balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits",
   steps:
     "sales_report_revenue ?imported_sales ?not_yet_paid ?placed_earlier ?refunded_later ?refunds_of_earlier_sales ?other_locations =revenue",

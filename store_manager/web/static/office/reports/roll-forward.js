@@ -26,6 +26,7 @@ const t = texts("reports");
 
 const FIGURES = /** @type {const} */ ([
   "opening",
+  "initial_stock",
   "purchases",
   "supplier_returns",
   "transfers",

@@ -1,0 +1,23 @@
+"""The books of the sample shop, which brings in its stock by counts. It needs an empty store."""
+
+from datetime import UTC, timedelta
+from decimal import Decimal
+
+from store_manager.services.samples import full_shop
+from tests.support.hledger import hledger
+from tests.support.shop.stock_api import Stockroom
+
+
+def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, today, monkeypatch):
+    monkeypatch.setattr(full_shop, "DAYS", 1)
+    list(full_shop.load("CAD", UTC))
+    api, days = Stockroom(app), f"from={today - timedelta(days=90)}&to={today + timedelta(days=1)}"
+    page = api.get(f"/journal/period?{days}")
+    assert 0 < Decimal(page["result"]) < Decimal(page["revenue"]) < Decimal(page["initial_stock"])
+    assert (page["surpluses"], page["revaluations"]) == ("0.00", "0.00")
+
+    journal = api.request("GET", f"/journal/export?layout=hledger&{days}&include=stock").data
+    balances = hledger(journal, "balancesheetequity")
+    assert hledger(journal, "incomestatement")["Net:"] == f"{page['result']} CAD"
+    assert balances["equity:initial_stock"] == f"{page['initial_stock']} CAD"
+    assert balances["assets:inventory"] == f"{page['closing_stock']} CAD"
