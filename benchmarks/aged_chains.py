@@ -153,8 +153,9 @@ def write(products: int, location_count: int, months: int) -> None:
         product_ids = catalogues.write(database, number=products, a_day=products, adjust=backdate).product_ids
         for code in codes[1:]:
             write_stocks(writer, product_ids, code, days[0].start)
-        if list_at_branches := getattr(vars(stock_lists)["low_stock"], "list_at_branches", None):  # not in 1.1.0
-            list_at_branches(product_ids)
+        low_stock = vars(vars(stock_lists)["low_stock"])
+        if fill_lists := low_stock.get("fill_newer_lists") or low_stock.get("list_at_branches"):  # not in 1.1.0
+            fill_lists(product_ids)
         writer.add(listings.ORDERS, [(listings.ALL, uuid4(), day.start) for day in days])
         for day in days:
             write_day(day, product_ids, codes)

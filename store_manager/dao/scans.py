@@ -88,7 +88,7 @@ ORDER_COLUMNS = (
 
 ENTRY_COLUMNS = (
     *("kind", "operation_id", "on_hand", "reserved", "version", "drained", "value", "branch", "branch_product_id"),
-    *("order_id", "held", "operation_state", "changed_at"),
+    *("order_id", "held", "operation_state", "changed_at", "sold_ahead"),
 )
 """The columns of a stock's balance and operations that the audit checks."""
 
@@ -100,7 +100,7 @@ _FIND_RESERVATIONS = prepare(
 
 _MOVED = (
     *("sequence", "operation_id", "delta", "reserved_delta", "reason", "created_at", "order_id"),
-    *("value_delta", "opening_value", "consignment_id", "correction_value", "flows"),
+    *("value_delta", "opening_value", "consignment_id", "correction_value", "flows", "sold_ahead"),
 )
 _read_moved = attrgetter(*_MOVED)
 _VERSIONS = {"product_id": param(), "sequence__gt": param("since"), "sequence__lte": param("until")}
@@ -164,6 +164,7 @@ class ScannedMovement(NamedTuple):
     consignment_id: UUID | None = None
     correction_value: Decimal | None = None
     flows: dict[str, tuple[int, Decimal | None]] | None = None
+    sold_ahead: tuple[int, Decimal | None] | None = None
 
 
 def limit_page(table: str, size: int) -> int:

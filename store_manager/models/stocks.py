@@ -6,9 +6,11 @@ Three Models share the table `stocks`, because a conditional batch can only writ
 - `StockOperation`: a row for each reservation, by the id of its operation;
 - `StockMovement`: a row for each version, with what it changed.
 
-Invariant: `on_hand >= reserved >= 0`; `on_hand` is the sum of `delta` over all movements, `reserved` that of
-`reserved_delta`, and `value` that of `value_delta`. One conditional batch on `version` changes them together. Old
-movements are moved to the ledger (`LedgerMovement`), and the operations that they ended are deleted.
+Invariant: `on_hand` is the sum of `delta` over all movements, `reserved` that of `reserved_delta`, and `value` that of
+`value_delta`. None is negative. One conditional batch on `version` changes them together. Old movements are moved to
+the ledger (`LedgerMovement`), and the operations that they ended are deleted.
+
+A stock is short if orders have reserved more than is on hand, or if units were sold ahead (ADR 053).
 
 The key column `product_id` holds a `StockId`, which is the product's id only at the main location.
 """
@@ -114,6 +116,7 @@ class Stock(StockPartition):
 
     on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56, nullable=False)
     reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2, nullable=False)
+    """All units that are promised to open orders. The API shows `reserved_on_hand`."""
     version = shown(columns.BigInt(), "Increases by one with every change", example=17, nullable=False)
     updated_at = shown(columns.DateTime(), "When it last changed, UTC", nullable=False)
     value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")
@@ -123,7 +126,7 @@ class Stock(StockPartition):
     missing = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
     """The units that were written off and may turn up again, and their value."""
     sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
-    """The units that were sold beyond the stock since the last count, and their value. The next delivery lacks them."""
+    """The units that were sold beyond the stock since the last count, and their value. Units that come settle them."""
     flows: columns.Map[str, tuple[int, Decimal]] = hidden(
         FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal()))
     )
@@ -142,7 +145,22 @@ class Stock(StockPartition):
     @property
     def available(self) -> int:
         """Units that can still be sold."""
-        return self.on_hand - self.reserved
+        return self.on_hand - self.reserved_on_hand
+
+    @property
+    def reserved_on_hand(self) -> int:
+        """The reserved units that are there. Orders wait for the others."""
+        return int(min(self.reserved, self.on_hand))
+
+    @property
+    def units_sold_ahead(self) -> int:
+        """Units that have left although the stock did not have them."""
+        return int(self.sold_ahead[0]) if self.sold_ahead else 0
+
+    @property
+    def short(self) -> int:
+        """Units that were sold or promised, and are not there."""
+        return self.units_sold_ahead + self.reserved - self.reserved_on_hand
 
 
 class StockOperation(StockPartition):
@@ -190,7 +208,9 @@ class MovementColumns(StoreModel):
         maximum=MAX_QUANTITY,
         required=True,
     )
-    reserved_delta = shown(columns.BigInt(), "Units added to those reserved", example=0, nullable=False)
+    reserved_delta = shown(
+        columns.BigInt(), "Units added to those reserved, also if they are not on hand", example=0, nullable=False
+    )
     reason = on_create(
         columns.Text(),
         "Why the stock changed. DAMAGED and LOST only remove units; FOUND, RECEIVED and RETURNED only add some",
@@ -227,6 +247,8 @@ class MovementColumns(StoreModel):
     """What it adds to earlier movements, as `services.stock.flows.CostAdjustment`. Declared after `value_delta`."""
     happened_at = hidden(columns.DateTime())
     """When an offline sale or a count happened, if before `created_at`. Declared after `value_delta`."""
+    sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
+    """What it adds to `Stock.sold_ahead`. Older rows lack it, so ask `services.stock.flows.sold_ahead_of`."""
     batch_id = hidden(columns.UUID())
     """The batch that wrote it: after a lost response, it tells whose batch was applied."""
 

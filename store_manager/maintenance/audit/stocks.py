@@ -21,6 +21,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
 from store_manager.maintenance.audit.purchasing import judge_stock_movements
 from store_manager.maintenance.audit.reservations import StockProofs
+from store_manager.maintenance.audit.shortages import SoldAhead
 from store_manager.maintenance.audit.stock_books import History, StockBooksCheck
 from store_manager.models.orders import CANCELLED, REJECTED, VOID
 from store_manager.models.stocks import HEAD, HELD, MOVEMENT, NO_OPERATION, OPERATION, Stock, StockId, StockPlace
@@ -28,6 +29,7 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.orders import crash_recovery
 from store_manager.services.stock import reservations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -176,6 +178,7 @@ class _Head:
     drained: int
     value: Decimal | None = None
     branch: StockPlace | None = None
+    sold_ahead: int = 0
 
 
 @dataclass
@@ -237,11 +240,11 @@ def _find_head(row: StockRow | Stock | None) -> _Head | None:
         return None
     values = (row.on_hand, row.reserved, row.version, row.drained)
     branch = StockPlace(row.branch_product_id, row.branch) if row.branch and row.branch_product_id else None
-    return None if None in values else _Head(*values, row.value, branch)
+    return None if None in values else _Head(*values, row.value, branch, row.units_sold_ahead)
 
 
 def _check_head(reading: _Reading, head: _Head) -> Iterator[Finding]:
-    if not 0 <= head.reserved <= head.on_hand:
+    if min(head.reserved, head.on_hand) < 0 or (head.reserved > head.on_hand and not upgrades.TO_1_4.is_finished()):
         text = f"has {head.on_hand} on hand and {head.reserved} reserved"
         yield _finding(Code.STOCK_OUT_OF_BOUNDS, reading.stock_id, text)
     if head.value and (head.value < 0 or not head.on_hand):
@@ -286,6 +289,8 @@ def _check_movements(
     elif sums.value != (head.value or ZERO) and not sums.doubles:
         has = "no value" if head.value is None else f"the value {head.value}"
         yield _finding(Code.VALUE_WRONG, stock_id, f"has {has}, but its movements add up to {sums.value}")
+    elif not sums.doubles and (problem := sums.sold_ahead.judge(head.sold_ahead, head.on_hand - head.reserved)):
+        yield _finding(Code.SHORTAGE_WRONG, stock_id, problem)
 
 
 def _scan_movements(stock_id: StockId, head: _Head, *, since: int = 0) -> Iterator[ScannedMovement]:
@@ -301,6 +306,7 @@ class _Sums:
     def __init__(self, version: int) -> None:
         self.on_hand = self.reserved = 0
         self.value = ZERO
+        self.sold_ahead = SoldAhead()
         self.missing: list[str] = []
         self.doubles: list[str] = []
         self.returned: list[str] = []
@@ -318,6 +324,7 @@ class _Sums:
         self.on_hand += movement.delta or 0
         self.reserved += movement.reserved_delta or 0
         self.value += movement.value_delta or ZERO
+        self.sold_ahead.add(movement)
         self._last = movement
 
     def finish(self) -> None:

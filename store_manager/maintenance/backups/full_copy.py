@@ -144,7 +144,7 @@ class StoreCopy:
 
     def _note_stock(self, key: tuple[UUID], rows: list[RowCopy]) -> None:
         head = Counter(rows[0].values)
-        self._stocks[key[0]] = CopiedStock(head["version"], head["drained"], head["on_hand"] - head["reserved"])
+        self._stocks[key[0]] = CopiedStock(head["version"], head["drained"], max(head["on_hand"] - head["reserved"], 0))
 
     def _note_order(self, key: tuple[UUID], rows: list[RowCopy]) -> None:
         """Note an order that is unsettled or just written.

@@ -30,10 +30,18 @@ from store_manager.services.batches.kinds import Batch, Kind, find_products, fit
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances, cost_adjustments, moving_average, undoing
+from store_manager.services.stock import balances, cost_adjustments, moving_average, shortages, undoing
 from store_manager.services.stock.balances import UnitsChange
-from store_manager.services.stock.flows import UNDO_NOTE, UNDO_REASON, Flow, flow_of, undo_id_of
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.flows import (
+    UNDO_NOTE,
+    UNDO_REASON,
+    Flow,
+    flow_of,
+    sold_ahead_of,
+    undo_id_of,
+    without_undone,
+)
+from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -82,7 +90,7 @@ class StockKind(Kind):
 
 def _note_units(line: Line, done: UnitsChange) -> str:
     line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
-    return UNCHANGED if done.before == done.after else CHANGED
+    return UNCHANGED if done.before == done.after and not done.settled else CHANGED
 
 
 def preview_units(lines: list[Line]) -> list[tuple[Line, UnitsChange]]:
@@ -117,7 +125,7 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
         with suppress(VersionStale):
             operation = replace(operation, note=note, digest=head.request_digest)
             changed = balances.change_units(key, operation, line.location)
-            if operation.reason == "RECEIVED" and changed.after - changed.before < operation.quantity:
+            if operation.reason == "RECEIVED" and changed.settled:
                 cost_adjustments.propagate_to_sold_ahead(key, line.location)
             return changed
         if "initial_quantity" in line.given:
@@ -140,6 +148,10 @@ def build_first_count(batch: Batch, line: Line, product: Product, units: int) ->
 
 
 def _operation_of(line: Line, operation_id: UUID) -> Operation:
+    return replace(_read_change(line, operation_id), max_short=ANY_SHORTAGE if line.given.get("allow_short") else 0)
+
+
+def _read_change(line: Line, operation_id: UUID) -> Operation:
     """Return what a line asks of its stock. A count of an earlier time is moved on by the movements since then."""
     given = line.given
     if "delta" in given:
@@ -160,9 +172,9 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock = balances.find(line.planned_id, line.location, serial=True)
     dated_later = (one for one in balances.read_back(stock, since=counted_at) if one.created_at > counted_at)
-    later = _standing([one for one in dated_later if not clock_resets.is_left_behind(one.created_at)])
+    later = without_undone([one for one in dated_later if not clock_resets.is_left_behind(one.created_at)])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
-    quantity = given["quantity"] + sum(one.delta for one in moved)
+    quantity = given["quantity"] + sum(one.delta - sold_ahead_of(one).units for one in moved)
     if stock is not None and quantity != stock.on_hand:
         _require_no_count([one for one in later if one.dated_at > counted_at])
     if quantity < 0:
@@ -171,7 +183,7 @@ def _operation_of(line: Line, operation_id: UUID) -> Operation:
     return Operation(Action.COUNT, operation_id, quantity, expected_version=version, happened_at=counted_at)
 
 
-def _without_earlier_sales(movements: list[MovementColumns], counted_at: datetime) -> list[MovementColumns]:
+def _without_earlier_sales(movements: Sequence[MovementColumns], counted_at: datetime) -> list[MovementColumns]:
     """Leave out what a count includes already.
 
     These are the offline sales that were made before it and arrived after it, and the units that a rejected sale took
@@ -217,17 +229,21 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
     undo = next((one for one in movements if one.movement_id in undo_ids), None)
     cost_adjustments.propagate(stock.place, undo)
-    delta = 0 if undo else sum(one.delta for one in movements if one.movement_id == operation_id)
+    original = None if undo else next((one for one in movements if one.movement_id == operation_id), None)
+    delta = original.delta if original else 0
     if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
         raise Conflict("This product was stocked or ordered since; nothing was changed.")
-    if not delta:
+    if original is None or not (delta or original.sold_ahead):
         return undo is not None
     locations.resolve(line.location)
-    _require_no_count(_standing(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
+    _require_no_count(without_undone(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
     own_ids = {_movement_id_of(batch, one) for one in batch.lines if one.product_id == line.product_id}
-    if delta < 0 and stock.available < sum(one.delta for one in _standing(movements) if one.movement_id in own_ids):
+    settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
+    came = sum(one.delta for one in without_undone(movements) if one.movement_id in own_ids)
+    if delta < 0 and stock.available + settled.units < came:
         raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
-    original = next(one for one in movements if one.movement_id == operation_id)
+    if settled.units and delta > stock.available:
+        upgrades.TO_1_4.require_finished("An undo that brings back a shortage")
     operation = Operation(
         Action.ADJUST,
         undo_ids[0],
@@ -240,23 +256,18 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
         flow=Flow.SUPPLIER_RETURNS if Flow.SUPPLIER_RETURNS in original.flows else flow_of(original.reason, delta),
         is_undo=True,
         happened_at=original.happened_at,
+        max_short=settled.units,
+        settled=settled.sold_ahead,
+        sold_ahead=sold_ahead_of(original).negated(),
     )
     if delta > 0:
         cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
-    if delta < 0 or (upgrades.TO_1_3.is_finished() and original.moved_value is not None):
+    if delta <= 0 or (upgrades.TO_1_3.is_finished() and original.moved_value is not None):
         return undoing.plan_reversal(stock, operation, original)
     return undoing.plan(stock, operation)
 
 
-def _standing(movements: Sequence[MovementColumns]) -> list[MovementColumns]:
-    """Return the movements without the pairs of a movement and its undo."""
-    ids = {one.movement_id for one in movements}
-    undone = {key for key in ids if undo_id_of(key) in ids}
-    paired = undone | {undo_id_of(key) for key in undone}
-    return [one for one in movements if one.movement_id not in paired]
-
-
-def _require_no_count(movements: list[MovementColumns]) -> None:
+def _require_no_count(movements: Sequence[MovementColumns]) -> None:
     for movement in movements:
         if movement.reason == Action.COUNT:
             raise Conflict(f"The stock was counted later, at {movement.dated_at:%F %R} UTC. That count stands.")

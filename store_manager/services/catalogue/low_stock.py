@@ -2,6 +2,7 @@
 
 A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
 while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
+It is in the list `SHORT` while its stock is short. That list is filled at the end of the upgrade to 1.4.
 
 Each branch has lists of its own, but only of the products that were counted there: a new product costs no row for each
 branch. Servers of 1.1.0 do not write these lists, so they are filled at the end of the upgrade, and read from then on.
@@ -47,7 +48,7 @@ if TYPE_CHECKING:
 DEFAULT_LOW = 10
 """The minimum of a product without its own, in the quantity that its price is for: 10 pieces, or 10 kilograms."""
 
-OWN = "own"
+OWN, SHORT = "own", "short"
 STEPS = {str(step): step for step in (1, 10, 100, 1_000)}
 """The other lists, each with its bound. Nearly all products have fewer units than a higher one."""
 BRANCH_STEPS = ("1", "10")
@@ -97,20 +98,30 @@ def _rows_of(product: Product, location: str, available: int | None, *, unless: 
     return rows.rows_of(product, [scope_of(name, location) for name in names if not belongs(product, name, unless)])
 
 
+def _short_rows_of(product: Product, locations: Iterable[str]) -> list[IndexRow]:
+    return rows.rows_of(product, [scope_of(SHORT, location) for location in locations if _has_stock(product)])
+
+
 class _Stocked(NamedTuple):
     """A product and its available units by location. The product's `updated_at` is the last change of any of them."""
 
     product: Product
     available: dict[str, int]
+    short_at: list[str]
 
     def list_rows(self) -> list[IndexRow]:
-        return [row for location, units in self.available.items() for row in _rows_of(self.product, location, units)]
+        low = [row for location, units in self.available.items() for row in _rows_of(self.product, location, units)]
+        return low + _short_rows_of(self.product, self.short_at if upgrades.TO_1_4.is_finished() else ())
 
 
 def _join(product: Product, found: Collection[Stock]) -> _Stocked:
     changed_at = max(filter(None, [product.updated_at, *(stock.updated_at for stock in found)]), default=None)
     available = {stock.place.location: stock.available for stock in found}
-    return _Stocked(product.replace(updated_at=changed_at), {MAIN: 0} | available)
+    return _Stocked(
+        product.replace(updated_at=changed_at),
+        {MAIN: 0} | available,
+        [stock.place.location for stock in found if stock.short],
+    )
 
 
 def _list_complete() -> list[str]:
@@ -143,16 +154,13 @@ INDEXED = IndexedResource[_Stocked](
 INDEXED.index(rows.TABLE, _Stocked.list_rows, is_exact=False)
 
 
-def list_at_branches(product_ids: Iterable[UUID]) -> None:
-    """Put products into the lists of the branches in which they belong. Idempotent, and safe while the store sells."""
-    if branches := _branches_of(shop.current()):
-        needed = (
-            row
-            for product, available in _find_many(product_ids, branches).values()
-            for location in branches
-            for row in _rows_of(product, location, available.get(location))
-        )
-        _send([row.addition() for row in needed])
+def fill_newer_lists(product_ids: Iterable[UUID]) -> None:
+    """Put products into the lists that older servers did not write. Idempotent, and safe while the store sells."""
+    branches, needed = _branches_of(shop.current()), list[IndexRow]()
+    for product, available, short_at in _find_many(product_ids, [MAIN, *branches]).values():
+        needed += [row for location in branches for row in _rows_of(product, location, available.get(location))]
+        needed += _short_rows_of(product, short_at)
+    _send([row.addition() for row in needed])
 
 
 def _send(parts: list[BatchPart]) -> None:
@@ -186,6 +194,14 @@ def add_before_fall(place: StockPlace, product: Product | None, before: int | No
             rows.add(needed)
 
 
+def add_before_shortage(place: StockPlace, product: Product | None) -> None:
+    """List a product whose stock is about to be short. Reads and raises as `add_before_fall`."""
+    product = product or products.find(place.product_id)
+    if product is not None and (needed := _short_rows_of(product, [place.location])):
+        with outcomes.preparing():
+            rows.add(needed)
+
+
 def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
     if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
@@ -201,7 +217,8 @@ def add_before_return(before: Product, after: Product) -> None:
         # The removal of a retired product is dated ahead, and must not hide these rows.
         at = max(clocks.now(), before.updated_at + timedelta(seconds=SETTLED_S) + clocks.TICK)
         locations = [MAIN, *_branches_of(shop.read())]
-        _send([row.addition(at) for location in locations for row in _rows_of(after, location, 0)])
+        low = [row for location in locations for row in _rows_of(after, location, 0)]
+        _send([row.addition(at) for row in (*low, *_short_rows_of(after, locations))])
 
 
 def remove_after_rise(product: Product, location: str, before: int, after: int, at: datetime) -> None:

@@ -19,8 +19,16 @@ from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import PENDING, REJECTED, Order
 from store_manager.models.stocks import FULFILLED as TAKEN
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.operations import Action, Decision, History, Operation, Refusal, Reservation
+from store_manager.services.stock import balances, flows, reservations
+from store_manager.services.stock.operations import (
+    ANY_SHORTAGE,
+    Action,
+    Decision,
+    History,
+    Operation,
+    Refusal,
+    Reservation,
+)
 from store_manager.services.stock.reservations import ShortProduct
 from store_manager.services.system import upgrades
 
@@ -69,7 +77,13 @@ def note_stocks(order: Order, heads: Mapping[UUID, Stock]) -> tuple[Order, set[U
     return Order((head, *others)), scarce
 
 
-def take(order: Order, found: Mapping[UUID, Product] | None = None, *, first: Collection[UUID] = ()) -> Taken:
+def take(
+    order: Order,
+    found: Mapping[UUID, Product] | None = None,
+    *,
+    first: Collection[UUID] = (),
+    allow_short: bool = False,
+) -> Taken:
     """Take the units of a PENDING sale from its stocks. Idempotent, also in the values.
 
     `found` are the products if the caller has just read them. If one of the products in `first` is short, the others
@@ -81,7 +95,7 @@ def take(order: Order, found: Mapping[UUID, Product] | None = None, *, first: Co
         return Taken(reservations.reserve(order_id, demand, made_by, location, found=found, is_sale=True), {})
     decided: dict[UUID, Decision] = {}
     for some in (first, [product_id for product_id in demand if product_id not in first]):
-        decided |= _run(order, Action.TAKE, {key: demand[key] for key in some}, made_by, found)
+        decided |= _run(order, Action.TAKE, {key: demand[key] for key in some}, made_by, found, allow_short=allow_short)
         if short := [key for key, one in decided.items() if one.refusal is Refusal.SHORT]:
             lacking = [ShortProduct(key, demand[key], decided[key].after.available) for key in short]
             return Taken(lacking, {}, demand.keys() - decided.keys())
@@ -102,6 +116,8 @@ def _run(
     units: Mapping[UUID, int],
     made_by: str | None,
     found: Mapping[UUID, Product] | None = None,
+    *,
+    allow_short: bool = False,
 ) -> dict[UUID, Decision]:
     """Do an action on the stock of each product. Where a stock may have forgotten the sale, read its movements."""
     if not units:
@@ -113,6 +129,7 @@ def _run(
             action,
             reservations.operation_id_of(order_id, product_id),
             quantity,
+            max_short=ANY_SHORTAGE if allow_short else 0,
             order_id=order_id,
             made_by=made_by,
             history=History(read_until=versions[product_id], max_drained=versions[product_id]),
@@ -144,7 +161,8 @@ def _read_on(known: History, operation_id: UUID, product_id: UUID, location: str
         movement = next(movements, None)
         if movement is None or movement.sequence != version:  # it might be the one that we look for
             raise DatabaseUnavailable(f"Version {version} of the stock of product {product_id} can't be read.")
-        if movement.operation_id == operation_id:  # the states of an ended operation are named like its movements
+        if movement.operation_id == operation_id and movement.reason != flows.SETTLED:
+            # The states of an ended operation are named like its movements.
             units = -movement.delta if movement.reason == TAKEN else 0
             last = Reservation(units, movement.reason, value=movement.moved_value, done_version=version)
             break

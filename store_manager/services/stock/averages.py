@@ -56,7 +56,7 @@ def _find_own(head: Stock) -> Lot | None:
 
 def _left_at_average(one: MovementColumns, adjustments: Parts) -> Lot:
     """Return the units that a movement took at the average, with their `adjustments`. A reversal has its own value."""
-    if one.flows and one.reason != flows.ALREADY_SOLD:
+    if one.flows and one.reason not in flows.SETTLING:
         moved = flows.total(flows.add_parts(flows.split(one), adjustments), flows.MAY_TURN_UP)
     else:
         moved = (

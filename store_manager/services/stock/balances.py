@@ -47,7 +47,7 @@ from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
-from store_manager.services.stock.flows import ALREADY_SOLD
+from store_manager.services.stock.flows import SETTLING, sold_ahead_of
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
     GroupCommits,
@@ -55,7 +55,7 @@ from store_manager.services.stock.group_commit import (
     build_change,
     build_head,
 )
-from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal
+from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
 from store_manager.services.system import upgrades
 
@@ -122,7 +122,13 @@ def path_of(place: StockPlace) -> str:
 
 
 def count(
-    product_id: UUID, quantity: int, version: int | None, key: IdempotencyKey | None = None, location: str = MAIN
+    product_id: UUID,
+    quantity: int,
+    version: int | None,
+    key: IdempotencyKey | None = None,
+    location: str = MAIN,
+    *,
+    allow_short: bool = False,
 ) -> tuple[Stock, bool]:
     """Set the units on hand if the stock still has this version; None accepts any.
 
@@ -135,7 +141,7 @@ def count(
         _bind_key(key, product_id)
     first = _find_first_outcome(place, key)
     if first is None:
-        done = _change_on_hand(place, _build_operation(Action.COUNT, quantity, version, key))
+        done = _change_on_hand(place, _build_operation(Action.COUNT, quantity, version, key, allow_short=allow_short))
         if done is not None:
             movement, decision = done
             return build_head(place, decision.after, movement.created_at), movement.sequence == 1
@@ -143,9 +149,12 @@ def count(
     return get(product_id, location), first.done_version == 1
 
 
-def _build_operation(action: Action, quantity: int, version: int | None, key: IdempotencyKey | None) -> Operation:
+def _build_operation(
+    action: Action, quantity: int, version: int | None, key: IdempotencyKey | None, *, allow_short: bool = False
+) -> Operation:
     operation_id, digest = (key.resource_id, key.digest) if key else (uuid4(), None)
-    return Operation(action, operation_id, quantity, expected_version=version, digest=digest)
+    max_short = ANY_SHORTAGE if allow_short else 0
+    return Operation(action, operation_id, quantity, max_short=max_short, expected_version=version, digest=digest)
 
 
 def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Decision] | None:
@@ -233,10 +242,13 @@ def adjust(
 ) -> StockMovement | LedgerMovement:
     """Add `delta` units to those on hand for a `reason` if the stock still has this version; return the movement.
 
-    Added units may have a `unit_cost`. Raises `ReferenceInvalid`, `RequestInvalid`, `StockShort` if fewer units would
-    be left than are reserved, `StockFull`, `VersionStale`; with an idempotency key also `KeyReused`.
+    Added units may have a `unit_cost`. Raises `ReferenceInvalid`, `RequestInvalid`, `StockShort` if too few units are
+    available, `StockFull`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
-    operation = replace(_build_operation(Action.ADJUST, values["delta"], version, key), reason=values["reason"])
+    operation = _build_operation(
+        Action.ADJUST, values["delta"], version, key, allow_short=bool(values.get("allow_short"))
+    )
+    operation = replace(operation, reason=values["reason"])
     if values.get("for_sale"):
         if operation.reason != "FOUND":
             raise field_error("for_sale", "needs the reason FOUND")
@@ -276,10 +288,11 @@ def _move_once(
 
 
 class UnitsChange(NamedTuple):
-    """The units on hand before and after a count or an adjustment."""
+    """The units on hand before and after a count or an adjustment, and how many that were sold ahead it has ended."""
 
     before: int
     after: int
+    settled: int = 0
 
 
 def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -> UnitsChange:
@@ -299,7 +312,8 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
 
 
 def _units_change_of(decision: Decision) -> UnitsChange:
-    return UnitsChange(decision.after.on_hand - decision.delta, decision.last.on_hand)
+    settled = -sum(one.sold_ahead.units for one in (decision, decision.already_sold) if one)
+    return UnitsChange(decision.after.on_hand - decision.delta, decision.last.on_hand, settled)
 
 
 class FirstCount(NamedTuple):
@@ -351,8 +365,10 @@ def find_units_change(
     already_sold = 0
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
         if movement.movement_id == operation_id:
-            return UnitsChange(on_hand - movement.delta, on_hand + already_sold)
-        already_sold = movement.delta if movement.reason == ALREADY_SOLD else 0
+            return UnitsChange(
+                on_hand - movement.delta, on_hand + already_sold, -already_sold - sold_ahead_of(movement).units
+            )
+        already_sold = movement.delta if movement.reason in SETTLING else 0
         on_hand -= movement.delta
     if is_recorded:
         raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
@@ -364,7 +380,7 @@ def find_last_movement(
 ) -> StockMovement | LedgerMovement | None:
     """Return the last movement that an operation has made; None if it made none since a time (naive UTC)."""
     movements = read_back(stocks.find(place.stock_id, serial=True), since=since)
-    return next((one for one in movements if one.operation_id == operation_id and one.reason != ALREADY_SOLD), None)
+    return next((one for one in movements if one.operation_id == operation_id and one.reason not in SETTLING), None)
 
 
 def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
@@ -471,13 +487,16 @@ def location_of(change: Change) -> str:
 
 def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
     balance = decision.after
-    details = {"product_id": str(product_id), "reserved": balance.reserved, "available": balance.available}
+    reserved = min(balance.reserved, balance.on_hand)
+    details = {"product_id": str(product_id), "reserved": reserved, "available": balance.available}
     match decision.refusal:
         case Refusal.STALE:
             return version_stale_error(balance.version, decision.operation.expected_version)
         case Refusal.BELOW_RESERVED:
-            return CountBelowReserved(f"{balance.reserved} units are reserved for open orders.", **details)
+            return CountBelowReserved(f"{reserved} units are reserved for open orders.", **details)
         case Refusal.TOO_MUCH:
             return StockFull(f"A stock can have at most {MAX_QUANTITY} units.", **details)
+        case Refusal.BELOW_ZERO if decision.operation.max_short == ANY_SHORTAGE:
+            return StockShort(f"Only {balance.on_hand} units are on hand.", **details)
         case _:
             return StockShort(f"Only {balance.available} units are available.", **details)

@@ -17,7 +17,7 @@ from store_manager.database import context
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
-from store_manager.services.stock import balances, cost_adjustments, undoing
+from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages, undoing
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
 from store_manager.services.stock.operations import Action, Balance, Operation
 from store_manager.services.system import upgrades
@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from datetime import datetime
     from decimal import Decimal
+
+    from store_manager.models.stocks import Stock
 
 UNDO_ATTEMPTS = 30
 """The lines of one import may compete for a stock, and each round lets at least one of them through."""
@@ -119,6 +121,15 @@ def receive(
     return _propagate_costs(moved, location) if adjustments else moved
 
 
+def find_settled(stock: Stock, consignment_id: UUID, units: int) -> shortages.Settled:
+    """Return the shortage that a consignment's goods have settled, if too few are available to take these back."""
+    if units <= stock.available or not upgrades.TO_1_4.is_finished():
+        return shortages.Settled()
+    movements = list(islice(balances.read_back(stock, since=None), replay_windows.MAX_MOVEMENTS))
+    own_ids = {one.operation_id for one in movements if one.consignment_id == consignment_id}
+    return shortages.find_settled(stock, movements, own_ids)
+
+
 def reverse(
     consignment_id: UUID,
     number: int,
@@ -130,7 +141,7 @@ def reverse(
     made_by: str | None = None,
     since: datetime | None = None,
 ) -> dict[UUID, Moved]:
-    """Do what `send` does, and leave each stock's value as if these goods had never arrived.
+    """Do what `send` does, and leave each stock's value and shortage as if these goods had never arrived.
 
     During an upgrade, a stock that keeps changing or whose count has written them off loses just the `values`.
     Raises `OutcomeUnknown`.
@@ -139,6 +150,9 @@ def reverse(
         product_id: replace(operation, is_undo=True, flow=Flow.PURCHASES, came_at=came_at.get(product_id))
         for product_id, operation in _build_sendings(consignment_id, number, units, values, made_by).items()
     }
+    for key, stock in balances.find_many(units, location).items():
+        settled = find_settled(stock, consignment_id, units[key])
+        operations[key] = replace(operations[key], max_short=settled.units, settled=settled.sold_ahead)
     waiting = {} if _may_be_forgotten(since) or upgrades.TO_1_3.is_finished() else operations
     for _ in islice(conditional.attempts(), UNDO_ATTEMPTS):
         planned = {

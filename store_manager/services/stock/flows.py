@@ -17,7 +17,7 @@ from store_manager.money import ZERO
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
-    from collections.abc import Container, Iterable, Iterator, Mapping
+    from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
 
@@ -27,6 +27,11 @@ UNDO_NOTE = "Taken back: "
 
 ALREADY_SOLD = "ALREADY_SOLD"
 """The reason of the movement that takes off a delivery what was sold before the delivery was booked."""
+
+SETTLED = "SETTLED"
+"""The same for units that came or were freed without a delivery. The sales keep their cost."""
+
+SETTLING = (ALREADY_SOLD, SETTLED)
 
 MovementT = TypeVar("MovementT", bound=MovementColumns)
 
@@ -105,6 +110,14 @@ def undo_id_of(movement_id: UUID) -> UUID:
     return uuid5(movement_id, UNDO_REASON)
 
 
+def without_undone(movements: Sequence[MovementT]) -> list[MovementT]:
+    """Return the movements without the pairs of a movement and its undo."""
+    ids = {one.movement_id for one in movements}
+    undone = {key for key in ids if undo_id_of(key) in ids}
+    paired = undone | {undo_id_of(key) for key in undone}
+    return [one for one in movements if one.movement_id not in paired]
+
+
 def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
     """Return the id of the operation by which a product comes in with the arrival of this number."""
     return uuid5(consignment_id, f"{product_id} arrival {number}")
@@ -122,6 +135,11 @@ def is_undo(movement: MovementColumns) -> bool:
 def is_undo_of_inflow(movement: MovementColumns) -> bool:
     """Tell whether a movement is the undo of a delivery. One by version 1.1.0 has no flows, and does not count."""
     return bool(movement.delta < 0 and movement.flows and is_undo(movement))
+
+
+def sold_ahead_of(movement: MovementColumns) -> Lot:
+    """Return what a movement adds to the units that were sold ahead. Before 1.4.0, only an `ALREADY_SOLD` showed it."""
+    return Lot(*movement.flows[Flow.SURPLUSES] if movement.reason == ALREADY_SOLD else movement.sold_ahead or ())
 
 
 def needs_replay(movement: MovementColumns) -> bool:

@@ -304,6 +304,8 @@ def _plan(
     stock_id, balance = place.stock_id, Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
     if not upgrades.TO_1_3.is_finished():
         balance = replace(balance, recounted=None)
+    if not upgrades.TO_1_4.is_finished() and balance.reserved <= balance.on_hand:
+        balance = replace(balance, can_wait=False)
     if not is_serial and balance.version in failed_versions:
         return None  # a replica is behind, or a reservation was not as assumed
     recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
@@ -311,8 +313,9 @@ def _plan(
     if not is_serial and not all(decision.changes for decision in decisions):
         return None  # no condition would check the decision that writes nothing
     befores = [balance, *(decision.last for decision in decisions)]
-    if any(map(value_rules.may_need_cost, befores, decisions)):
-        average = averages.find(place, head) if any(map(value_rules.needs_average, befores, decisions)) else None
+    firsts = [decision.reserving or decision for decision in decisions]
+    if any(map(value_rules.may_need_cost, befores, firsts)):
+        average = averages.find(place, head) if any(map(value_rules.needs_average, befores, firsts)) else None
         operations = _with_costs(place, operations, average)
         decisions = rules.decide_all(balance, _without_early_costs(operations), recorded)
     completed, changes, at = [], [], _time_movement(head)
@@ -346,6 +349,8 @@ def _write(place: StockPlace, head: Stock | None, plan: _Plan, copied: stocks.Le
     is_new_at_branch = head is None and place.location != MAIN  # a branch lists only the stocks that it has
     if is_new_at_branch or after.available < before.available:
         low_stock.add_before_fall(place, product, None if is_new_at_branch else before.available, after.available)
+    if after.short and not before.short:
+        low_stock.add_before_shortage(place, product)
     _note_intent(place, before.version, plan.operations)
     for movement in (one for change in plan.changes for one in change.movements):
         if flows.needs_replay(movement) and upgrades.TO_1_3.is_finished():
@@ -469,15 +474,17 @@ def build_change(
         flows={flow.value: tuple(part) for flow, part in (decision.parts or {}).items()},
         consignment_id=operation.consignment_id,
         late_costs=list(map(tuple, operation.late_costs)),
+        sold_ahead=tuple(decision.sold_ahead) if decision.sold_ahead.units else None,
     )
     if (operation.is_undo or reason == flows.UNDO_REASON) and upgrades.TO_1_3.is_finished():
         movement.is_undo = operation.is_undo  # archiving by a server of 1.2.0 would lose it
     if operation.happened_at and operation.happened_at < at and upgrades.TO_1_3.is_finished():
         movement.happened_at = operation.happened_at
-    second = decision.already_sold
+    first, second = decision.reserving, decision.already_sold
+    reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
     already_sold = build_change(stock_id, second, at, {}).movement if second else None
     if decision.state is None:
-        return stocks.StockChange(movement, already_sold=already_sold)
+        return stocks.StockChange(movement, reserving=reserving, already_sold=already_sold)
     record = StockOperation(
         product_id=stock_id,
         kind=OPERATION,
@@ -493,6 +500,4 @@ def build_change(
         consignment_id=operation.consignment_id,
         moved_value=decision.value,
     )
-    first = decision.reserving
-    reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
     return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)

@@ -51,6 +51,9 @@ BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
 
 NO_UNITS = Lot()
 
+ANY_SHORTAGE = 2**63
+"""The `max_short` of a request with `allow_short`, and of what is already decided."""
+
 
 @dataclass(frozen=True)
 class Undo:
@@ -63,7 +66,7 @@ class Undo:
 class Finds(StrEnum):
     """Which units an operation books as found, because they were sold although the stock does not show them."""
 
-    SOLD_AHEAD = "SOLD_AHEAD"  # those that the stock lacks; they will be taken off the next delivery
+    SOLD_AHEAD = "SOLD_AHEAD"  # those that are not on hand; the next units that come settle them
     COUNTED_OFF = "COUNTED_OFF"  # all its units, because a count after the sale has already taken them off
 
 
@@ -79,7 +82,8 @@ class Operation:
     operation_id: UUID
     quantity: int = 0
     place: StockPlace | None = None  # may be left out at the main location
-    finds: Finds | None = None  # a reservation that finds units is never short
+    max_short: int = 0  # how many units it may take or reserve beyond those available
+    finds: Finds | None = None  # of a reservation whose units leave at once, or of an adjustment `for_sale`
     in_one_piece: bool = False  # exactly `quantity` units are reserved and then fulfilled, which saves reads
 
     # What its movement records.
@@ -106,6 +110,8 @@ class Operation:
     # What it reverses.
     is_undo: bool = False  # of a batch's line or of an arrival
     undo: Undo | None = None  # holds only for the `expected_version`
+    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock: the undo of a count brings them back
+    settled: Lot = NO_UNITS  # the units sold ahead that the undone delivery had settled; they return at this value
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
 
@@ -128,6 +134,7 @@ class Balance:
     `missing`, `sold_ahead` and what was `found` are those of `Stock`. While servers of 1.1.0 may run, the stock
     `is_plain`: those would neither update these, nor copy the `flows` and the `correction_value` of a movement.
     While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that reverse it.
+    While servers of 1.3.0 may run, `can_wait` is false: those expect all reserved units to be on hand.
     """
 
     on_hand: int = 0
@@ -141,6 +148,7 @@ class Balance:
     found: Lot = field(default=NO_UNITS, compare=False)
     recounted: recounts.Recounts | None = field(default=(), compare=False)
     is_plain: bool = field(default=False, compare=False)
+    can_wait: bool = field(default=True, compare=False)
 
     @classmethod
     def of(cls, head: Stock | None, *, is_plain: bool = False) -> Balance:
@@ -154,7 +162,12 @@ class Balance:
     @property
     def available(self) -> int:
         """Units that can still be sold."""
-        return self.on_hand - self.reserved
+        return max(self.on_hand - self.reserved, 0)
+
+    @property
+    def short(self) -> int:
+        """Units that were sold or promised, and are not there."""
+        return self.sold_ahead.units + max(self.reserved - self.on_hand, 0)
 
     @property
     def is_new(self) -> bool:
@@ -226,8 +239,9 @@ class Decision:
     opening_value: Decimal | None = None  # what it has valued the stock's other units at
     correction_value: Decimal | None = None
     parts: Parts | None = None  # its flows, if the reason does not tell them
-    reserving: Decision | None = None  # the version before: a taking reserves, or a correction reverses a write-off
-    already_sold: Decision | None = None  # the version after: a delivery loses the units that were sold ahead
+    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock
+    reserving: Decision | None = None  # the version before: a taking reserves, or units that must leave are found
+    already_sold: Decision | None = None  # the version after: units that came or were freed settle those sold ahead
 
     @property
     def last(self) -> Balance:

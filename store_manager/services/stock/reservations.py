@@ -20,9 +20,9 @@ from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, PENDING
 from store_manager.models.stocks import StockPlace, stock_id_of
-from store_manager.services.stock import balances
+from store_manager.services.stock import balances, flows, shortages
 from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
-from store_manager.services.stock.operations import Action, Finds, Operation, Refusal
+from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Finds, Operation, Refusal
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -83,6 +83,7 @@ def reserve(
     *,
     found: Mapping[UUID, Product] | None = None,
     is_sale: bool = False,
+    allow_short: bool = False,
 ) -> list[ShortProduct]:
     """Reserve every product of an order; return the short ones. The caller then releases the other reservations.
 
@@ -91,7 +92,7 @@ def reserve(
     `found` are the products if the caller has just read them. `is_sale` says that `take_sold` follows at once.
     Waits for every outcome. Raises the errors of the group commits, an unknown outcome first.
     """
-    operations = _build_operations(order_id, Action.RESERVE, demand, made_by)
+    operations = _build_operations(order_id, Action.RESERVE, demand, made_by, allow_short=allow_short)
     if found is not None:
         operations = {
             key: replace(one, product=found.get(key), in_one_piece=is_sale) for key, one in operations.items()
@@ -107,7 +108,9 @@ def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, dat
     counted = {}
     for product_id, stock in heads.items():
         movements = read_back(stock, since=since) if stock.updated_at > since else iter(())
-        later = takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE))
+        later = flows.without_undone(
+            list(takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE)))
+        )
         counts = (one for one in later if one.reason == Action.COUNT and one.dated_at > since)
         if dates := [one.dated_at for one in counts if one.sequence > 1 or _existed_at(product_id, since)]:
             counted[product_id] = min(dates)
@@ -125,26 +128,28 @@ def reserve_sold(
     counted: Mapping[UUID, datetime],
     ordered: Mapping[UUID, Lot] | None = None,
 ) -> dict[UUID, int]:
-    """Reserve units that have already left the shop, and book the missing ones as found. Return how many these were.
+    """Reserve units that have already left the shop, and return how many of them were not available.
 
     All units of the `counted` products are missing, and are found as of that count. Idempotent, also in its result.
     Missing units without an average cost come at that of the `ordered` units.
     """
     order_id, location, since = order.head.order_id, order.location, order.terms.received_at or order.head.created_at
-    operations = _build_operations(order_id, Action.RESERVE, demand, order.name_for(PENDING))
+    operations = _build_operations(order_id, Action.RESERVE, demand, order.name_for(PENDING), allow_short=True)
     for key, operation in operations.items():
         finds = Finds.COUNTED_OFF if key in counted else Finds.SOLD_AHEAD
         at, average = counted.get(key, order.sold_offline_at), (ordered or {}).get(key)
         operations[key] = replace(operation, finds=finds, in_one_piece=True, average=average, happened_at=at)
-    found = {}
+    lacking = {}
     for product_id, one in _run_operations(locate(operations, location)).items():
-        units = one.decision.delta
-        if not one.decision.changes:  # an earlier attempt made the reservation
-            movements = read_back(balances.find(product_id, location, serial=True), since=since - clocks.WORST_SKEW)
-            units = next((row.delta for row in movements if row.order_id == order_id and row.reserved_delta > 0), 0)
-        if units:
-            found[product_id] = units
-    return found
+        found, after = one.decision.delta, one.decision.after
+        if not one.decision.changes and (stock := balances.find(product_id, location, serial=True)):
+            # An earlier attempt made the reservation.
+            walk = shortages.walk_back(stock, read_back(stock, since=since - clocks.WORST_SKEW))
+            made = ((row.delta, then) for row, _, then in walk if row.order_id == order_id and row.reserved_delta > 0)
+            found, after = next(made, (found, after))
+        if units := min(found + max(after.reserved - after.on_hand, 0), demand[product_id]):
+            lacking[product_id] = units
+    return lacking
 
 
 def _list_short(completed: Mapping[UUID, CompletedOperation], demand: Mapping[UUID, int]) -> list[ShortProduct]:
@@ -156,7 +161,12 @@ def _list_short(completed: Mapping[UUID, CompletedOperation], demand: Mapping[UU
 
 
 def change(
-    order: Order, demand: Mapping[UUID, int], made_by: str | None = None, location: str = MAIN
+    order: Order,
+    demand: Mapping[UUID, int],
+    made_by: str | None = None,
+    location: str = MAIN,
+    *,
+    allow_short: bool = False,
 ) -> list[ShortProduct]:
     """Let an order have this many reserved units of each product, as of its version; return the short ones.
 
@@ -164,7 +174,7 @@ def change(
     no effect.
     """
     order_id, version = order.head.order_id, order.head.version
-    operations = locate(_build_operations(order_id, Action.CHANGE, demand, made_by), location)
+    operations = locate(_build_operations(order_id, Action.CHANGE, demand, made_by, allow_short=allow_short), location)
     completed = _run_operations({key: replace(one, order_version=version) for key, one in operations.items()})
     return _list_short(completed, demand)
 
@@ -280,12 +290,17 @@ def return_items(
 
 
 def _build_operations(
-    order_id: UUID, action: Action, quantities: Mapping[UUID, int], made_by: str | None
+    order_id: UUID, action: Action, quantities: Mapping[UUID, int], made_by: str | None, *, allow_short: bool = False
 ) -> dict[UUID, Operation]:
     """Return the operation by which an order's reservation of each product begins or ends."""
     return {
         product_id: Operation(
-            action, operation_id_of(order_id, product_id), quantity, order_id=order_id, made_by=made_by
+            action,
+            operation_id_of(order_id, product_id),
+            quantity,
+            max_short=ANY_SHORTAGE if allow_short else 0,
+            order_id=order_id,
+            made_by=made_by,
         )
         for product_id, quantity in quantities.items()
     }

@@ -9,12 +9,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager.models.orders import FULFILMENT
 from store_manager.models.stocks import DONE
 from store_manager.services.requests.optimistic_locking import is_expected
-from store_manager.services.stock import flows
+from store_manager.services.stock import flows, moving_average
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import NO_UNITS, Action, Balance, Decision, Operation, Refusal, Reservation
+from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.unit_rules import accept, decide_units
 from store_manager.services.stock.value_rules import with_value
 
@@ -58,24 +59,62 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
     if (units := min(operation.quantity, balance.count_written_off(operation.came_at))) > 0:
         finding = Operation(Action.ADJUST, operation.operation_id, units, reason="FOUND", made_by=operation.made_by)
         found = with_value(balance, accept(balance, finding, delta=units))
-        return replace(decide(found.after, replace(operation, came_at=None), reservation), reserving=found)
+        correction = replace(operation, came_at=None, max_short=balance.available + units - found.after.available)
+        return replace(decide(found.after, correction, reservation), reserving=found)
     decision = decide_units(balance, operation, reservation)
-    if decision.changes:
-        return _with_already_sold(with_value(balance, decision))
-    return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
+    if not decision.changes:
+        return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
+    if decision.after.on_hand < 0:
+        decision = _with_sold_ahead(balance, decision)
+    return _with_settled(with_value(decision.reserving.after if decision.reserving else balance, decision))
 
 
-def _with_already_sold(decision: Decision) -> Decision:
-    """Take off a delivery the units that were sold ahead. They were no surplus after all."""
+def _with_sold_ahead(before: Balance, decision: Decision) -> Decision:
+    """Let a handover or an undo first find the units that it takes beyond those on hand."""
+    operation, units = decision.operation, -decision.after.on_hand
+    costs = (operation.settled, Lot(-decision.delta, operation.value))
+    finding = Operation(
+        Action.RESERVE,
+        operation.operation_id,
+        units,
+        finds=Finds.SOLD_AHEAD,
+        reason="FOUND",
+        order_id=operation.order_id,
+        order_version=operation.order_version or FULFILMENT,
+        made_by=operation.made_by,
+        happened_at=operation.happened_at,
+        value=next((one.part(units).value for one in costs if one.units and one.value is not None), None),
+        average=operation.average,
+        product=operation.product,
+    )
+    found = with_value(before, accept(before, finding, delta=units))
+    taken = accept(found.after, operation, delta=decision.delta, reserved_delta=decision.reserved_delta)
+    return replace(decision, after=taken.after, reserving=found)
+
+
+def _with_settled(decision: Decision) -> Decision:
+    """Take the units that were sold ahead off those that have come or were freed. They were no surplus after all."""
     operation, stock = decision.operation, decision.after
-    units = min(stock.sold_ahead.units, decision.delta)
-    if units <= 0 or not (operation.action is Action.RECEIVE or operation.reason == "RECEIVED"):
+    freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
+    units = min(freed + operation.sold_ahead.units, stock.sold_ahead.units, stock.on_hand)
+    is_delivery = operation.action is Action.RECEIVE or operation.reason == "RECEIVED"
+    if not units or not (is_delivery or stock.can_wait):
         return decision
-    sold, value = stock.sold_ahead.part(units), Lot(decision.delta, decision.value).part(units).value
+    sold = stock.sold_ahead.part(units)
+    if is_delivery:  # a replay gives the difference of the two values to the sales
+        value, surplus = Lot(decision.delta, decision.value).part(units).value, sold
+    else:  # released units are the found ones themselves, and others leave at the average
+        brought = sold.value if operation.action is Action.RELEASE else None
+        value = moving_average.reverse(stock.value, stock.on_hand, units, brought).moved
+        surplus = Lot(units, value)
     taking = Operation(
-        Action.SEND, operation.operation_id, reason=flows.ALREADY_SOLD, made_by=operation.made_by, value=value
+        Action.SEND,
+        operation.operation_id,
+        reason=flows.ALREADY_SOLD if is_delivery else flows.SETTLED,
+        order_version=operation.order_version,
+        made_by=operation.made_by,
+        value=value,
+        sold_ahead=sold.negated(),
     )
     taken = with_value(stock, accept(stock, taking, delta=-units))
-    left = stock.sold_ahead.plus(sold.negated())
-    after = replace(taken.after, sold_ahead=left if left.units else NO_UNITS)
-    return replace(decision, already_sold=replace(taken, after=after, parts={Flow.SURPLUSES: sold.negated()}))
+    return replace(decision, already_sold=replace(taken, parts={Flow.SURPLUSES: surplus.negated()}))

@@ -12,7 +12,7 @@ from store_manager.services.stock.value_rules import with_value
 
 
 def decide_units(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:  # noqa: C901
-    """Return what an operation does to the units. The decision has no value yet."""
+    """Return what an operation does to the units. The decision has no value yet, and may take more than is there."""
     match operation.action:
         case Action.RESERVE:
             decision = _reserve(balance, operation, reservation)
@@ -31,7 +31,7 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
         case Action.RETURN | Action.RECEIVE:  # never refused: the order or the consignment has noted it
             decision = accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
         case Action.SEND:
-            units = min(operation.quantity, balance.available)
+            units = min(operation.quantity, balance.available + operation.max_short)
             sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
             decision = accept(balance, sending, delta=-units, state=DONE, held=units)
         case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST | Action.RECOST:
@@ -47,13 +47,22 @@ def _reserve(balance: Balance, operation: Operation, reservation: Reservation | 
     if reservation is not None:
         has_ended = reservation.state in (RELEASED, VOID)
         return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
-    units = operation.quantity
-    missing = units if operation.finds is Finds.COUNTED_OFF else max(units - balance.available, 0)
-    if missing and operation.finds is None:
+    return _reserve_more(balance, operation, operation.quantity)
+
+
+def _reserve_more(balance: Balance, operation: Operation, units: int) -> Decision:
+    """Add units to a reservation, which then holds `quantity`. A sale finds those that are not on hand."""
+    if units > balance.available + operation.max_short:
         return Decision(operation, balance, Refusal.SHORT)
-    if missing:
-        operation = replace(operation, reason="FOUND")
-    return accept(balance, operation, delta=missing, reserved_delta=units, state=HELD, held=units)
+    if operation.finds is Finds.COUNTED_OFF:
+        found = units
+    elif balance.can_wait:
+        found = max(units - balance.on_hand, 0) if operation.finds else 0
+    else:
+        found = max(units - balance.available, 0)
+    if found:
+        operation = replace(operation, reason="FOUND", finds=operation.finds or Finds.SOLD_AHEAD)
+    return accept(balance, operation, delta=found, reserved_delta=units, state=HELD, held=operation.quantity)
 
 
 def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -74,11 +83,12 @@ def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | N
 
 
 def _take(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-    reserving = _reserve(balance, replace(operation, action=Action.RESERVE), reservation)
+    reserving = _reserve(balance, replace(operation, action=Action.RESERVE, finds=Finds.SOLD_AHEAD), reservation)
     if not reserving.changes:
         return reserving
+    reserving = with_value(balance, reserving)
     taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, HELD))
-    return replace(taking, reserving=with_value(balance, reserving))
+    return replace(taking, reserving=reserving)
 
 
 def _put_back(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -101,11 +111,7 @@ def _change(balance: Balance, operation: Operation, reservation: Reservation | N
         return Decision(operation, balance, Refusal.VOIDED)
     if reservation is not None and (reservation.order_version or 0) >= (operation.order_version or 0):
         return Decision(operation, balance)
-    more = operation.quantity - (reservation.held if reservation else 0)
-    if more > balance.available:
-        return Decision(operation, balance, Refusal.SHORT)
-    after = Reservation(operation.quantity, HELD) if reservation else None
-    return accept(balance, operation, reserved_delta=more, state=HELD, held=operation.quantity, reservation=after)
+    return _reserve_more(balance, operation, operation.quantity - (reservation.held if reservation else 0))
 
 
 def _hand_over(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -128,8 +134,8 @@ def _count(balance: Balance, operation: Operation) -> Decision:
 
 
 def _change_on_hand(balance: Balance, operation: Operation, delta: int, *, refusal: Refusal) -> Decision:
-    """Add units to those on hand, or refuse with `refusal` if fewer would be left than are reserved."""
-    if balance.on_hand + delta < balance.reserved:
+    """Add units to those on hand, or refuse with `refusal` to remove too many. Only an undo may go below zero."""
+    if -delta > balance.available + operation.max_short or (-delta > balance.on_hand and not operation.is_undo):
         return Decision(operation, balance, refusal)
     if balance.on_hand + delta > MAX_QUANTITY:
         return Decision(operation, balance, Refusal.TOO_MUCH)

@@ -24,6 +24,8 @@ def with_value(before: Balance, decision: Decision) -> Decision:
     elif operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
         valued = moving_average.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
         parts = flows.sum_cost_adjustments(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
+    elif _count_unsold(before, decision):
+        valued, parts = _value_not_found(replace(before, found=before.sold_ahead), decision)
     elif _finds_units(decision) or (delta < 0 and _is_recount(operation)):
         valued, parts = _value_recount(before, decision)
     else:
@@ -45,7 +47,9 @@ def with_value(before: Balance, decision: Decision) -> Decision:
             opening_value=valued.opening,
             correction_value=correction or None,
         )
-    decision = _with_lots(before, replace(decision, parts=parts) if parts else decision)
+    decision = _with_sold_ahead(before, _with_missing(before, replace(decision, parts=parts) if parts else decision))
+    if _count_unsold(before, decision):
+        return decision
     return _with_recounted(before, _with_found(before, decision))
 
 
@@ -144,6 +148,14 @@ def _is_recount(operation: Operation) -> bool:
     return operation.action is Action.COUNT or (is_correction and not has_cause)
 
 
+def _count_unsold(before: Balance, decision: Decision) -> int:
+    """Return how many units a correction removes that were found for a sale, and then not sold."""
+    is_correction = (
+        decision.delta < 0 and decision.operation.action is Action.ADJUST and _is_recount(decision.operation)
+    )
+    return min(-decision.delta, before.sold_ahead.units) if is_correction else 0
+
+
 def _value_not_found(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts]:
     """Value units that are not there. Those of a surplus leave at the value that came, and the others are a loss."""
     operation, units = decision.operation, -decision.delta
@@ -218,20 +230,32 @@ def _is_trade(decision: Decision) -> bool:
     return (has_document or reason == "DAMAGED") and not decision.parts
 
 
-def _with_lots(before: Balance, decision: Decision) -> Decision:
-    """Return a decision whose balance has the units that are missing, and those that were sold ahead."""
-    operation, delta = decision.operation, decision.delta
-    is_found = delta > 0 and operation.reason == "FOUND"
-    if not (operation.action in BY_HAND or is_found or decision.parts):
+def _with_missing(before: Balance, decision: Decision) -> Decision:
+    """Return a decision whose balance has the units that are missing."""
+    operation = decision.operation
+    may_change = operation.action in BY_HAND or (decision.delta > 0 and operation.reason == "FOUND") or decision.parts
+    if not may_change or (before.is_plain and not before.missing.units):
         return decision
-    missing, sold_ahead = before.missing, before.sold_ahead
-    if missing.units or not before.is_plain:
-        missing = _add_missing(missing, _split(decision))
+    return replace(decision, after=replace(decision.after, missing=_add_missing(before.missing, _split(decision))))
+
+
+def _with_sold_ahead(before: Balance, decision: Decision) -> Decision:
+    """Return a decision with what it adds to the units that were sold ahead, and with their sum in its balance."""
+    operation = decision.operation
     if operation.action is Action.COUNT:
-        sold_ahead = NO_UNITS
-    elif is_found and operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
-        sold_ahead = sold_ahead.plus(Lot(delta, decision.value))
-    return replace(decision, after=replace(decision.after, missing=missing, sold_ahead=sold_ahead))
+        added = before.sold_ahead.negated()
+    elif operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
+        added = Lot(decision.delta, decision.value)
+    elif units := _count_unsold(before, decision):
+        added = before.sold_ahead.part(units).negated()
+    else:
+        added = operation.sold_ahead
+    if not added.units:
+        return decision
+    total = before.sold_ahead.plus(added)
+    return replace(
+        decision, sold_ahead=added, after=replace(decision.after, sold_ahead=total if total.units else NO_UNITS)
+    )
 
 
 def needs_average(before: Balance, decision: Decision) -> bool:

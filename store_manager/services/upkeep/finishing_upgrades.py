@@ -21,5 +21,5 @@ def finish() -> None:
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it
             conditional.retry_until_response(partial(products.copy_details, product))
-        conditional.retry_until_response(partial(low_stock.list_at_branches, [one.product_id for one in page.items]))
+        conditional.retry_until_response(partial(low_stock.fill_newer_lists, [one.product_id for one in page.items]))
     upgrades.finish()

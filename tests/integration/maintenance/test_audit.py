@@ -449,7 +449,7 @@ OPERATION_ROW = "product_id = %s AND kind = 1 AND sequence = 0 AND operation_id 
     [
         ("on_hand = 6", {Code.BALANCE_WRONG}),
         ("reserved = 3", {Code.BALANCE_WRONG, Code.RESERVED_WRONG}),
-        ("on_hand = 1", {Code.BALANCE_WRONG, Code.STOCK_OUT_OF_BOUNDS}),
+        ("on_hand = -1", {Code.BALANCE_WRONG, Code.STOCK_OUT_OF_BOUNDS}),
         ("version = 4", {Code.MOVEMENT_MISSING}),
     ],
 )
