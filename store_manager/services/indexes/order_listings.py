@@ -65,6 +65,7 @@ INDEXED.listing(listings.ORDERS, lambda _: [listings.ALL])
 INDEXED.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
 INDEXED.listing(listings.OPEN_ORDERS, _lists_of)
 INDEXED.index(order_numbers.TABLE, _number_rows)
+INDEXED.index(order_search.TABLE, order_search.rows_of, is_exact=False)
 
 
 def _as_confirmed(order: Order) -> Order:
