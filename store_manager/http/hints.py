@@ -31,7 +31,7 @@ NO_COUNT = "A list has no count. Read all its pages and count their entries"
 
 _BY_PARAMETER = {
     ("sort", "sortby", "order", "orderby", "ordering"): (
-        "A list has one fixed order. Read all its pages and sort them yourself; GET /catalogue has large pages of "
+        "A list can't be sorted freely. Read all its pages and sort them yourself; GET /catalogue has large pages of "
         "products"
     ),
     ("count", "total", "totalcount"): NO_COUNT,

@@ -109,6 +109,7 @@ def get_shown(product_id: UUID, location: str = MAIN) -> Stock:
 
 def _not_found_error(product_id: UUID, location: str) -> StockNotFound:
     detail = f"The stock of product {product_id} was never counted{_at(location)}."
+    detail += f" PUT /stocks/{product_id} sets the first count."
     return StockNotFound(detail, product_id=str(product_id))
 
 
