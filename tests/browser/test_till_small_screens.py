@@ -75,6 +75,7 @@ def shop(page, site):
     customer = site.post("/users", {"name": f"Garage {unique_word()}"})
     saved = [{"name": "Personnel", "percent": Decimal(10)}]
     with configured_shop(loyalty=LoyaltyRule(points=5, per=Decimal(1)), saved_discounts=saved) as till:
+        site.patch("/shop", {"payment_methods": [{"method": "CHEQUE", "name": "Chèque"}]})
         site.put(f"/users/{customer['user_id']}/account", {"limit": "1000.00"})
         basket = {"items": items(teas[0], 4), "user_id": customer["user_id"]}
         sale = site.post("/sales", basket | {"payments": [{"method": "CARD"}], "till": till})
@@ -115,13 +116,13 @@ def fill_the_basket(page, fits, teas, cheese, customer):
     fits("gift-card", "Montant", "Ajouter")
     page.click("Annuler")
     page.click("Remise")
-    fits("discount", "Personnel", "Pourcentage de remise", "Motif", "Appliquer")
+    fits("discount", "Personnel", "Pourcentage de remise", "Motif", "Client ", "Appliquer")
     page.click("Personnel")
 
 
 def pay_in_three_parts(page, fits):
     page.click("Payer")
-    fits("payment", "Espèces", "Carte", "Carte-cadeau", "Avoir", "Porté au compte", "Points")
+    fits("payment", "Espèces", "Carte", "Autre", "Carte-cadeau", "Avoir", "Porté au compte", "Points")
     page.click("Points")
     page.click("Points ·")
     page.click("Porté au compte")
@@ -156,7 +157,7 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     page.click("Encaisser")
     page.fill("Montant remis", "5")
     page.click("Espèces")
-    fits("deposit", "Espèces", "Points", "Prendre comme acompte")
+    fits("deposit", "Espèces", "Autre", "Points", "Prendre comme acompte")
     page.click("Prendre comme acompte")
     page.see_no("Montant remis")
 

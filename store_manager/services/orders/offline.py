@@ -158,9 +158,10 @@ def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> boo
     """Tell whether a sale has something that a locked till does not offer, so that its sender's word is in doubt."""
     basket = sale.basket
     has_open_price = any(found[item.product_id].open_price for item in basket.items if item.product_id in found)
-    is_cash_or_card = all(methods.key(tender.method) in (methods.CASH, "CARD") for tender in sale.tenders)
+    offered = {methods.CASH, "CARD", *(one.method for one in shop.current().payment_methods)}
+    is_offered = all(methods.key(tender.method) in offered for tender in sale.tenders)
     reductions = basket.discounts or (basket.promotions and basket.promotions.codes)
-    return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_cash_or_card)
+    return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_offered)
 
 
 def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> payment_entries.Stamp:

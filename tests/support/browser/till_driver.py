@@ -18,7 +18,7 @@ def wait_until_installed(page):
 
 
 def scan(page, *codes):
-    """Scan wherever the focus is. The till draws itself after its page has loaded, and takes no keys before."""
+    """Scan wherever the focus is, once the till has drawn its field."""
     page.wait(lambda: page.driver.find_elements("id", "code"), "the scan field")
     page.type("".join(code + Keys.ENTER for code in codes))
 

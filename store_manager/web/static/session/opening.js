@@ -1,6 +1,6 @@
 // The one form that opens a shop. The country proposes the currency, the time zone and the taxes.
 
-import { ADDRESS, addressFields } from "../shared/invoices.js";
+import { ADDRESS, addressFields, countryField } from "../shared/invoices.js";
 import { call } from "../ui/api.js";
 import { Field, Form, useForm } from "../ui/form.js";
 import { decimalInput } from "../ui/formats.js";
@@ -33,14 +33,6 @@ const optionsOf = (values, name) =>
   [...new Set(values)]
     .flatMap((value) => (value ? [[value, name(value)]] : []))
     .sort((one, other) => one[1].localeCompare(other[1], language));
-
-/** @param {Schema<"Country">[]} countries @param {Values} [more] */
-export function countryField(countries, more) {
-  const names = new Intl.DisplayNames(language, { type: "region" });
-  const codes = countries.map((one) => one.country);
-  const options = [["", "—"], ...optionsOf(codes, (code) => names.of(code) ?? code)];
-  return h(Field, { name: "country", label: texts("invoices")("country"), kind: "select", options, ...more });
-}
 
 /** @param {Shop} shop @param {Schema<"Country">[]} countries */
 export function regionFields(shop, countries) {

@@ -12,7 +12,7 @@ import { texts } from "../ui/texts.js";
 import { min } from "./amounts.js";
 import { deviceTill } from "./device-till.js";
 import { openDrawerFor } from "./equipment/drawer.js";
-import { decimalOf, methodName, methodOptions, moneyOf, unitsOf } from "./orders/labels.js";
+import { decimalOf, methodName, methodOptions, moneyOf, ownMethods, unitsOf } from "./orders/labels.js";
 import { printAccountPayment } from "./orders/printing.js";
 
 /** @typedef {import("../ui/api.js").Schema<"Account">} Account */
@@ -20,7 +20,7 @@ import { printAccountPayment } from "./orders/printing.js";
 
 const t = texts("accounts");
 
-export const PAYMENT_METHODS = ["CASH", "CARD", "CHEQUE", "BANK_TRANSFER"];
+export const paymentMethods = () => [...new Set(["CASH", "CARD", "CHEQUE", "BANK_TRANSFER", ...ownMethods()])];
 
 /** In minor units. It keeps a scanned barcode from being taken for cash. */
 const MAX_CHANGE = 100_000n;
@@ -115,7 +115,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
         name: "method",
         label: t("method"),
         kind: "radio",
-        options: methodOptions(...PAYMENT_METHODS),
+        options: methodOptions(...paymentMethods()),
       }),
       tills.length > 0 &&
         h(Field, { name: "till", label: t("till"), kind: "select", options: [...tills, ["", t("no_till")]] }),

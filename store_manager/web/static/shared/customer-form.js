@@ -8,7 +8,7 @@ import { Notice, notify } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { may, shop } from "../ui/session.js";
 import { language, texts } from "../ui/texts.js";
-import { checkCountry, DETAILS, detailFields, usesInvoices } from "./invoices.js";
+import { DETAILS, detailFields, usesInvoices } from "./invoices.js";
 
 /** @import { Schema } from "../ui/api.js" */
 /** @import { Values } from "../ui/form.js" */
@@ -55,7 +55,6 @@ export function CustomerForm({ user, typed, onSaved, onClose }) {
   /** @param {Values} values */
   async function onSubmit(values) {
     const { name, phone, email } = values;
-    checkCountry(values);
     const details = Object.fromEntries(DETAILS.map((field) => [field, values[field] ?? null]));
     const wanted = { name, phone, email, ...details, ...exemptionOf(values) };
     const changed = Object.entries(wanted).filter(

@@ -10,7 +10,7 @@ import { Action, Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { Select } from "../ui/select.js";
 import { may, shop } from "../ui/session.js";
-import { texts } from "../ui/texts.js";
+import { language as pageLanguage, texts } from "../ui/texts.js";
 import { addressOfCustomer, MailButton, mayMail } from "./mail.js";
 import { printInvoice } from "./orders/printing.js";
 
@@ -28,16 +28,14 @@ const LENGTHS = {
   postcode: 20,
   city: 100,
   province: 100,
-  country: 2,
   tax_number: 40,
   business_number: 200,
 };
 
 export const usesInvoices = () => Boolean(shop()?.street);
 
-/** @param {typeof DETAILS[number]} name @param {boolean} required @param {object} [more] */
-const detailField = (name, required, more) =>
-  h(Field, { name, label: t(name), maxLength: LENGTHS[name], required, ...more });
+/** @param {keyof typeof LENGTHS} name @param {boolean} required */
+const detailField = (name, required) => h(Field, { name, label: t(name), maxLength: LENGTHS[name], required });
 
 /** Return the fields of an address, without its country. @param {boolean} required */
 export const addressFields = (required) => [
@@ -50,17 +48,23 @@ export const addressFields = (required) => [
 /** Return the fields of a buyer. @param {boolean} needsAddress */
 export const detailFields = (needsAddress) => [
   addressFields(needsAddress),
-  detailField("country", needsAddress, { hint: t("country_hint") }),
+  h(CountryField, { required: needsAddress }),
   detailField("tax_number", false),
   detailField("business_number", false),
 ];
 
-/** Throw a `Mistake` unless the country, if there is one, is the code of a country. @param {Values} values */
-export function checkCountry({ country }) {
-  const names = new Intl.DisplayNames("en", { type: "region", fallback: "none" });
-  if (country && (!/^[a-z]{2}$/i.test(country) || /^uk$/i.test(country) || !names.of(country.toUpperCase()))) {
-    throw new Mistake(t("not_a_country", { country }));
-  }
+/** @param {Schema<"Country">[]} countries @param {Values} [more] */
+export function countryField(countries, more) {
+  const names = new Intl.DisplayNames(pageLanguage, { type: "region" });
+  const named = countries.map(({ country }) => [country, names.of(country) ?? country]);
+  const options = [["", "—"], ...named.sort((one, other) => one[1].localeCompare(other[1], pageLanguage))];
+  return h(Field, { name: "country", label: t("country"), kind: "select", options, ...more });
+}
+
+/** The same field, which reads the countries itself. @param {{ required: boolean }} props */
+export function CountryField({ required }) {
+  const presets = useLoad(() => call("GET", "/shop/presets"), []);
+  return loaded(presets, ({ countries }) => countryField(countries, { required }));
 }
 
 /** @param {Invoice} invoice */
@@ -157,7 +161,15 @@ function InvoiceDialog({ order_id, onClose }) {
   /** @param {Invoice} invoice */
   async function cancel(invoice) {
     const title = t("cancel_question", { title: titleOf(invoice) });
-    if (await confirm({ title, text: t("cancel_text"), action: t("issue_cancellation"), isDanger: true })) {
+    if (
+      await confirm({
+        title,
+        text: t("cancel_text"),
+        cancel: t("keep"),
+        action: t("issue_cancellation"),
+        isDanger: true,
+      })
+    ) {
       await call("POST", "/invoices/{number}/cancellation", { path: { number: invoice.number } });
       await load.reload();
     }
@@ -210,7 +222,6 @@ function BuyerForm({ order, customer, wrong, issue, onClose }) {
   const lacking = listLacking(order);
   /** @param {Values} values */
   function onSubmit(values) {
-    checkCountry(values);
     const buyer = Object.fromEntries(["name", ...DETAILS].map((name) => [name, values[name]]));
     // Without what is empty, an older server takes the request too.
     const { buyer_order_number, exemption_kind } = values;

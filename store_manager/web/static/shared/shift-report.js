@@ -4,10 +4,11 @@ import { call } from "../ui/api.js";
 import { dateTime, money, number, time } from "../ui/formats.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Action } from "../ui/notice.js";
-import { h, useRef } from "../ui/preact.js";
-import { shop } from "../ui/session.js";
+import { h, useRef, useState } from "../ui/preact.js";
+import { may, shop } from "../ui/session.js";
 import { signedBy, tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
+import { ClosingCorrection } from "./closing-correction.js";
 import { paper } from "./equipment/choices.js";
 import { printDocument } from "./equipment/printer.js";
 import { taxName } from "./orders/details.js";
@@ -36,6 +37,7 @@ const rowUnlessZero = (name, amount) => Number(amount) !== 0 && [t(name), money(
 export const drawerFigures = (shift) =>
   figures([
     [t("opening_cash"), money(shift.opening_cash)],
+    rowUnlessZero("opening_corrected", shift.opening_corrected ?? "0"),
     rowUnlessZero("float_added", shift.float_added),
     [t("cash_taken"), money(shift.cash_taken)],
     rowUnlessZero("cash_in", shift.cash_in),
@@ -62,8 +64,9 @@ export function CashMovements({ shift: { till, shift, expected } }) {
   );
 }
 
-/** @param {{ shift: Shift }} props */
-export function ShiftReport({ shift }) {
+/** @param {{ shift: Shift, reload: () => unknown }} props */
+export function ShiftReport({ shift, reload }) {
+  const [isCorrecting, setCorrecting] = useState(false);
   const { counted, difference, left_in_drawer: left } = shift;
   const report = useRef(/** @type {HTMLElement | null} */ (null));
   const run = () => printDocument(() => /** @type {HTMLElement} */ (report.current));
@@ -76,7 +79,15 @@ export function ShiftReport({ shift }) {
       t("receipt_range", { count: shift.receipts, first: shift.first_receipt, last: shift.last_receipt }),
   ];
   return [
-    h("div", { class: "buttons" }, h(Action, { class: "quiet", run }, t("print"))),
+    h(
+      "div",
+      { class: "buttons" },
+      h(Action, { class: "quiet", run }, t("print")),
+      counted !== null &&
+        may("correct_closing") &&
+        h("button", { type: "button", class: "quiet", onClick: () => setCorrecting(true) }, t("correct")),
+    ),
+    isCorrecting && h(ClosingCorrection, { shift, onCorrected: reload, onClose: () => setCorrecting(false) }),
     h(
       "article",
       { ref: report, class: `card stack shift-report paper-${paper()}` },
@@ -99,6 +110,7 @@ export function ShiftReport({ shift }) {
           [t("left_in_drawer"), money(left ?? 0)],
           [t("taken_out"), money(Number(counted) - Number(left))],
         ]),
+      shift.first_counted && h("p", null, t("first_counted", { amount: money(shift.first_counted) })),
       Number(shift.late_cash) !== 0 && h("p", null, t("late_cash", { amount: money(shift.late_cash) })),
       Number(shift.late_cash_in_next_shift) !== 0 &&
         h("p", null, t("late_cash_next", { amount: money(shift.late_cash_in_next_shift) })),

@@ -11,6 +11,7 @@ import { href, pageUrl } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { tillName } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
+import { AlarmMark } from "./alarms.js";
 import { icon } from "./icons.js";
 import { WaitingDialog } from "./offline/waiting-sales.js";
 import { useTill, useViews } from "./shell.js";
@@ -72,7 +73,9 @@ function Tabs({ till }) {
       t(`tab_${view.name}`),
     ),
   );
-  const office = till.may("list_products") && h("a", leadTo(till, "/office"), icon("office"), ui("page_office"));
+  const office =
+    till.may("list_products") &&
+    h("a", leadTo(till, "/office"), icon("office"), ui("page_office"), h(AlarmMark, { till }));
   return h("nav", { class: "tabs", "aria-label": t("views") }, tabs, office);
 }
 

@@ -2,7 +2,7 @@
 
 import { toDecimal } from "../shared/amounts.js";
 import { pricedAt } from "../shared/at-location.js";
-import { nameUnits } from "../shared/orders/labels.js";
+import { methodName, nameUnits } from "../shared/orders/labels.js";
 import { call, hooks, newKey, Refused, url } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
@@ -92,7 +92,7 @@ const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, tot
   ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
   ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
   `${t("total")} ${money(total)}`,
-  ...(cards.length > 0 ? payments.map(({ method, amount }) => `${t(method)} ${money(amount)}`) : []),
+  ...(cards.length > 0 ? payments.map(({ method, amount }) => `${methodName(method)} ${money(amount)}`) : []),
 ];
 
 /** Read again everything that the total depends on. @param {Till} till */

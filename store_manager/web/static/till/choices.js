@@ -1,5 +1,7 @@
 // Lets the clerk choose among products: the variants of a family by their options, other products from a list.
 
+import { quantity } from "../ui/formats.js";
+import { useLoad } from "../ui/loading.js";
 import { Fragment, h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { foldFamilies } from "./grid/tiles.js";
@@ -34,6 +36,7 @@ export function Choice({ till, entry: { text, products, count }, settle, dismiss
     iconButton("close", t("remove", { name: text }), dismiss),
     family
       ? h(Variants, {
+          till,
           variants: till.copy.catalogue.variantsOf(family),
           found: products,
           onChoose: (product) => choose([product]),
@@ -54,13 +57,26 @@ export function Choice({ till, entry: { text, products, count }, settle, dismiss
 
 /**
  * A row of buttons for each option. The tap that completes the choice adds the variant.
- * @param {{variants: Product[], found: Product[], onChoose: (product: Product) => void}} props
+ * @param {{till: import("./till.js").Till, variants: Product[], found: Product[], onChoose: (product: Product) => void}} props
  */
-function Variants({ variants, found, onChoose }) {
+function Variants({ till, variants, found, onChoose }) {
   const [chosen, setChosen] = useState(() => sharedBy(found));
   const options = optionsOf(variants);
   const isComplete = (/** @type {typeof chosen} */ some) => options.every(({ name }) => name in some);
   const hasOnePrice = new Set(variants.map(shelfPrice)).size === 1;
+  const tracked = variants.filter((one) => one.tracked !== false).map((one) => one.product_id);
+  const { isLoading } = useLoad(() => till.copy.check(tracked), [tracked.join()]);
+  const showsStock = till.isOnline && tracked.length > 0;
+
+  /** Say how much of these variants is left. A blank keeps the buttons in place until that is known. @param {Product[]} some */
+  function describeStock(some) {
+    const known = some.flatMap((one) => till.copy.available.get(one.product_id) ?? []);
+    if (isLoading || some.length === 0 || known.length < some.length) {
+      return "\u00a0";
+    }
+    const units = known.reduce((total, one) => total + Math.max(one, 0), 0);
+    return t("left", { quantity: quantity(units, some[0].unit) });
+  }
 
   /** @param {string} name @param {string} value */
   function button(name, value) {
@@ -82,6 +98,7 @@ function Variants({ variants, found, onChoose }) {
       { type: "button", class: "quiet", disabled: left.length === 0, "aria-pressed": chosen[name] === value, onClick },
       value || "–",
       !hasOnePrice && h("span", { class: "number" }, prices.size === 1 ? [...prices] : "\u00a0"),
+      showsStock && h("span", { class: "number" }, describeStock(left)),
     );
   }
   // Options may not tell all variants apart.

@@ -15,6 +15,8 @@ import { guardDoubleTaps, guardScans } from "./input-guards.js";
 import { Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
 import { OtherStore } from "./offline/other-store.js";
+import { replayEarlyKeys } from "./scan/early-keys.js";
+import { takeText } from "./scan/scan-field.js";
 import { Shell, useTill } from "./shell.js";
 import { Till } from "./till.js";
 
@@ -65,6 +67,7 @@ await start(
   () => h(Shell, { till }),
   () => h(TillBar, { till }),
 );
+replayEarlyKeys(till.keys, (text) => takeText(till, text));
 render(h(WaitingOutside, null), /** @type {HTMLElement} */ (document.body.appendChild(document.createElement("div"))));
 if (navigator.serviceWorker) {
   install();

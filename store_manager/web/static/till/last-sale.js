@@ -3,6 +3,7 @@
 import { openPrintDialog, printDocument } from "../shared/equipment/printer.js";
 import { InvoiceButton } from "../shared/invoices.js";
 import { priceText } from "../shared/measures.js";
+import { methodName } from "../shared/orders/labels.js";
 import { GiftReceipt, printMarked, printReceipt } from "../shared/orders/printing.js";
 import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
 import { locationName } from "../ui/locations.js";
@@ -62,7 +63,7 @@ export function SlipLines({ till, sale: { slip } }) {
     taxFigures(till, slip),
     h("p", { class: "figure total" }, h("span", null, t("total")), h("span", { class: "number" }, money(slip.total))),
     slip.rounding && figure(t("rounding"), slip.rounding),
-    slip.payments.map(({ method, amount }) => figure(t(method), amount)),
+    slip.payments.map(({ method, amount }) => figure(methodName(method), amount)),
     describeBalances(slip.payments).map((sentence) => h("p", { class: "notice" }, sentence)),
     slip.change && h("div", { class: "printed" }, figure(t("change"), slip.change)),
     h(PointsEarned, { slip }),
@@ -82,6 +83,7 @@ export function LastSale({ till, sale, isCopy }) {
     printed_address ?? address,
     phone,
     business_number,
+    till.shop.printed_tax_number && texts("payment")("tax_number", { number: till.shop.printed_tax_number }),
     ...taxes.map((tax) => tax.number && `${tax.code} ${tax.number}`),
   ];
   async function next() {

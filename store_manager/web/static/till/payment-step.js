@@ -1,12 +1,12 @@
 // The payment step: cash with change, a bank card, gift cards, store credit, points and an account, alone or together.
-// One row chooses the method. Cash and card share its first place, so that the usual sale needs no choice.
+// One row chooses the method. Cash, card and the shop's own methods share its first place, so the usual sale needs no choice.
 
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
-import { methodName } from "../shared/orders/labels.js";
+import { methodName, ownMethods } from "../shared/orders/labels.js";
 import { call, Refused } from "../ui/api.js";
-import { confirm } from "../ui/dialog.js";
+import { confirm, Dialog } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
 import { money, parseMoney } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
@@ -17,7 +17,7 @@ import { texts } from "../ui/texts.js";
 import { useAccount } from "./account.js";
 import { describeBalances } from "./balances.js";
 import { roundCash } from "./basket/pricing.js";
-import { applyTenders, isCashOrCard, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
+import { applyTenders, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { usableCodeOf } from "./new-code.js";
@@ -51,7 +51,7 @@ export const listTenders = (tenders, places) =>
 
 /** Ask before money that was taken is given back. A gift card has paid nothing yet. @param {Tender[]} tenders @param {number} places */
 export async function confirmGivingBack(tenders, places) {
-  const taken = tenders.filter(isCashOrCard);
+  const taken = tenders.filter(isMoney);
   return (
     taken.length === 0 ||
     confirm({
@@ -82,6 +82,7 @@ export function PaymentStep({
   const [text, setText] = useState("");
   const [state, setState] = useState({ isBusy: false, failure: "" });
   const [asksForCard, setAsksForCard] = useState(false);
+  const [otherAmount, setOtherAmount] = useState(0n);
   const isRunning = useRef(false);
   const step = toUnits(till.shop.cash_step ?? "0", places);
   const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
@@ -191,6 +192,20 @@ export function PaymentStep({
       throw new Mistake(t("card_above_due", { due: format(due) }));
     }
     return put({ method: "CARD", offered });
+  }
+
+  async function chooseOther() {
+    const offered = typedAmount() ?? due;
+    if (offered > due) {
+      throw new Mistake(own("no_change", { due: format(due) }));
+    }
+    setOtherAmount(offered);
+  }
+
+  /** @param {string} method */
+  function payOther(method) {
+    setOtherAmount(0n);
+    return put({ method, offered: otherAmount });
   }
 
   async function payPoints(typed = text) {
@@ -333,7 +348,7 @@ export function PaymentStep({
     {
       class: "payment",
       "aria-label": t("payment"),
-      onKeyDown: (event) => event.key === "Escape" && !asksForCard && cancel(),
+      onKeyDown: (event) => event.key === "Escape" && !asksForCard && !otherAmount && cancel(),
     },
     h(
       "div",
@@ -405,8 +420,28 @@ export function PaymentStep({
               button("pay-part", t("take_deposit"), async () => finish(tenders), "quiet"),
             button(mainId, chosen.action, chosen.pay),
             isCash && button("pay-card", t("CARD"), payCard),
+            isCash && ownMethods().length > 0 && button("pay-other", own("other"), chooseOther, "large quiet"),
           ],
     ),
+    otherAmount > 0n &&
+      h(
+        Dialog,
+        { title: own("other_title", { amount: format(otherAmount) }), onClose: () => setOtherAmount(0n) },
+        h(
+          "div",
+          { class: "stack own-methods" },
+          ownMethods().map((one) => button(undefined, methodName(one), () => payOther(one))),
+        ),
+        h(
+          "div",
+          { class: "buttons" },
+          h(
+            "button",
+            { type: "button", class: "quiet", autofocus: true, onClick: () => setOtherAmount(0n) },
+            t("back"),
+          ),
+        ),
+      ),
     asksForCard &&
       h(GiftCardCode, {
         till,

@@ -174,30 +174,34 @@ export function DiscountDialog({ till, cart = till.cart, line, onClose }) {
     h(
       Form,
       { form, submit: t("apply"), onSubmit, onCancel: onClose, keypad: "decimal" },
-      h(Field, { name: "kind", label: t("discount_kind"), kind: "radio", options: kinds }),
-      form.values.kind === "percent"
-        ? h(Field, {
-            name: "value",
-            label: t("percent_off"),
-            required: true,
-            kind: "percent",
-            max: 100,
-            autofocus: true,
-          })
-        : h(Field, {
-            name: "value",
-            label: t("amount_off"),
-            required: true,
-            kind: "money",
-            max: most,
-          }),
-      h(Field, {
-        name: "reason",
-        label: t("reason"),
-        required: true,
-        maxLength: 100,
-        suggestions: USUAL_REASONS.map((name) => own(`reason_${name}`)),
-      }),
+      h(
+        "div",
+        { class: "stack discount-fields" },
+        h(Field, { name: "kind", label: t("discount_kind"), kind: "radio", options: kinds }),
+        form.values.kind === "percent"
+          ? h(Field, {
+              name: "value",
+              label: t("percent_off"),
+              required: true,
+              kind: "percent",
+              max: 100,
+              autofocus: true,
+            })
+          : h(Field, {
+              name: "value",
+              label: t("amount_off"),
+              required: true,
+              kind: "money",
+              max: most,
+            }),
+        h(Field, {
+          name: "reason",
+          label: t("reason"),
+          required: true,
+          maxLength: 100,
+          suggestions: USUAL_REASONS.map((name) => own(`reason_${name}`)),
+        }),
+      ),
     ),
   );
 }

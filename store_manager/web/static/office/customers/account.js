@@ -1,6 +1,6 @@
 // A customer's account: its terms, its latest lines, and what a manager does with it.
 
-import { describeAccount, explainChangedDebt, isInUse, PAYMENT_METHODS, PaymentDialog } from "../../shared/accounts.js";
+import { describeAccount, explainChangedDebt, isInUse, PaymentDialog, paymentMethods } from "../../shared/accounts.js";
 import { decimalOf, methodKey, methodName, methodOptions, unitsOf } from "../../shared/orders/labels.js";
 import { printAccountPayment, printStatement } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
@@ -148,7 +148,7 @@ const describeLine = ({ kind, at, order_id, order_number, invoice_number, method
 
 /** @param {{ userId: string, payment: Schema<"StatementLine">, onClose: () => unknown }} props */
 function Correction({ userId, payment, onClose }) {
-  const others = PAYMENT_METHODS.filter((one) => one !== methodKey(payment.method));
+  const others = paymentMethods().filter((one) => one !== methodKey(payment.method));
   const form = useForm({ method: others[0] });
   /** @param {Values} values */
   async function onSubmit({ method }) {

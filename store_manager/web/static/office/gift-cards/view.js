@@ -2,7 +2,7 @@
 
 import { deviceTill } from "../../shared/device-till.js";
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
-import { decimalOf, methodName, methodOptions } from "../../shared/orders/labels.js";
+import { decimalOf, methodName, methodOptions, ownMethods } from "../../shared/orders/labels.js";
 import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
@@ -162,7 +162,12 @@ export function Payout({ id, balance, onClose }) {
       { form, submit: t("pay_out_now"), onSubmit, onCancel: () => onClose() },
       h("p", { class: "soft" }, t("pay_out_text")),
       h(Field, { name: "amount", label: t("amount"), kind: "money", required: true, min: decimalOf(1n), max: balance }),
-      h(Field, { name: "method", label: t("method"), kind: "radio", options: methodOptions("CASH", "CARD") }),
+      h(Field, {
+        name: "method",
+        label: t("method"),
+        kind: "radio",
+        options: methodOptions("CASH", "CARD", ...ownMethods()),
+      }),
       tills.length > 0 &&
         h(Field, { name: "till", label: t("till"), kind: "select", options: [...tills, ["", t("no_till")]] }),
     ),

@@ -1,10 +1,10 @@
 // What is wrong with the system or with signing in.
 
+import { describeAlarms, listFaults } from "../../shared/health.js";
 import { call } from "../../ui/api.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { describeAlarms, judgeBackup, judgeDisk, judgeNodes, judgeSchedule, judgeSelling } from "../state/findings.js";
 
 /** @import { Operation } from "../../ui/schema.js" */
 /** @typedef {{ text: string, link: string, address: string, isUrgent?: boolean }} Warning An urgent one stands above the figures. */
@@ -44,15 +44,10 @@ const CHECKS = [
     "get_health",
     async () => {
       const health = await call("GET", "/health");
-      const findings = [
-        judgeSelling(health),
-        ...judgeDisk(health),
-        judgeNodes(health),
-        judgeBackup(health),
-        ...judgeSchedule(health),
-      ]
-        .filter(({ kind }) => kind !== "good")
-        .map(({ kind, text, values }) => ({ ...systemWarning(state(text, values)), isUrgent: kind === "bad" }));
+      const findings = listFaults(health).map(({ kind, text, values }) => ({
+        ...systemWarning(state(text, values)),
+        isUrgent: kind === "bad",
+      }));
       return [...describeAlarms(health).map((text) => ({ ...systemWarning(text), isUrgent: true })), ...findings];
     },
   ],

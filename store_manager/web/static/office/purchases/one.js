@@ -111,7 +111,7 @@ export function OneOrder({ order, reload }) {
   const waitingFreight = sumOf(items.map((line) => line.waiting_freight));
   const hasGoods = items.some((line) => line.arrived > line.returned);
   const closing = isDraft ? shared("give_up") : t("close");
-  const takesGoods = has("DISPATCH") && !has("CLOSING") && may("receive_purchase_order");
+  const takesGoods = has("DISPATCH") && may("receive_purchase_order");
   const supplier = may("create_supplier")
     ? h("a", { href: href("suppliers", String(order.supplier_id)) }, order.supplier_name)
     : order.supplier_name;
@@ -136,7 +136,9 @@ export function OneOrder({ order, reload }) {
         takesGoods &&
           linkButton(
             href("purchases", id, "receive"),
-            status === "SENT" ? shared("receive_title") : t("receive_more"),
+            status === "SENT"
+              ? shared("receive_title")
+              : t(items.some((line) => line.lacking) ? "receive_rest" : "receive_more"),
             status === "SENT",
           ),
         seesCosts &&
@@ -232,7 +234,7 @@ export function Counting({ order, step, reload }) {
     consignment: order,
     place: order.location,
     reload,
-    limitOf: (line) => (step === "receive" ? line.outstanding : line.arrived - line.returned),
+    limitOf: (line) => (step === "receive" ? (line.lacking ?? line.outstanding) : line.arrived - line.returned),
     send: (options) =>
       step === "receive"
         ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path })

@@ -177,5 +177,5 @@ export function Closings({ option: till }) {
 /** @param {{ till: string, shift: number }} path */
 export function Closing({ till, shift }) {
   const load = useLoad(() => call("GET", "/tills/{till}/shifts/{shift}", { path: { till, shift } }), [till, shift]);
-  return loaded(load, (report) => h(ShiftReport, { shift: report }));
+  return loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload }));
 }

@@ -19,6 +19,7 @@ import { texts } from "../../ui/texts.js";
  * @typedef {object} Edit
  * @property {(shop: Shop) => Schema<"ShopChange">} apply The changes to make to these settings.
  * @property {(shop: Shop) => string} describe What the edit overwrites. If a colleague has changed that, it asks first.
+ * @property {string} [refusal] What to say if the server finds the changes invalid.
  */
 
 const t = texts("settings");
@@ -38,6 +39,9 @@ export function Editor({ title, shop, form, edit, removal, onClose, children }) 
         await call("PATCH", "/shop", { body, version: seen.current.version });
       }
     } catch (error) {
+      if (change.refusal && error instanceof Refused && error.code === "REQUEST_INVALID") {
+        throw new Mistake(change.refusal);
+      }
       if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
         throw error;
       }

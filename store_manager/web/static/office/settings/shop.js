@@ -1,10 +1,9 @@
 // The dialogs for the shop's name, prices and cash, scale labels, and tills.
 
-import { countryField, readPresets, taxNumberField } from "../../session/opening.js";
-import { ADDRESS, addressFields } from "../../shared/invoices.js";
+import { taxNumberField } from "../../session/opening.js";
+import { ADDRESS, addressFields, CountryField } from "../../shared/invoices.js";
 import { Field, useForm } from "../../ui/form.js";
 import { decimalInput, money } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationOptions } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
@@ -52,7 +51,6 @@ export function showValue(name, value) {
 export function DetailsDialog({ shop, onClose }) {
   const names = /** @type {const} */ ([...DETAILS, ...ADDRESS, "address"]).filter((name) => name !== "printed_address");
   const form = useForm(Object.fromEntries(names.map((name) => [name, shop[name]])));
-  const presets = useLoad(readPresets, []);
   /** @param {string} name @param {number} maxLength @param {Values} [more] */
   const field = (name, maxLength, more) => h(Field, { name, label: t(name), maxLength, ...more });
   return h(
@@ -60,7 +58,7 @@ export function DetailsDialog({ shop, onClose }) {
     { title: t("shop"), shop, form, onClose, edit: (values) => editOfFields(shop, values, showValue) },
     field("name", 200, { required: true }),
     h("div", { class: "columns" }, addressFields(Boolean(form.values.street))),
-    loaded(presets, ({ countries }) => countryField(countries, { required: Boolean(form.values.street) })),
+    h(CountryField, { required: Boolean(form.values.street) }),
     shop.address &&
       field("address", 500, { kind: "textarea", label: t("other_address"), hint: t("other_address_hint") }),
     field("phone", 40, { kind: "tel" }),

@@ -16,6 +16,7 @@ import { Entry, entryList, opener, Section } from "../section.js";
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
+import { PaymentMethods } from "./payment-methods.js";
 import { Region } from "./region.js";
 import {
   CashDialog,
@@ -46,7 +47,7 @@ const PAGES = [
     parts: (shop, open) => [details(shop, open), h(Logo, { shop }), h(Region, { shop, open })],
   },
   { name: "taxes", icon: "taxes", parts: (shop, open) => [taxes(shop, open), classes(shop, open), prices(shop, open)] },
-  { name: "payments", icon: "payments", parts: (shop, open) => [cash(shop, open)] },
+  { name: "payments", icon: "payments", parts: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)] },
   { name: "tills", icon: "tills", parts: (shop, open) => [tills(shop, open), printer(), scales(shop, open)] },
   { name: "invoices", icon: "file", parts: (shop, open) => h(Invoicing, { shop, open }) },
   { name: "locations", icon: "locations", parts: (shop, open) => h(Locations, { shop, open }) },

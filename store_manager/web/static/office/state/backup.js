@@ -1,12 +1,12 @@
 // The last backup, and the button that downloads a new one.
 
+import { judgeBackup, judgeBackupDisk, judgeSchedule } from "../../shared/health.js";
 import { downloadFile, Unanswered } from "../../ui/api.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Section } from "../section.js";
-import { judgeBackup, judgeSchedule } from "./findings.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 
@@ -17,7 +17,7 @@ export function Backup({ health, onDownload }) {
   return h(
     Section,
     { title: t("backup") },
-    [judgeBackup(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
+    [judgeBackup(health), ...judgeBackupDisk(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
       h(Notice, { kind }, t(text, values)),
     ),
     health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),

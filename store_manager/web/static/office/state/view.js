@@ -1,5 +1,6 @@
 // The state of the database's computers, the disk and the backup, for a shop's owner.
 
+import { describeAlarms, judgeDisk, judgeMachines, judgeNodes, judgeSelling } from "../../shared/health.js";
 import { call, Unanswered } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -11,10 +12,9 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, Section } from "../section.js";
 import { Backup } from "./backup.js";
-import { describeAlarms, judgeDisk, judgeMachines, judgeNodes, judgeSelling } from "./findings.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { Finding } from "./findings.js" */
+/** @import { Finding } from "../../shared/health.js" */
 
 const t = texts("state");
 

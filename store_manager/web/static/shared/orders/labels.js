@@ -28,11 +28,15 @@ export const decimalOf = (units) => toDecimal(units, places());
 export const moneyOf = (units) => money(decimalOf(units));
 
 /** A method is any text. The store compares methods whatever their case. @param {string | null} method */
-export const methodKey = (method) => (method ?? "").trim().toUpperCase();
+export const methodKey = (method) => (method ?? "").trim().replace(/\s+/g, " ").toUpperCase();
+
+/** Return the codes of the methods that the shop has added to cash and card. */
+export const ownMethods = () => shop()?.payment_methods?.map((one) => one.method) ?? [];
 
 /** @param {string | null} method */
 export const methodName = (method) =>
-  hasText("orders", `method_${methodKey(method)}`) ? t(`method_${methodKey(method)}`) : String(method);
+  shop()?.payment_methods?.find((one) => one.method === methodKey(method))?.name ??
+  (hasText("orders", `method_${methodKey(method)}`) ? t(`method_${methodKey(method)}`) : String(method));
 
 /**
  * Tell whether takings are worth a row. A sale that costs nothing books a payment of zero without a method.

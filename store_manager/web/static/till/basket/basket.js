@@ -5,7 +5,7 @@ import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
 import { checkCode, offersOf } from "./promotions.js";
-import { isCashOrCard } from "./tenders.js";
+import { isMoney } from "./tenders.js";
 
 /**
  * @import {Picked, Product} from "../catalogue.js"
@@ -71,7 +71,7 @@ export const isEmpty = (basket) => basket.lines.length + basket.cards.length ===
  * @param {Basket} basket @param {import("./tenders.js").Tender[]} [tenders]
  */
 export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order }, tenders = []) =>
-  tenders.every(isCashOrCard) &&
+  tenders.every(isMoney) &&
   !(cards.length || discounts.length || codes?.length || customer || note || pickupAt || order) &&
   lines.every((line) => !line.product.open_price);
 

@@ -5,7 +5,7 @@ import { payCash, roundCash } from "./pricing.js";
 
 /**
  * @typedef {object} Tender What the customer has put down. `offered` is the cash, or the most that a card may pay.
- * @property {"CASH" | "CARD" | "GIFT_CARD" | "STORE_CREDIT" | "STORE_POINTS" | "STORE_ACCOUNT"} method
+ * @property {string} method CASH, CARD, one of `BALANCES`, or one of the shop's own.
  * @property {bigint} offered
  * @property {string} [source] The code of the gift card, or the owner of the store credit.
  * @property {string} [left] What remains on the card or the credit.
@@ -17,8 +17,10 @@ import { payCash, roundCash } from "./pricing.js";
 
 export const MAX_TENDERS = 20;
 
-/** @param {Tender} tender */
-export const isCashOrCard = ({ method }) => method === "CASH" || method === "CARD";
+const BALANCES = ["GIFT_CARD", "STORE_CREDIT", "STORE_POINTS", "STORE_ACCOUNT"];
+
+/** Tell whether the clerk takes it at the counter. Only the server can debit a balance. @param {Tender} tender */
+export const isMoney = ({ method }) => !BALANCES.includes(method);
 
 /**
  * Apply tenders to a total. Those after the one that clears it are left out, and so is cash that no coins can make.

@@ -8,6 +8,7 @@ import {
   methodOptions,
   moneyOf,
   nameUnits,
+  ownMethods,
   places,
   unitsOf,
 } from "../../shared/orders/labels.js";
@@ -333,7 +334,7 @@ export function UnlistedReturn({ till }) {
                 label: t("refund_method"),
                 kind: "radio",
                 required: true,
-                options: methodOptions("CASH", "CARD", "STORE_CREDIT"),
+                options: methodOptions("CASH", "CARD", ...ownMethods(), "STORE_CREDIT"),
               }),
               h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
             ),

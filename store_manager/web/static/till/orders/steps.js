@@ -9,6 +9,7 @@ import {
   methodOptions,
   moneyOf,
   nameUnits,
+  ownMethods,
   places,
   unitsOf,
 } from "../../shared/orders/labels.js";
@@ -56,7 +57,7 @@ export const refundMethodField = () =>
     name: "method",
     label: t("refund_method"),
     kind: "select",
-    options: [["", t("as_paid")], ...methodOptions("CASH", "CARD", "STORE_CREDIT")],
+    options: [["", t("as_paid")], ...methodOptions("CASH", "CARD", ...ownMethods(), "STORE_CREDIT")],
   });
 
 /**
@@ -265,7 +266,10 @@ export function Correction({ order, finish, onCancel }) {
       name: "method",
       label: t("right_method"),
       kind: "radio",
-      options: [...methodOptions("CASH", "CARD", ...(account ? [ACCOUNT] : [])), ["", t("other_method")]],
+      options: [
+        ...methodOptions("CASH", "CARD", ...ownMethods(), ...(account ? [ACCOUNT] : [])),
+        ["", t("other_method")],
+      ],
     }),
     !form.values.method && h(Field, { name: "other", label: t("method_name"), required: true, maxLength: 64 }),
   );

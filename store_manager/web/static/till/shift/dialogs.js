@@ -1,5 +1,6 @@
 // The dialogs that record cash and close a shift.
 
+import { MAX_MINOR_UNITS } from "../../shared/closing-correction.js";
 import { openDrawer } from "../../shared/equipment/drawer.js";
 import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
 import { describeDifference } from "../../shared/shift-report.js";
@@ -16,9 +17,6 @@ import { texts } from "../../ui/texts.js";
 /** @import { Shift } from "../../shared/shift-report.js" */
 
 const t = texts("shift");
-
-/** It keeps a scanned barcode from being taken for an amount. */
-const MAX_MINOR_UNITS = 999_999_999n;
 
 /** @type {Record<string, string[] | undefined>} */
 const USUAL_REASONS = { IN: ["change", "from_safe"], OUT: ["bank", "expense", "to_safe"] };

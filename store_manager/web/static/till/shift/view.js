@@ -14,6 +14,7 @@ import { may } from "../../ui/session.js";
 import { signedBy, tillLabel, tillName } from "../../ui/shop-names.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { Alarms } from "../alarms.js";
 import { DrawerButton } from "../equipment/view.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
 
@@ -41,6 +42,7 @@ export function ShiftView({ till, path: [number] }) {
   return h(
     "div",
     { class: "stack shift" },
+    h(Alarms, { till }),
     !number && till.isEvictable && h(Notice, { kind: "warn" }, texts("counter")("evictable")),
     tills.length === 0 && h(Empty, { title: t("no_tills"), text: t("no_tills_text") }, toSettings),
     !number &&
@@ -68,7 +70,7 @@ function Report({ code, shift }) {
   );
   return [
     h("a", { class: "back", href: href("shift") }, h("span", { "aria-hidden": "true" }, "‹ "), t("to_open_shift")),
-    loaded(load, (report) => h(ShiftReport, { shift: report })),
+    loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload })),
   ];
 }
 

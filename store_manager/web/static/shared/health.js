@@ -1,9 +1,9 @@
 // Says in plain words what /health reports.
 
-import { dateTime, number } from "../../ui/formats.js";
-import { hasText, texts } from "../../ui/texts.js";
+import { dateTime, number } from "../ui/formats.js";
+import { hasText, texts } from "../ui/texts.js";
 
-/** @import { Schema } from "../../ui/api.js" */
+/** @import { Schema } from "../ui/api.js" */
 /** @typedef {{ kind: "good" | "warn" | "bad", text: string, values?: Record<string, number | string> }} Finding `text` names a sentence. */
 
 const HOUR_S = 3600;
@@ -78,3 +78,12 @@ export function judgeDisk({ disk_free_mb: freeMb, disk_nearly_full: isNearlyFull
     isNearlyFull ? { kind: "bad", text: "disk_nearly_full", values } : { kind: "good", text: "disk_free", values },
   ];
 }
+
+/** @param {Schema<"Health">} health @returns {Finding[]} */
+export const judgeBackupDisk = (health) => (health.backup_on_data_disk ? [{ kind: "warn", text: "same_disk" }] : []);
+
+/** Return what is not well, apart from the alarms. @param {Schema<"Health">} health */
+export const listFaults = (health) =>
+  [judgeSelling, judgeDisk, judgeNodes, judgeBackup, judgeBackupDisk, judgeSchedule]
+    .flatMap((judge) => judge(health))
+    .filter(({ kind }) => kind !== "good");
