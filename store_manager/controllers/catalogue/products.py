@@ -18,7 +18,7 @@ from store_manager.controllers.catalogue.product_fields import (
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import BarcodeTaken, Conflict, NotFound, ProductNotFound, SkuTaken, UpgradeUnfinished
 from store_manager.http.contexts import store
-from store_manager.http.fields import MoneyField, TextField, WholeField
+from store_manager.http.fields import IdField, MoneyField, TextField, WholeField
 from store_manager.http.operations import (
     READS_CATALOGUE,
     Answer,
@@ -65,6 +65,7 @@ PRODUCT_QUERY = page_query(
         **NAMED_PRODUCTS,
         "barcode": given_field(Product.column("barcode"), required=False, nullable=False, format=None, maxLength=200),
         "category": given_field(Product.column("category"), required=False, nullable=False),
+        "pack_of": IdField(description="The packs of this product, all on one page. It takes no other filter"),
         "family": TextField(description="Only the variants of this family", limits={"minLength": 1, "maxLength": 200}),
     },
 )

@@ -214,19 +214,19 @@ def find_page(
     family: str | None = None,
     skus: list[str] | None = None,
     ids: list[UUID] | None = None,
+    pack_of: UUID | None = None,
 ) -> Page[Product]:
     """Return a page of the products on sale, newest first, filtered by SKU, by barcode, or by category and search text.
 
-    The products of `skus` or `ids` come on one page, in that order. A pack is left out while its base is retired.
+    The products of `skus`, `ids` or `pack_of` come on one page. A pack is left out while its base is retired.
     Several products have one SKU only if version 0.1.0 told them apart by letter case or spaces.
     """
-    unique = [
-        name for name, one in {"sku": sku, "barcode": barcode, "skus": skus, "ids": ids}.items() if one is not None
-    ]
-    if unique:
+    naming = {"sku": sku, "barcode": barcode, "skus": skus, "ids": ids, "pack_of": pack_of}
+    if unique := [name for name, value in naming.items() if value is not None]:
         if len(unique) > 1 or search is not None or category is not None or family is not None:
             message = "can't be combined with other filters: use it alone, or `category` and `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError(name, message) for name in unique])
+        ids = packs.list_of([pack_of]) if pack_of else ids
         found = _find_several(skus or (), ids or ()) if sku is None and barcode is None else _find_by_code(sku, barcode)
         return Page(packs.drop_unsellable(found), None)
     scopes = category_scopes(category)

@@ -6,6 +6,7 @@ from functools import partial
 
 from store_manager.dao import conditional, products, scans
 from store_manager.services.catalogue import low_stock
+from store_manager.services.catalogue.products import complete_indexes
 from store_manager.services.indexes import legacy_search
 from store_manager.services.system import upgrades
 
@@ -21,5 +22,6 @@ def finish() -> None:
     for page in scans.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it
             conditional.retry_until_response(partial(products.copy_details, product))
+        conditional.retry_until_response(partial(complete_indexes, page.items))
         conditional.retry_until_response(partial(low_stock.fill_newer_lists, [one.product_id for one in page.items]))
     upgrades.finish()

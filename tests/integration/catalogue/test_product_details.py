@@ -129,7 +129,7 @@ def test_a_sale_price_applies_between_its_dates(api):
     order = api.place(one(product))
     api.call("PATCH", url(product), sale_until=None)
     assert api.on(order, "items", "PUT", items=[one(product, quantity=2)])["total"] == "52.00"
-    assert "sale_from" not in api.call("PATCH", url(product), sale_price=None)
+    assert api.call("PATCH", url(product), sale_price=None)["sale_from"] is None
 
 
 def test_a_family_has_each_combination_of_options_once(api):

@@ -54,6 +54,11 @@ for operation, path in (
     case(operation)(partial(named_products, path))
 
 
+@case("list_products")
+def list_packs(shop):
+    return Call("/products", vary={"?pack_of": shop.product()})
+
+
 @case("list_categories")
 def list_categories(shop):
     shop.product(category=f"{shop.word} a")

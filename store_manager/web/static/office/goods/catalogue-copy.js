@@ -1,4 +1,4 @@
-// A copy of the whole catalogue in memory, because the API neither sorts products nor lists categories. The first view
+// A copy of the whole catalogue in memory, because the API does not sort products. The first view
 // reads all of it, and each later one only what has changed.
 
 import { call, serverNow } from "../../ui/api.js";

@@ -14,6 +14,7 @@ import { call, Unanswered } from "../../ui/api.js";
  * @property {Record<string, number>} counts
  * @property {Row[]} changed
  * @property {Row[]} refused
+ * @property {string[]} [lostPromotions] Those that name a category which a product leaves.
  * @property {(Fields | null)[][]} seen By batch and line, the values that were replaced, or would be.
  */
 
@@ -72,6 +73,8 @@ export async function sendLines(sheet, { preview, onProgress }) {
     const body = /** @type {any} */ ({ reference: sheet.reference, note: sheet.note, lines: sent });
     const options = preview ? { key: `${sheet.key}-${index}` } : { query: { preview: true } };
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
+    const lost = batch.lines.flatMap((line) => line.lost_promotions ?? []);
+    outcomes.lostPromotions = [...new Set([...(outcomes.lostPromotions ?? []), ...lost])];
     outcomes.seen[index] = batch.lines.map((line) => line.from);
     for (const [place, line] of batch.lines.entries()) {
       if (isShown[place]) {

@@ -1,10 +1,12 @@
 // Changes a product. Only the changed fields are sent, so a colleague's change of other fields stays.
 
 import { call, Refused, versionOf } from "../../ui/api.js";
+import { confirm } from "../../ui/dialog.js";
 import { Form, useForm } from "../../ui/form.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
+import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { fitTogether, ProductFields } from "./fields.js";
@@ -30,6 +32,9 @@ export function EditForm({ product, onSaved }) {
       return;
     }
     const names = changedNames(toForm(seen.current), form.values);
+    if (names.includes("category") && !(await confirmCategory(seen.current.sku, values.category))) {
+      return;
+    }
     const saved = names.length ? await save(names, values) : seen.current;
     if (saved) {
       seen.current = saved;
@@ -81,4 +86,13 @@ export function EditForm({ product, onSaved }) {
     { form, submit: texts("ui")("save"), onSubmit },
     h(ProductFields, { values: form.values, measured: product, isNew: false }),
   );
+}
+
+/** Ask before a product leaves the category of a promotion. @param {string} sku @param {string | null} category */
+async function confirmCategory(sku, category) {
+  const request = { query: { preview: true }, body: { lines: [{ sku, category }] } };
+  const preview = may("batch_products") ? await call("POST", "/batches/products", request) : null;
+  const lost = preview?.lines[0].lost_promotions ?? [];
+  const text = lost.map((name) => t("promotion_lost", { name })).join(" ");
+  return !text || confirm({ title: t("category_question"), text, action: t("change_category") });
 }

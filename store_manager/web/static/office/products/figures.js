@@ -68,7 +68,7 @@ export function figuresAt(location, stocks) {
  * @param {Stocks} stocks @param {Product[]} products @param {string} location
  */
 export function useStocks(stocks, products, location) {
-  const ids = products.filter((one) => one.tracked !== false).map((one) => one.product_id);
+  const ids = products.filter((one) => one.tracked !== false || one.pack_of).map((one) => one.product_id);
   return useLoad(async () => {
     const missing = ids.filter((id) => !stocks.has(id));
     turns.set(stocks, missing);

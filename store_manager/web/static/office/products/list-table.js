@@ -146,7 +146,8 @@ function marginCell(row, margin) {
 
 /** @param {Row} row @param {Figures} figures */
 function stockCell({ products }, { stock, isCounted }, isWorded = false) {
-  const kept = products.filter((product) => stock(product) !== null);
+  // The sum of a family would count the units of a pack twice.
+  const kept = products.filter((product) => stock(product) !== null && !(product.pack_of && products.length > 1));
   if (kept.length === 0) {
     return null;
   }

@@ -80,7 +80,7 @@ export function OneProduct({ productId, isUncounted }) {
         h(
           "div",
           { class: "stack" },
-          product.tracked !== false && h(Stock, { product }),
+          (product.tracked !== false || product.pack_of) && h(Stock, { product }),
           product.pack_of && h(PackContent, { pack: product }),
           h(Photo, { product, onChange: load.reload }),
           product.family && h(Variants, { product }),
@@ -113,7 +113,7 @@ function Stock({ product }) {
     { class: "card stack" },
     h("h2", null, isChain() ? `${t("stock")}, ${locationName(location)}` : t("stock")),
     loaded(load, (stock) => h(Units, { product, stock })),
-    h("a", { href: href("stock", product.product_id) }, t("to_stock")),
+    h("a", { href: href("stock", product.pack_of ?? product.product_id) }, t("to_stock")),
   );
 }
 

@@ -60,7 +60,7 @@ export function OneStock({ productId, location }) {
   const load = useLoad(async () => {
     const product = await readProduct(productId, location, shown.current);
     shown.current = product;
-    return { product, stock: await readStock(productId, location) };
+    return { product, stock: product.pack_of ? null : await readStock(productId, location) };
   }, []);
   function onClose() {
     setKind(null);

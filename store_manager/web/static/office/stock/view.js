@@ -41,7 +41,7 @@ export function View({ parts: [part] }) {
       may("batch_adjustments") && h("a", { class: "button", href: href("delivery") }, t("receive_delivery")),
     ),
     h(LocationSelect, null),
-    h(Picker, { onPick: (product) => go("stock", product.product_id) }),
+    h(Picker, { onPick: (product) => go("stock", product.pack_of ?? product.product_id) }),
     h(
       "nav",
       { class: "subviews", "aria-label": t("title") },
@@ -82,7 +82,7 @@ function availableCell(line) {
     line.short > 0
       ? h("span", { class: "mark bad" }, t("units_short", { units: showUnits(line.short, line) }))
       : state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
-    line.counted && showUnits(line.available, line),
+    (line.counted || line.available > 0) && showUnits(line.available, line),
   );
 }
 
