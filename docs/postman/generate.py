@@ -476,6 +476,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
         Step("retry_mail", 409, name="Retry without a mail server", path={"mail_id": THE_ORDER["order_id"]}),
         Step("resume_mail", 200, checks=("answer.paused === false",)),
         Step("repeat_order", 201, path=THE_ORDER, saves={"order_id": "answer.order_id"}),
+        Step("print_order", 200, path=THE_ORDER),
         Step("cancel_order", 200, path=THE_ORDER, checks=("answer.status === 'CANCELLED'",)),
         Step(
             "get_stock",
@@ -494,6 +495,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             saves={"order_id": "answer.order_id"},
             checks=("answer.status === 'FULFILLED'", "Number(answer.change) > 0"),
         ),
+        Step("set_customer", 200, path=THE_ORDER, body={"user_id": "{{user_id}}"}),
         Step("correct_payment", 200, path=THE_ORDER, body={"method": "CARD"}, checks=("answer.entries.length === 3",)),
         Step(
             "exchange_items",

@@ -55,6 +55,9 @@ _FENCE = ROWS.prepare_change()
 _CHANGE_MONEY = ROWS.prepare_change(
     "status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"
 )
+_SET_CUSTOMER = ROWS.prepare_change(
+    "user_id", "customer_set_at", "has_late_points", "terms", "updated_at", "settled", "edit_id"
+)
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
     *("note", "pickup_at", "reference", "user_id", "customer_set_at", "has_late_points"),
@@ -63,7 +66,16 @@ _PUT = {
     name: prepare(
         OrderRow.objects.filter(order_id=param()).update(**{f"{name}__update": {param("key"): param("value")}})
     )
-    for name in ("reached", "reached_by", "step_keys", "transfers", "entries", "card_debits", "stock_values")
+    for name in (
+        "reached",
+        "reached_by",
+        "step_keys",
+        "transfers",
+        "entries",
+        "card_debits",
+        "stock_values",
+        "deposit_totals",
+    )
 }
 """For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
 _SET_EDIT = prepare(OrderRow.objects.filter(order_id=param()).update(edit_id=param()))
@@ -199,6 +211,16 @@ def change(order: Order, values: dict[str, Any], edit_id: UUID) -> Order | None:
     return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values | {"edit_id": edit_id}))
 
 
+def set_customer(order: Order, user_id: UUID, terms: Terms, edit_id: UUID, *, at: datetime) -> Order | None:
+    """Store a customer with these terms; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
+    """
+    changed = {"user_id": user_id, "customer_set_at": at, "has_late_points": PAID in order.head.reached}
+    changed |= {"terms": terms.encode(), "updated_at": at, "settled": False, "edit_id": edit_id}
+    return _with_head(order, ROWS.apply(_SET_CUSTOMER, order.head, changed))
+
+
 def fence(order: Order) -> bool:
     """Move an order's version on and change nothing else, so that a late write to this version can't be applied.
 
@@ -228,7 +250,7 @@ def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None =
     """Give an order these lines if it still has the version that was read; return the new order, else None.
 
     There are at least as many as before, and the first has the new total and terms. `at` is naive UTC. The new order is
-    not settled.
+    not settled. With an `edit_id` the items really change, so the deposits so far keep the former total.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
@@ -240,7 +262,9 @@ def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None =
     others += [_SET_EDIT.part(order.head, edit_id=edit_id)] if edit_id else []
     first = order.head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS})
     changed = {"order_total": lines[0].order_total, "terms": lines[0].terms, "updated_at": at}
-    return _advance(Order((first, *lines[1:])), changed, {}, others=others)
+    deposits = {entry.number for entry in order.entries if edit_id} - first.deposit_totals.keys()
+    added = {"deposit_totals": dict.fromkeys(deposits, first.order_total)}
+    return _advance(Order((first, *lines[1:])), changed, added, others=others)
 
 
 def overwrite(stored: Order, later: Order) -> bool:

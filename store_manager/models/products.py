@@ -26,7 +26,7 @@ _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
 
 BY_LOCATION = ("reorder_points", "reorder_targets", "prices")
 """The maps whose keys are the codes of locations."""
-LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION, "pack_of", "pack_units")
+LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION, "pack_of", "pack_units", "asks_for_note")
 """The details that servers of version 1.0.0 do not know. They can be set once the upgrade is finished."""
 
 _read_details = itemgetter(*SETTABLE, "photo_id", *LATER_DETAILS)
@@ -185,6 +185,9 @@ class Product(UniqueModel):
     pack_of = on_create(columns.UUID(), "For a pack: the base product, whose stock it takes", **RARELY_SET)
     pack_units = on_create(
         columns.Integer(), "For a pack: its units of `pack_of`", example=6, minimum=2, maximum=10_000, **RARELY_SET
+    )
+    asks_for_note = writable(
+        columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", **RARELY_SET
     )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""

@@ -62,7 +62,7 @@ class _Code(NamedTuple):
 LINE = Representation(
     "ReceiptLine",
     {
-        **shown_fields(OrderRow, only=("sku", "name", "unit_price"), under="row"),
+        **shown_fields(OrderRow, only=("sku", "name", "unit_price", "line_note"), under="row"),
         "quantity": WholeField(description="The units that were sold or refunded", example=1, required=True),
         "amount": amount("Their price before discounts, or their refund; with tax only if prices include it"),
         "taxes": restx.List(TextField(example="QST"), description="The codes of its taxes", required=True),
@@ -174,6 +174,7 @@ COPY_OPTIONS = {**PRINT_OPTIONS, "copy": FlagField(description="Mark it as a cop
 _BUYER = text("The buyer to name on this print, such as a business. It is not stored", "Garage Roy inc.")
 _GIFT = FlagField(description="Only for a sale: leave out all prices and payments", default=False)
 PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **COPY_OPTIONS, "buyer": _BUYER, "gift": _GIFT})
+SLIP_QUERY = Query("OrderSlipQuery", COPY_OPTIONS)
 _contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
 
 
@@ -205,11 +206,22 @@ class PrintedReceipt(StoreResource):
         return respond_with_page(receipt, query)
 
 
+@ns.route("/<order_id>/slip.html")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class PrintedOrder(StoreResource):
+    """An order that is not fully paid, as a page."""
+
+    @operation(ns, _contract("print_order", {200: Answer("The page")}, query=SLIP_QUERY, media_type="text/html"))
+    def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
+        """Show a confirmed order as a page to print, with what is paid and due."""
+        return respond_with_page(receipts.build_slip(lifecycle.get(order_id)), query)
+
+
 def respond_with_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Response:
     """Return a receipt as a page. `query` has at least the `PRINT_OPTIONS`."""
     language = query["lang"] or receipt.shop.language
     headers = {"Content-Language": language, "Content-Security-Policy": POLICY, "X-Frame-Options": "SAMEORIGIN"}
-    return Response(_render(receipt, language, query), headers=headers, mimetype="text/html")
+    return Response(_render(receipts.add_order(receipt), language, query), headers=headers, mimetype="text/html")
 
 
 def name_method(method: str | None, settings: shop.Shop, language: str) -> str | None:
@@ -257,7 +269,7 @@ def _render(receipt: receipts.Receipt, language: str, query: dict[str, Any]) -> 
         is_gift=query.get("gift"),
         is_copy=query.get("copy"),
         texts=texts,
-        time=receipt.at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
+        time=lambda at: at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
         till_name=till if _SAYS_TILL.search(till) else texts["till"].format(till=till),
         code=_draw_code(receipt.reference),
         marks={one.tax.code: mark for one, mark in zip(receipt.taxes, ascii_uppercase, strict=False)},

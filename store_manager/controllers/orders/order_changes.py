@@ -1,7 +1,8 @@
-"""Changes of an order's units, such as returns. They belong to the namespace of `orders`."""
+"""Changes of an order's customer and units, such as returns. They belong to the namespace of `orders`."""
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.controllers.money.till_inputs import read_location, require_own_till
@@ -29,12 +30,14 @@ from store_manager.errors import (
     UpgradeUnfinished,
     field_error,
 )
-from store_manager.http.access import require_price_change
+from store_manager.http.access import require_operation, require_price_change
 from store_manager.http.fields import MoneyField, TextField
 from store_manager.http.operations import Answer, Contract, StoreResource, answer, operation, path_id
-from store_manager.http.representations import Input
+from store_manager.http.representations import Input, given_field
+from store_manager.models import OrderRow
+from store_manager.models.exposure import EXAMPLE_USER_ID
 from store_manager.services.access.roles import CLERK, MANAGER
-from store_manager.services.orders import fulfilments
+from store_manager.services.orders import fulfilments, late_customers
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.refunds import ReturnedItem
 
@@ -48,6 +51,9 @@ if TYPE_CHECKING:
 __all__ = ["ns"]  # the namespace of all calls on orders, these included
 
 ITEMS = Input("OrderItems", {"items": items_field(), **PRICING}, example=BASKET_EXAMPLE)
+CUSTOMER = Input(
+    "OrderCustomer", {"user_id": given_field(OrderRow.column("user_id"))}, example={"user_id": EXAMPLE_USER_ID}
+)
 CANCELLATION = Input(
     "OrderCancellation",
     {"items": items_field(SOLD_ITEM, "The units to cancel; by default, all that is left", required=False), **PAYOUT},
@@ -111,6 +117,35 @@ class Items(StoreResource):
             timezone=basket.timezone,
         )
         return answer(ORDER, order)
+
+
+@ns.route("/<order_id>/customer")
+@ns.doc(params=path_id("order_id", "The order or sale without a customer"))
+class Customer(StoreResource):
+    """The customer of an order."""
+
+    @operation(
+        ns,
+        Contract(
+            "set_customer",
+            {200: Answer("The order with its customer", ORDER)},
+            body=CUSTOMER,
+            if_match=True,
+            needs=MANAGER,
+            partly_open_to="change_order",
+            refuses=(OrderNotFound, OrderStateConflict, ReferenceInvalid, UpgradeUnfinished),
+            writes=True,
+        ),
+    )
+    def put(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
+        """Name the customer of an order that has no customer, refund or invoice.
+
+        Prices and taxes stay, and points follow the rule of the order's time. Until the first payment, every role with
+        `change_order` may do this.
+        """
+        require_own_order(order_id)
+        require_right = partial(require_operation, "set_customer")
+        return answer(ORDER, late_customers.set_customer(order_id, body["user_id"], version, require_right))
 
 
 @ns.route("/<order_id>/cancellations")

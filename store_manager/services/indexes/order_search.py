@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 TABLE = index.TABLE
 
 _WORD = re.compile(r"[^\W_]+")
+_BETWEEN_CODES = re.compile(r"[\s,;:#=]+")
+"""A code such as `AB-12` in `S/N:AB-12` is also found without its punctuation."""
 
 
 def _split(text: str) -> list[str]:
@@ -43,7 +45,7 @@ def _terms_of(order: Order) -> set[str]:
     terms = set(map(term_of, filter(None, references)))
     for row in order.lines:
         if (note := row.line_note) and (row.quantity or order.terms.is_sale):
-            terms.update(filter(None, (term_of(note), *map(term_of, note.split()), *_split(note))))
+            terms.update(filter(None, (term_of(note), *map(term_of, _BETWEEN_CODES.split(note)), *_split(note))))
     return terms
 
 

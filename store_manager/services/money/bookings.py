@@ -30,6 +30,9 @@ SALE, DEPOSIT, PAYOUT = "SALE", "DEPOSIT", "PAYOUT"
 ACCOUNT_PAYMENT = "ACCOUNT_PAYMENT"
 """The kind of booking by which a customer pays a debt."""
 
+LATE_POINTS = "LATE_POINTS"
+"""The kind of booking by which a paid order earns points when it gets its customer. It has no receipt."""
+
 ORDER, CARD, TILL = "order", "card", "till"
 """The sources of bookings."""
 
@@ -81,6 +84,21 @@ class Booking:
 def of_order(order: Order) -> list[Booking]:
     """Return the bookings of an order, oldest first."""
     return [_build(order, tuple(entries)) for _, entries in groupby(order.entries, key=attrgetter("version"))]
+
+
+def of_late_points(order: Order) -> list[Booking]:
+    """Return the booking of the points that a paid order has earned by getting its customer, if there are any."""
+    head = order.head
+    return [
+        Booking(
+            Position(entry.at, ORDER, str(head.order_id), "points"),
+            LATE_POINTS,
+            (entry,),
+            Figures().add(Figure.POINTS_EARNED, amount).mark(entry.location or order.location),
+            head.order_id,
+        )
+        for entry, amount in (loyalty.list_changes(order)[:1] if head.has_late_points else ())
+    ]
 
 
 def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:

@@ -8,6 +8,7 @@ Invariant: only money that was paid for goods earns points, and once that money 
 
 from __future__ import annotations
 
+from dataclasses import replace
 from fractions import Fraction
 from itertools import groupby
 from operator import attrgetter
@@ -62,6 +63,8 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
     last_payment = next((one for one in order.entries if one.completes), None) if rule else None
     if rule is None or last_payment is None:
         return []
+    if order.head.has_late_points:  # this copy is in no booking of the order's entries, and at no till
+        last_payment = replace(last_payment, at=order.head.customer_set_at, till=None, shift=None)
 
     def earn(net: Fraction) -> Decimal:
         return net // Fraction(rule.per) * rule.points * minor_unit(order.head.currency)

@@ -14,7 +14,7 @@ from store_manager.models.claims import ACTIVE
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.journal import Figure
 from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
-from store_manager.models.orders import number_of
+from store_manager.models.orders import CONFIRMED, PAID, number_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import (
     bookings,
@@ -38,6 +38,9 @@ if TYPE_CHECKING:
     from store_manager.models.gift_cards import Card, CardOperation
     from store_manager.models.order_money import AppliedPromotion
     from store_manager.models.orders import Order, OrderRow
+
+SLIP = "SLIP"
+"""The kind of paper that shows an order as it is now. It belongs to no booking."""
 
 
 class ReceiptLine(NamedTuple):
@@ -75,6 +78,14 @@ class ReceiptPoints(NamedTuple):
     balance: int | None = None
 
 
+class PickUp(NamedTuple):
+    """For whom an order waits, until when (naive UTC), and its note."""
+
+    customer: str | None
+    at: datetime | None
+    note: str | None
+
+
 @dataclass(frozen=True)
 class Receipt:
     """What a receipt shows. `payments` of a sale include its earlier deposits.
@@ -102,11 +113,17 @@ class Receipt:
     customer: str | None = None
     debt: Decimal | None = None
     """Whose account the booking has changed, and what that owed afterwards."""
+    pickup: PickUp | None = None
+
+    @property
+    def shows_basket(self) -> bool:
+        """Whether its lines are those of the whole order, before promotions and discounts."""
+        return self.kind in (SALE, DEPOSIT, SLIP) and bool(self.lines)
 
     @property
     def promotions(self) -> list[AppliedPromotion]:
         """The promotions that took something off a sale."""
-        return [one for one in self.terms.promotions if one.amount and self.kind == SALE]
+        return [one for one in self.terms.promotions if one.amount and self.shows_basket]
 
     @property
     def net(self) -> Decimal:
@@ -116,7 +133,7 @@ class Receipt:
     @property
     def tax_taken_off(self) -> Decimal:
         """The included tax that an exempt customer did not pay."""
-        if self.kind != SALE or not self.terms.prices_include_tax:
+        if not self.shows_basket or not self.terms.prices_include_tax:
             return ZERO
         taken = sum(one.applied for one in self.discounts) + sum(one.amount for one in self.promotions)
         return sum(line.amount for line in self.lines) - taken - self.total
@@ -144,7 +161,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
     is_payment = booking.kind in (SALE, DEPOSIT)
     payments = list(order.entries[: booking.entries[-1].number] if is_payment else booking.entries)
     paid = sum((one.amount for one in payments), ZERO)
-    total = order.head.order_total if is_payment else paid
+    total = order.head.deposit_totals.get(booking.entries[0].number, order.head.order_total) if is_payment else paid
     return Receipt(
         kind=booking.kind,
         order=order,
@@ -165,6 +182,52 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         points=_find_points(order, booking),
         **_describe_account(order, payments),
     )
+
+
+def build_slip(order: Order) -> Receipt:
+    """Return what is paid and due of an order now, for `add_order`. Raises `OrderStateConflict` unless CONFIRMED."""
+    head, settings = order.head, shop.current().at(order.location)
+    if head.status != CONFIRMED:
+        message = f"The order is {head.status}. Only a {CONFIRMED} order has a slip; a paid one has its receipt."
+        raise OrderStateConflict(message, order_status=head.status)
+    return Receipt(
+        kind=SLIP,
+        order=order,
+        reference=order.number,
+        currency=head.currency,
+        terms=order.terms,
+        shop=replace(settings, address=settings.printed_address),
+        entry=0,
+        at=head.updated_at,
+        till=None,
+        number=None,
+        lines=[],
+        discounts=(),
+        taxes=[],
+        total=head.order_total,
+        payments=[ReceiptPayment(replace(one, tendered=None), None) for one in order.entries],
+        due=order.due,
+        points=ReceiptPoints(),
+    )
+
+
+def add_order(receipt: Receipt) -> Receipt:
+    """Return a receipt as it is printed: the paper of a customer's order also has its goods and its present `pickup`.
+
+    A deposit's receipt has no goods once they have changed, because they would not add up to its total.
+    """
+    order = receipt.order
+    if order is None or not (receipt.kind in (DEPOSIT, SLIP) or (receipt.kind, order.head.status) == (SALE, PAID)):
+        return receipt
+    head = order.head
+    receipt = replace(receipt, pickup=PickUp(_name_customer(head.user_id), head.pickup_at, head.note))
+    if receipt.entry in head.deposit_totals:
+        return receipt
+    items = tuple(
+        bookings.Item(one.row, one.row.quantity, one.payable, one.pricing.taxes) for one in order.present_lines
+    )
+    lines = [_build_line(order, SALE, item) for item in items]
+    return replace(receipt, lines=lines, discounts=order.terms.discounts, taxes=list_taxes(order, receipt.shop, items))
 
 
 def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:

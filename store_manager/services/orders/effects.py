@@ -255,13 +255,15 @@ def unused_debits_of(order: Order) -> Iterator[UndoDebit]:
 
 
 def books_of(order: Order) -> Iterator[Book]:
-    """Yield the bookings of an order, oldest first."""
-    for booking in bookings.of_order(order):
+    """Yield the bookings of an order's entries, oldest first, and then that of its late points."""
+    for booking in (*bookings.of_order(order), *bookings.of_late_points(order)):
         yield Book(_version_of(order, booking.entries[-1]), booking)
 
 
 def _version_of(order: Order, entry: Entry) -> int:
     """Return the version that added an entry. One that is not stored knows only whether it is the latest."""
+    if entry.at == order.head.customer_set_at == order.head.updated_at:  # it stands for the late points
+        return int(order.head.version)
     if order.head.entries:
         return entry.version
     return order.head.version if entry in order.latest_entries else BEFORE_THE_DECISION

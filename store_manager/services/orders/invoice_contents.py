@@ -124,7 +124,7 @@ def _build_line(order: Order, item: Item) -> InvoiceLine:
     unit_price, price_per = _fit_price(listed, net + discount, quantity, price_per, currency)
     return InvoiceLine(
         sku=row.sku,
-        name=row.name,
+        name=f"{row.name} ({row.line_note})" if row.line_note else row.name,
         quantity=quantity,
         unit=unit,
         price_per=price_per,

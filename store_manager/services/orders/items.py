@@ -40,6 +40,7 @@ from store_manager.services.orders import baskets, discount_limits, lifecycle, p
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
+from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -78,6 +79,7 @@ def change(
     def step(order: Order) -> Order | None:
         planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
         baskets.check_total(planned, expected_total)
+        _require_something_due(order.paid, planned.head.order_total)
         extended = discount_limits.find_extended_discounts(order, planned) if discounts is None else []
         if extended:
             require_price_change("increase a discount or its share of the price, or move it to other goods")
@@ -145,7 +147,14 @@ def _require_confirmed(order: Order) -> None:
         message = f"The order is {present}; its items can only be changed while it is {CONFIRMED}."
         raise OrderStateConflict(message, order_status=present)
     if order.paid:
-        raise OrderStateConflict("The order is partly paid, so its items can't be changed.", order_status=CONFIRMED)
+        upgrades.TO_1_4.require_finished("A change of items after a deposit")
+
+
+def _require_something_due(paid: Decimal, total: Decimal) -> None:
+    """Raise `OrderStateConflict` if the deposits would cover the total: only a payment makes an order PAID."""
+    if paid and total <= paid:
+        message = f"The new total of {total} must exceed the {paid} that is paid. For less, cancel the order."
+        raise OrderStateConflict(message, order_status=CONFIRMED)
 
 
 def _content_of(order: Order) -> tuple[object, ...]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.dao import orders
+from store_manager.dao import listings, orders
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
 from store_manager.models.orders import (
     CANCELLED,
@@ -96,7 +96,10 @@ def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
     head, handover = order.head, order.unsettled_handover
     is_changing = head.status == CONFIRMED and not order.latest_entries
     is_refund = head.status == CANCELLED or (handover and handover.kind != HANDED_OVER)
-    if is_changing or is_refund or order.terms.imported_number:
+    has_new_customer = head.customer_set_at == head.updated_at
+    if has_new_customer:
+        yield partial(order_listings.INDEXED.add, order, listings.USER_ORDERS)
+    if is_changing or is_refund or has_new_customer or order.terms.imported_number:
         yield partial(sales_sums.note_change, head.created_at)
     if handover is None:
         yield from _list_status_changes(order)

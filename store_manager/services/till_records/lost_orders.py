@@ -60,7 +60,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         remarks = _move_units(order, restored_at, is_repeat=is_repeat)
     remarks |= _move_cards(order)
     printed = {one.entry: one for one in record.postings}
-    for booking in bookings.of_order(order):
+    for booking in (*bookings.of_order(order), *bookings.of_late_points(order)):
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
     sales_sums.note_change(head.created_at)
     sold = {line.row.product_id for line in order.present_lines if line.row.sku != GIFT_CARD}
@@ -84,10 +84,11 @@ def _locate(lost: Order) -> tuple[Order, Order | None]:
 
 
 def _continues(order: Order, earlier: Order) -> bool:
-    """Tell whether an order has all payments, refunds, handovers and statuses of another one."""
+    """Tell whether an order has all payments, refunds, handovers and statuses of another one, and its customer."""
     return (
         order.entries[: len(earlier.entries)] == earlier.entries
         and order.handovers[: len(earlier.handovers)] == earlier.handovers
+        and earlier.head.customer_set_at in (None, order.head.customer_set_at)
         and order.head.reached.keys() >= earlier.head.reached.keys()
     )
 

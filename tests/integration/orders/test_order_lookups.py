@@ -1,6 +1,6 @@
 """Orders of other systems: references, SKUs and cancelling. And finding a sale by what the customer has in hand."""
 
-from uuid import UUID, uuid4
+from uuid import UUID
 
 import pytest
 
@@ -50,7 +50,7 @@ def test_a_sale_is_found_by_the_reference_of_each_payment(api):
 
 @pytest.mark.parametrize("limit", [1, 2, 50])
 def test_the_orders_of_a_buyer_and_those_with_a_note_share_their_pages(api, limit):
-    item, word = new_item(), f"w{uuid4().hex}"
+    item, word = new_item(), f"Ro{'y' * limit}al"
     buyer, noted = api.post("/users", {"name": word})["user_id"], item | {"note": f"For {word}"}
     sales = [(item, buyer), (noted, None), (noted, None), (noted, buyer), (item, buyer), (item, buyer), (noted, None)]
     sold = ids(*(api.sell(one, user_id=user_id) for one, user_id in sales))

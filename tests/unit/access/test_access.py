@@ -119,7 +119,7 @@ def test_every_role_may_use_what_is_listed_and_nothing_else(app: Flask, calls: d
     listed = listed_roles()
     free, common = listed.pop("no_key"), listed.pop("each")
     expected = listed | {"owner": set(calls), "packer": listed["monitor"] | {"fulfil_order"}}
-    expected["clerk"] = listed["clerk"] | {"cancel_order"}  # the order decides whether a clerk may
+    expected["clerk"] = listed["clerk"] | {"cancel_order", "set_customer"}  # the order decides whether a clerk may
     client = app.test_client()
     for role, secret in SECRETS.items():
         answers = {

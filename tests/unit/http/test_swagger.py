@@ -30,6 +30,7 @@ NOT_JSON = {
     "GET /backup": "application/octet-stream",
     "GET /journal/export": "text/plain",
     "GET /orders/{order_id}/receipt.html": "text/html",
+    "GET /orders/{order_id}/slip.html": "text/html",
     f"{PAYOUT_RECEIPT}.html": "text/html",
 }
 TRANSFER, PURCHASE = "/transfers/{transfer_id}", "/purchase-orders/{purchase_order_id}"
@@ -97,6 +98,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /categories", "GET /catalogue", "POST /catalogue/availability"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
+        *("GET /orders/{order_id}/slip.html", "PUT /orders/{order_id}/customer"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
         *("PUT /shop/favourites", "GET /promotions", "POST /promotions", "GET /orders/reports/promotions"),
