@@ -59,7 +59,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
 
     lifecycle.cancel(placed)
     imported_sales.remove(imported)
-    placing.place(user.user_id, [Item(product.product_id, 1)], "CAD")
+    placing.place(user.user_id, [Item(product.product_id, 1, note="Frame 7")], "CAD", reference="WEB-7")
+    TillClient(app).call("PUT", f"/orders/{sold}/customer", user_id=user.user_id)
     invoices.cancel(invoices.issue(sold, UTC, buyer=Party(**BUYER))[0].number, UTC)
     invoices.issue(sold, UTC, buyer=Party(**BUYER))
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])

@@ -107,6 +107,12 @@ def use_points(till, user_id):
     earning = till.sell_units(2, user_id=user_id)
     till.sell_units(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
     till.take_back(earning)
+    # A repair gains a part after its deposit, and gets its customer after its last payment.
+    url = f"/orders/{till.post('/orders', {'items': till.items(), 'reference': 'WEB-7'})['order_id']}"
+    till.post(f"{url}/payment", {"method": "CARD", "amount": "1.00"})
+    till.request("PUT", f"{url}/items", {"items": [*till.items(), till.items()[0] | {"note": "Frame 7"}]})
+    till.post(f"{url}/payment", {"method": "CARD"})
+    till.request("PUT", f"{url}/customer", {"user_id": user_id})
     return till.get(f"/users/{user_id}/points/history")
 
 
@@ -348,7 +354,9 @@ def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
 
 
 def test_a_customer_has_the_same_points_as_before_the_loss(story):
-    assert len(story.points["changes"]) == 5
+    (repair,) = story.side.get("/orders?reference=WEB-7&search=frame+7")["orders"]
+    assert (repair["total"], story.side.on(repair, "receipt?entry=1", "GET")["total"]) == ("23.00", "11.50")
+    assert len(story.points["changes"]) == 6
     assert story.side.get(f"/users/{story.regular}/points/history") == story.points
 
 

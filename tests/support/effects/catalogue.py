@@ -14,6 +14,7 @@ def product_values(shop):
         "low_stock_at": 3,
         "description": "Oak",
         "open_price": True,
+        "asks_for_note": True,
     }
 
 

@@ -96,6 +96,7 @@ def quote_calls(shop, url, more, vary_more, **options):
         "lang": "en",
         **more,
     }
+    by_sku = {"sku": f"{shop.word}-1", "quantity": 1}
     vary = {
         "items.product_id": shop.product(price=77),
         "items.quantity": 2,
@@ -116,6 +117,12 @@ def quote_calls(shop, url, more, vary_more, **options):
     return [
         Call(url, body | {"discounts": [{"percent": 10, "reason": "Dent"}]}, vary, **options),
         Call(url, body | {"discounts": [{"amount": 1, "reason": "Dent"}]}, {"discounts.amount": 2}, **options),
+        Call(
+            url,
+            body | {"items": [by_sku]},
+            {"items.sku": Refused("NONE", "REFERENCE_INVALID"), "items.note": "Red"},
+            **options,
+        ),
     ]
 
 

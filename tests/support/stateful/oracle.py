@@ -237,6 +237,8 @@ class Oracle:
         elif is_new:
             account.customer, account.is_flagged = body.get("user_id"), bool(order["flags"])
             account.loads = sum(cents(load["amount"]) for load in body.get("gift_cards", ()))
+        elif request.operation == "set_customer" and (consent.request or not account.funds):
+            account.customer = account.customer or body["user_id"]
         if request.operation == "change_items" or (is_new and request.operation in ("place_order", "make_sale")):
             account.ordered = units_of(body.get("items", ()))
             if consent.request:

@@ -1,0 +1,38 @@
+"""The references, SKUs, notes and papers of orders, and a customer who is named afterwards."""
+
+from tests.support.effects import Call, case
+from tests.support.effects.sales import plain_call, shared_case
+from tests.support.effects.tills import open_till, sell
+
+
+@shared_case("place_order", "quote_order", "make_sale", "change_items", "exchange_items", "return_without_order")
+def sku_and_note(operation, shop):
+    url, body = plain_call(operation, shop, shop.product(9))
+    shop.product(9)
+    vary = {"items.sku": f"{shop.word}-2", "items.note": "Frame 7"}
+    vary |= {"reference": "WEB-7"} if operation in ("place_order", "make_sale") else {}
+    return Call(url, body | {"items": [{"sku": f"{shop.word}-1", "quantity": 3}]}, vary)
+
+
+@case("change_order")
+def reference(shop):
+    return Call(shop.order(shop.product(9)), {"reference": "WEB-7"}, {"reference": "WEB-8"})
+
+
+@case("list_orders")
+def lookups(shop):
+    open_till(shop)
+    sell(shop, till=shop.word)
+    vary = {"?till": "other", "?receipt_number": 2, "?reference": "WEB-7"}
+    return Call(f"/orders?till={shop.word}&receipt_number=1", vary=vary)
+
+
+@case("set_customer")
+def set_customer(shop):
+    return Call(f"{shop.order(shop.product(9))}/customer", {"user_id": shop.user()}, {"user_id": shop.user("bo")})
+
+
+@case("print_order")
+def print_order(shop):
+    vary = {"?paper": "a4", "?lang": "fr", "?copy": "true"}
+    return Call(f"{shop.order(shop.product(9))}/slip.html?lang=en", vary=vary)
