@@ -115,8 +115,8 @@ class Stock(StockPartition):
     __rows_with__ = ("kind", HEAD)
 
     on_hand = shown(columns.BigInt(), "Units on hand", name="quantity", example=56, nullable=False)
-    reserved = shown(columns.BigInt(), "Units on hand that are reserved for open orders", example=2, nullable=False)
-    """All units that are promised to open orders. The API shows `reserved_on_hand`."""
+    reserved = shown(columns.BigInt(), "Units that are promised to open orders", example=2, nullable=False)
+    """They may be more than are on hand. The API shows `reserved_on_hand`."""
     version = shown(columns.BigInt(), "Increases by one with every change", example=17, nullable=False)
     updated_at = shown(columns.DateTime(), "When it last changed, UTC", nullable=False)
     value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")

@@ -10,6 +10,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.catalogue.product_fields import DETAILS, ByLocationField
 from store_manager.controllers.orders.order_inputs import items_field
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.shortages import ALLOW_BELOW_RESERVED, check_allow_short
 from store_manager.controllers.stock.stocks import UNIT_COST, require_cost_allowed
 from store_manager.errors import BatchNotFound, FieldError, RequestInvalid, StoreError, UpgradeUnfinished, field_error
 from store_manager.http import problems
@@ -288,6 +289,7 @@ PRODUCT_BATCH = input_of(
             example={"north": 12},
         ),
         "counted_at": _COUNTED_AT,
+        **ALLOW_BELOW_RESERVED,
         RETIRED_FIELD: FlagField(
             description="True retires the product. The line has no other values", limits=RARELY_SET
         ),
@@ -318,6 +320,7 @@ ADJUSTMENT_BATCH = input_of(
         **PRODUCT_NAMES,
         **fields_on_create(LedgerMovement),
         **UNIT_COST,
+        **ALLOW_BELOW_RESERVED,
         **_LOCATION,
         ARRIVED_AS: IdField(
             description="The movement by which these units have arrived already. The line then adds none, and corrects "
@@ -335,6 +338,7 @@ COUNT_BATCH = input_of(
     {
         **PRODUCT_NAMES,
         "quantity": _QUANTITY,
+        **ALLOW_BELOW_RESERVED,
         **_LOCATION,
         "counted_at": _COUNTED_AT,
         "note": given_field(LedgerMovement.column("note"), required=False),
@@ -455,6 +459,8 @@ def run_batch(
     kind: str, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None, currency: str = ""
 ) -> Response:
     """Do or preview the lines of a request, and return the batch."""
+    for line in body["lines"]:
+        check_allow_short(line)
     batch = runs.run(
         kind,
         body["lines"],
@@ -485,8 +491,9 @@ def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
             errors.append(FieldError(f"lines[{number}].{OTHER_STOCKS}", "can't name the line's own location"))
         if "quantity" in line and "initial_quantity" in line:
             errors.append(FieldError(f"lines[{number}].initial_quantity", "can't be combined with quantity"))
-        if "counted_at" in line and "quantity" not in line:
-            errors.append(FieldError(f"lines[{number}].counted_at", "needs a quantity"))
+        if "quantity" not in line:
+            unused = [name for name in ("counted_at", "allow_short") if name in line]
+            errors += [FieldError(f"lines[{number}].{name}", "needs a quantity") for name in unused]
     if errors:
         raise RequestInvalid("The stock of a line is not clear.", errors)
 
@@ -566,7 +573,7 @@ class AdjustmentBatches(StoreResource):
 class CountBatches(StoreResource):
     """Batches of counts."""
 
-    @operation(ns, contract_of("batch_counts", COUNT_BATCH, MANAGER))
+    @operation(ns, contract_of("batch_counts", COUNT_BATCH, MANAGER, UpgradeUnfinished))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Set the units on hand of up to 100 products.
 

@@ -20,6 +20,7 @@ from store_manager.controllers.orders.order_inputs import (
 )
 from store_manager.controllers.orders.order_responses import ORDER
 from store_manager.controllers.orders.orders import ns
+from store_manager.controllers.stock.shortages import ALLOW_SHORT
 from store_manager.errors import (
     GiftCardNotFound,
     OrderNotFound,
@@ -50,7 +51,7 @@ if TYPE_CHECKING:
 
 __all__ = ["ns"]  # the namespace of all calls on orders, these included
 
-ITEMS = Input("OrderItems", {"items": items_field(), **PRICING}, example=BASKET_EXAMPLE)
+ITEMS = Input("OrderItems", {"items": items_field(), **PRICING, **ALLOW_SHORT}, example=BASKET_EXAMPLE)
 CUSTOMER = Input(
     "OrderCustomer", {"user_id": given_field(OrderRow.column("user_id"))}, example={"user_id": EXAMPLE_USER_ID}
 )
@@ -115,6 +116,7 @@ class Items(StoreResource):
             expected_total=basket.expected_total,
             require_price_change=require_price_change,
             timezone=basket.timezone,
+            allow_short=basket.allow_short,
         )
         return answer(ORDER, order)
 

@@ -10,6 +10,7 @@ from flask_restx import fields as restx
 from store_manager.controllers.catalogue.product_fields import DETAILS
 from store_manager.controllers.money.till_inputs import read_location
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.shortages import check_allow_short
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, field_error
 from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
 from store_manager.http.contexts import store
@@ -250,6 +251,7 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         store().timezone,
         discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
         gift_cards=loads,
+        allow_short=not is_offline and check_allow_short(body),
         promotions=_read_promotions(body, is_offline=is_offline),
         location=MAIN if is_offline else read_location(body) or MAIN,
         **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at", "reference")},

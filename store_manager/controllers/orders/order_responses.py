@@ -24,6 +24,7 @@ from store_manager.http.fields import (
     WholeField,
 )
 from store_manager.http.representations import Representation, shown_fields
+from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
 from store_manager.models.handovers import GIVEN_UP, RETURNED
 from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND
@@ -109,36 +110,36 @@ STATUS_CHANGE = Representation(
         "by": StaffField(description="Who did it: `store-manager` for the service itself; null if unknown"),
     },
 )
-ORDER_SUMMARY = Representation(
-    "OrderSummary",
-    {
-        **shown_fields(OrderRow, only=("order_id",), under="head"),
-        "number": TextField(
-            description="Its short number, for receipts and phone calls", required=True, example=NUMBER
-        ),
-        **shown_fields(OrderRow, static=True, under="head"),
-        "location": LocationField("The location that sells it", required=True),
-        "paid": MoneyField(description="The sum of the payments", required=True),
-        "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
-        "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
-        "lines": restx.List(
-            restx.Nested(LINE_SUMMARY.model),
-            attribute="lines_as_sold",
-            required=True,
-            description="The ordered products",
-        ),
-        "returns": restx.List(
-            restx.Nested(RETURN_SUMMARY.model),
-            attribute=_list_returns,
-            required=True,
-            description="The returns, oldest first",
-        ),
-        "history": restx.List(
-            restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
-        ),
-    },
+_SUMMARY = {
+    **shown_fields(OrderRow, only=("order_id",), under="head"),
+    "number": TextField(description="Its short number, for receipts and phone calls", required=True, example=NUMBER),
+    **shown_fields(OrderRow, static=True, under="head"),
+    "location": LocationField("The location that sells it", required=True),
+    "paid": MoneyField(description="The sum of the payments", required=True),
+    "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
+    "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
+    "lines": restx.List(
+        restx.Nested(LINE_SUMMARY.model),
+        attribute="lines_as_sold",
+        required=True,
+        description="The ordered products",
+    ),
+    "returns": restx.List(
+        restx.Nested(RETURN_SUMMARY.model),
+        attribute=_list_returns,
+        required=True,
+        description="The returns, oldest first",
+    ),
+    "history": restx.List(
+        restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
+    ),
+}
+_WAITING = FlagField(
+    attribute="is_waiting", description="Whether it is open, and some of its goods are not in stock", required=True
 )
-ORDER_PAGE = page_of_orders(ORDER_SUMMARY)
+ORDER_PAGE = page_of_orders(Representation("OrderSummary", {**_SUMMARY, "waiting": _WAITING}))
+WAITING_ITEM = Representation("WaitingItem", shown_fields(OrderRow, only=("product_id", "quantity")))
+WAITING = collection_of("WaitingItems", "items", WAITING_ITEM, "A pack counts as units of its base product")
 
 
 TAX_AMOUNT = Representation(
@@ -319,7 +320,7 @@ POINTS_RULE = Representation(
 ORDER = Representation(
     "Order",
     {
-        **ORDER_SUMMARY.model,
+        **_SUMMARY,
         "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
         "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", _list_returns),
         **PRICES,

@@ -27,7 +27,7 @@ def page_of_orders(order: Representation) -> Representation:
     page = page_of("OrderPage", "orders", order, lines="lines")
     page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
     page.table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per", "location")
-    page.table.last_columns += ("reference", "paid", "due", "lines.note")
+    page.table.last_columns += ("reference", "paid", "due", "lines.note", "waiting")
     return page
 
 

@@ -30,8 +30,9 @@ from store_manager.controllers.orders.order_inputs import (
     require_own_order,
     require_plain_method,
 )
-from store_manager.controllers.orders.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE
+from store_manager.controllers.orders.order_responses import NUMBER, ORDER, ORDER_PAGE, QUOTE, WAITING
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.shortages import ALLOW_SHORT, check_allow_short
 from store_manager.errors import (
     GiftCardNotFound,
     OrderGivenUp,
@@ -72,8 +73,9 @@ from store_manager.models.exposure import EXAMPLE_USER_ID
 from store_manager.models.orders import CONFIRMED, STATUSES
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import methods
-from store_manager.services.orders import baskets, corrections, fulfilments, lifecycle, placing, queries
+from store_manager.services.orders import baskets, corrections, fulfilments, lifecycle, placing, queries, waiting
 from store_manager.services.orders.placing import Item
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -90,7 +92,14 @@ ns = Namespace("orders", description="Orders, from reservation to hand-over")
 
 ORDER_NEW = Input(
     "OrderNew",
-    {"user_id": USER_ID, **fields_on_create(OrderRow), "items": items_field(), **PRICING, "location": LOCATION},
+    {
+        "user_id": USER_ID,
+        **fields_on_create(OrderRow),
+        "items": items_field(),
+        **PRICING,
+        "location": LOCATION,
+        **ALLOW_SHORT,
+    },
     example={"user_id": EXAMPLE_USER_ID, "note": "Ring twice", **BASKET_EXAMPLE},
 )
 QUOTE_NEW = Input(
@@ -124,7 +133,8 @@ HAND_OVER = Input(
             min_items=1,
             max_items=MAX_LINES,
             description="What is handed over now; by default, all that is left",
-        )
+        ),
+        **ALLOW_SHORT,
     },
 )
 ORDER_QUERY = page_query(
@@ -192,7 +202,8 @@ class Orders(StoreResource):
 
         Without `user_id` it is a sale without a customer. Items without a `unit_price` get the present prices; only a
         role with `batch_prices` may choose another one, or give discounts. If there is not enough stock, the response
-        names each short line. A clerk may name any `location`, to reserve units for pick-up there.
+        names each short line. With `allow_short`, the order is accepted and waits for its goods. A clerk may name any
+        `location`, to reserve units for pick-up there.
         """
         details = vars(read_basket(body))
         order = placing.place(details.pop("user_id"), details.pop("items"), key=key, **details)
@@ -219,7 +230,8 @@ class Orders(StoreResource):
         query["receipt"] = (till, number) if till else None
         location, sort = locations.resolve(query["location"], allows_closed=True), query.pop("sort")
         placed = _read_period(query.pop("day"), query.pop("start"), query.pop("end"), location)
-        return answer(ORDER_PAGE, queries.find_page(placed=placed, oldest_first=sort == OLDEST, **query))
+        page = queries.find_page(placed=placed, oldest_first=sort == OLDEST, **query)
+        return answer(ORDER_PAGE, Page(waiting.mark(page.items), page.next))
 
 
 @ns.route("/quote")
@@ -301,6 +313,27 @@ class OneOrder(StoreResource):
         if may("cancel_order"):
             return answer(ORDER, lifecycle.cancel(order_id, version))
         return answer(ORDER, lifecycle.cancel_own(order_id, version, partial(require_operation, "cancel_order")))
+
+
+@ns.route("/<order_id>/waiting")
+@ns.doc(params=path_id("order_id", "The order's id"))
+class WaitingItems(StoreResource):
+    """The goods that an order lacks."""
+
+    @operation(
+        ns,
+        Contract(
+            "list_waiting_items",
+            {200: Answer("The units that are not in stock; none if the order is ready or over", WAITING)},
+            needs=CLERK,
+            refuses=(OrderNotFound,),
+            reads=READS_OTHER,
+        ),
+    )
+    def get(self, order_id: UUID) -> Response:
+        """Show for which goods an order waits. The units on hand serve the oldest open orders first."""
+        lacking = waiting.find(lifecycle.get(order_id))
+        return answer(WAITING, Page([Item(product_id, units) for product_id, units in lacking.items()], None))
 
 
 @ns.route("/<order_id>/repeat")
@@ -401,7 +434,7 @@ class Fulfilment(StoreResource):
             body_is_optional=True,
             if_match=True,
             needs=CLERK,
-            refuses=(*_STEP_REFUSES, ReferenceInvalid),
+            refuses=(*_STEP_REFUSES, ReferenceInvalid, StockShort, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
@@ -409,12 +442,13 @@ class Fulfilment(StoreResource):
     def post(self, order_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None) -> Response:
         """Hand over a paid order or some of its units, and take them from the stock.
 
-        The order stays PAID until nothing is left. The body is optional.
+        The order stays PAID until nothing is left. Units for which it waits need `allow_short`. The body is optional.
         """
         require_own_order(order_id)
+        allow_short = check_allow_short(body)
         if "items" in body:
             items = [Item(**item) for item in body["items"]]
-            return answer(ORDER, fulfilments.hand_over(order_id, items, version, key))
-        if key is not None:  # the first call may have been sent to version 0.1.0, which took no body
+            return answer(ORDER, fulfilments.hand_over(order_id, items, version, key, allow_short=allow_short))
+        if key is not None and not allow_short:  # the first call may have gone to version 0.1.0, which took no body
             key.set_body_digest(requests.digest_of(None))
-        return answer(ORDER, lifecycle.fulfil(order_id, version, key))
+        return answer(ORDER, lifecycle.fulfil(order_id, version, key, allow_short=allow_short))

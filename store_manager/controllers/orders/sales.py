@@ -12,6 +12,7 @@ from store_manager.controllers.money.till_inputs import read_location
 from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.order_responses import OPTIONAL, ORDER
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.shortages import ALLOW_SHORT
 from store_manager.errors import (
     GiftCardNotFound,
     OrderGivenUp,
@@ -79,6 +80,7 @@ SALE_NEW = Input(
         "location": inputs.LOCATION,
         "note": NOTE,
         "reference": given_field(OrderRow.column("reference"), required=False),
+        **ALLOW_SHORT,
         "sold_at": TimeField(description="Only for an offline sale: when it happened"),
         "savings": inputs.SAVINGS,
         "sold_by": TextField(
@@ -101,6 +103,7 @@ EXCHANGE_NEW = Input(
         **inputs.PRICING,
         **inputs.PAYOUT,
         "location": inputs.RETURN_LOCATION,
+        **ALLOW_SHORT,
     },
     example={"returned": [inputs.ITEM_EXAMPLE], **inputs.BASKET_EXAMPLE},
 )

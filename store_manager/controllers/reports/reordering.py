@@ -60,7 +60,7 @@ SUGGESTION = Representation(
         ),
         "available": _whole("Units that can be sold"),
         "incoming": _whole("Units that were ordered or sent, and have not arrived"),
-        "point": _whole("`available` and `incoming` add up to at most this", attribute="levels.point"),
+        "point": _whole("`available` and `incoming`, less `short`, add up to at most this", attribute="levels.point"),
         "target": _whole("The order fills them up to this", attribute="levels.target"),
         "sold": _of_sales("Units sold, less returns"),
         "sent": _of_sales("Units sent to other locations, which count like those sold"),
@@ -68,6 +68,7 @@ SUGGESTION = Representation(
         "lead_days": _of_sales("Days until an order arrives"),
         "safety_days": _of_sales("Days of reserve"),
         "cover_days": _of_sales("Days that the order covers"),
+        "short": _whole("Units that were sold or promised, and are not there. The order includes them"),
     },
 )
 PAGE = page_of("ReorderSuggestionPage", "suggestions", SUGGESTION)

@@ -10,6 +10,7 @@ from flask_restx import Namespace
 
 from store_manager.controllers.catalogue.product_fields import NAMED_PRODUCTS, shown_details
 from store_manager.controllers.shop.location_fields import LOCATION, LocationField
+from store_manager.controllers.stock.shortages import ALLOW_BELOW_RESERVED, check_allow_short
 from store_manager.errors import (
     CountBelowReserved,
     ProductNotFound,
@@ -61,12 +62,26 @@ if TYPE_CHECKING:
 ns = Namespace("stocks", description="Units on hand, reserved and available, and their movements")
 
 
+def _units(source: str, description: str, example: int = 0) -> WholeField:
+    return WholeField(attribute=source, description=description, required=True, example=example)
+
+
+def _reserved(under: str = "") -> Fields:
+    return {"reserved": _units(f"{under}reserved_on_hand", "Units on hand that are reserved for open orders", 2)}
+
+
 def _available(source: str, remark: str = "") -> Fields:
-    description = f"Units that can still be sold: `quantity` minus `reserved`{remark}"
-    return {"available": WholeField(attribute=source, description=description, required=True, example=54)}
+    return {"available": _units(source, f"Units that can still be sold: `quantity` minus `reserved`{remark}", 54)}
 
 
-_COUNT = {"quantity": given_field(Stock.column("on_hand"), minimum=0, maximum=MAX_QUANTITY)}
+def _shortage(under: str = "") -> Fields:
+    return {
+        "short": _units(f"{under}short", "Units that were sold or promised, and are not there"),
+        "sold_ahead": _units(f"{under}units_sold_ahead", "The part of `short` that has left the shop; a count ends it"),
+    }
+
+
+_COUNT = {"quantity": given_field(Stock.column("on_hand"), minimum=0, maximum=MAX_QUANTITY), **ALLOW_BELOW_RESERVED}
 
 _PER = "without taxes, for as many units as the product's price"
 UNIT_COST = {
@@ -84,9 +99,11 @@ STOCK = Representation(
     {
         "product_id": IdField(attribute="place.product_id", description="The product", required=True),
         **shown_fields(Stock, leave=("product_id", "value")),
+        **_reserved(),
         **_available("available"),
         "location": LocationField("Where it is", attribute="place.location", required=True),
         **shown_fields(Stock, only=("value",)),
+        **_shortage(),
     },
     version="version",
 )
@@ -97,11 +114,13 @@ STOCK_LINE = Representation(
         **shown_fields(
             Product, only=("product_id", "sku", "name", "price", "currency", "low_stock_at"), under="product"
         ),
-        **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
+        **shown_fields(Stock, only=("on_hand",), under="stock"),
+        **_reserved("stock."),
         **_available("available", ". For a pack, the whole packs that its base product fills"),
         "counted": FlagField(description="False if the product was never counted: then it has no units", required=True),
         **shown_details("unit", "price_per", "tracked", under="product.details", required=True),
         **shown_fields(Stock, only=("value",), under="stock"),
+        **_shortage("stock."),
     },
 )
 STOCK_LINE_PAGE = page_of("StockLinePage", "stocks", STOCK_LINE)
@@ -110,10 +129,12 @@ LOCATED_STOCK = Representation(
     {
         "location": LocationField("The location", attribute="location.location", required=True),
         "name": text("Its name", "North shop", attribute="location.name", required=True),
-        **shown_fields(Stock, only=("on_hand", "reserved"), under="stock"),
+        **shown_fields(Stock, only=("on_hand",), under="stock"),
+        **_reserved("stock."),
         **_available("stock.available"),
         **shown_fields(Stock, only=("value",), under="stock"),
         "average_cost": UnitCostField(description=f"The average cost, {_PER}", required=True, nullable=True),
+        **_shortage("stock."),
     },
 )
 LOCATED_STOCKS = collection_of("LocatedStocks", "stocks", LOCATED_STOCK, "The main location first")
@@ -124,11 +145,13 @@ STOCK_NEW = Input("StockNew", {"product_id": given_field(Stock.column("product_i
 STOCK_COUNT = Input("StockCount", _COUNT)
 _FOR_SALE = FlagField(
     description="With FOUND: a sale needs these units, which may be of a delivery that is not booked yet. They are "
-    "taken off the next delivery, unless the stock is counted first",
+    "taken off the next delivery, unless the stock is counted first. Prefer `allow_short` on the sale",
     example=False,
     limits=RARELY_SET,
 )
-ADJUSTMENT = Input("Adjustment", {**fields_on_create(LedgerMovement), **UNIT_COST, "for_sale": _FOR_SALE})
+ADJUSTMENT = Input(
+    "Adjustment", {**fields_on_create(LedgerMovement), **UNIT_COST, "for_sale": _FOR_SALE, **ALLOW_BELOW_RESERVED}
+)
 REVALUATION = Input(
     "Revaluation",
     {
@@ -150,6 +173,9 @@ LOW_STOCK_QUERY = page_query(
         "counted": FlagField(
             description="Only the products that were counted at the location, or only the others. At a branch, true "
             "is much faster"
+        ),
+        "short": FlagField(
+            description="True lists the products that are short, whatever their minimum; false leaves them out"
         ),
         **LOCATION,
     },
@@ -182,7 +208,11 @@ def _reading(query: dict[str, Any]) -> Iterator[dict[str, Any]]:
         COST_IS_SHOWN.reset(token)
 
 
-def _respond_to_count(stock: Stock, is_first: bool) -> Response:  # noqa: FBT001 - as `stocks.count` returns it
+def _count(
+    product_id: UUID, body: dict[str, Any], version: int | None, key: IdempotencyKey | None, location: str
+) -> Response:
+    allow_short = check_allow_short(body)
+    stock, is_first = balances.count(product_id, body["on_hand"], version, key, location, allow_short=allow_short)
     if is_first:
         return answer(STOCK, stock, status=201, location=balances.path_of(stock.place))
     return answer(STOCK, stock)
@@ -205,7 +235,7 @@ class Stocks(StoreResource):
             if_match=True,
             if_none_match=True,
             needs=MANAGER,
-            refuses=(CountBelowReserved, ReferenceInvalid),
+            refuses=(CountBelowReserved, ReferenceInvalid, UpgradeUnfinished),
             writes=True,
             keyed=True,
         ),
@@ -218,7 +248,7 @@ class Stocks(StoreResource):
         The same as `PUT /stocks/{product_id}`, with the product in the body.
         """
         location = locations.resolve_allowed(query["location"])
-        return _respond_to_count(*balances.count(body["product_id"], body["on_hand"], version, key, location))
+        return _count(body["product_id"], body, version, key, location)
 
     @operation(
         ns,
@@ -277,18 +307,18 @@ class OneStock(StoreResource):
             if_match=True,
             if_none_match=True,
             needs=MANAGER,
-            refuses=(ProductNotFound, CountBelowReserved),
+            refuses=(ProductNotFound, CountBelowReserved, UpgradeUnfinished),
             writes=True,
         ),
     )
     def put(self, product_id: UUID, query: dict[str, Any], body: dict[str, Any], version: int | None) -> Response:
         """Set the units on hand.
 
-        They can't be fewer than open orders have reserved.
+        The count ends what was sold ahead. To count off units that open orders have reserved, send `allow_short`.
         """
         location = locations.resolve_allowed(query["location"])
         with _product_of_the_path():
-            return _respond_to_count(*balances.count(product_id, body["on_hand"], version, None, location))
+            return _count(product_id, body, version, None, location)
 
 
 @ns.route("/<product_id>/locations")
@@ -346,10 +376,11 @@ class Adjustments(StoreResource):
     ) -> Response:
         """Add units to the stock or remove some, for a reason.
 
-        An adjustment that would leave fewer units than open orders have reserved is refused.
+        Added units settle a shortage first. To remove units that open orders have reserved, send `allow_short`.
         """
         location = locations.resolve_allowed(query["location"])
         require_cost_allowed(body)
+        check_allow_short(body)
         with _product_of_the_path():
             movement = balances.adjust(product_id, body, version, key, location)
         if movement.reason == "RECEIVED":

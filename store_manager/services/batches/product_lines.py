@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "location", OTHER_STOCKS)
+STOCK_FIELDS = ("quantity", "initial_quantity", "counted_at", "allow_short", "location", OTHER_STOCKS)
 """The fields of a product's line that are about its stock."""
 
 BASE_SKU = "pack_of_sku"
@@ -93,7 +93,7 @@ class ProductKind(ResourceKind[Product]):
                 if one.planned_id not in counted:
                     _note_units(by_number[one.number], location, UnitsChange(0, one.given["initial_quantity"]))
         for one, expected in stock_lines.preview_units([one for one in counts if "quantity" in one.given]):
-            if one.before is None or expected.before != expected.after:
+            if one.before is None or expected.before != expected.after or expected.settled:
                 _note_units(by_number[one.number], one.location, expected)
         for one in counts:
             by_number[one.number].problem = by_number[one.number].problem or one.problem

@@ -116,6 +116,7 @@ class Basket:
     reference: str | None = None
     location: str = MAIN
     promotions: promotion_lines.Asked | None = None
+    allow_short: bool = False
 
 
 class Draft(NamedTuple):

@@ -71,7 +71,7 @@ class Move:
         order_id, location = self.order.head.order_id, self.location
         if self.action is Action.CHANGE:
             by = self.by if self.handover else callers.caller_name()  # the order does not say who changed its items
-            reservations.change(self.order.replace(version=self.version), self.units, by, location)
+            reservations.change(self.order.replace(version=self.version), self.units, by, location, allow_short=True)
         elif self.handover:
             items = tuple(item for item in self.handover.items if item.product_id in self.units)
             if self.action is Action.HAND_OVER:
@@ -83,8 +83,6 @@ class Move:
         elif self.action is Action.PUT_BACK:
             sold_units.put_back(self.order, self.units)
         elif self.is_known:
-            if not self.order.terms.is_sale:  # a sale in one call has just read its stocks
-                reservations.prefetch_stocks(self.units, location)
             return reservations.take_sold(order_id, self.units, self.by, location, self.order.sold_offline_at)
         else:
             return reservations.fulfil(order_id, self.units, self.by, location, self.order.sold_offline_at)

@@ -40,6 +40,7 @@ from store_manager.services.orders import (
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import till_notes
 from store_manager.services.stock import balances
+from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import ShortProduct
 
 if TYPE_CHECKING:
@@ -158,9 +159,10 @@ def _check_sale(
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
     heads, short = balances.find_many(order.stock_demand, order.location), []
     for product_id, wanted in order.stock_demand.items():
-        available = heads[product_id].available if product_id in heads else 0
-        available += sum(item.quantity for item in returned if item.restock and item.product_id == product_id)
-        if available < wanted:
+        stock = Balance.of(heads.get(product_id))
+        back = sum(item.quantity for item in returned if item.restock and item.product_id == product_id)
+        available = stock.available + max(back - stock.short, 0)
+        if available < wanted and not basket.allow_short:
             short.append(ShortProduct(product_id, wanted, available))
     if short:
         message = "There is not enough stock for this exchange; nothing was changed."

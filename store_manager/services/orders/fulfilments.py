@@ -9,6 +9,7 @@ the units cost. Units that are ordered and not fulfilled stay reserved.
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -21,7 +22,7 @@ from store_manager.models.orders import CANCELLED, FULFILLED, PAID
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log
 from store_manager.services.money import pricing
-from store_manager.services.orders import lifecycle, payment_entries, refunds, settling
+from store_manager.services.orders import lifecycle, payment_entries, refunds, settling, waiting
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
@@ -41,18 +42,28 @@ MAX_HANDOVERS = 100
 
 
 def hand_over(
-    order_id: UUID, items: list[Item], version: int | None = None, key: IdempotencyKey | None = None
+    order_id: UUID,
+    items: list[Item],
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    *,
+    allow_short: bool = False,
 ) -> Order:
     """Fulfil some units of a paid order, and return it. It is FULFILLED once nothing is left.
 
     Raises `OrderNotFound`, `OrderStateConflict` also for more units than are left, `ReferenceInvalid` for a product
-    that is not in the order, `VersionStale`; with an idempotency key also `KeyReused`.
+    that is not in the order, `StockShort`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
 
     def step(order: Order) -> Order | None:
         lifecycle.check_allowed(order, FULFILLED)
         wanted = [ReturnedItem(item.product_id, item.quantity, unit=item.unit) for item in items]
         chosen = refunds.choose(order, wanted, HANDED_OVER)
+        if not allow_short:
+            units = Counter["UUID"]()
+            for _, line, quantity in chosen:
+                units[line.row.product_id] += quantity
+            waiting.require_ready(order, units)
         if _leaves_nothing(order, chosen):
             return lifecycle.end(order, FULFILLED, make_stamp(None, key))
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]

@@ -65,6 +65,7 @@ def change(
     expected_total: Decimal | None = None,
     require_price_change: Callable[[str], None] = lambda _: None,
     timezone: tzinfo = UTC,
+    allow_short: bool = False,
 ) -> Order:
     """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
 
@@ -94,13 +95,15 @@ def change(
         by_codes = planned.terms.saved_by_codes
         if not discounts and by_codes > order.terms.saved_by_codes:
             given += by_codes
-        return _change_lines(order, list(planned.lines), items, given)
+        return _change_lines(order, list(planned.lines), items, given, allow_short=allow_short)
 
     confirmed = replace(lifecycle.ORDERS, require_changeable=_require_confirmed, is_busy=lifecycle.was_just_changed)
     return confirmed.advance(order_id, version, None, step)
 
 
-def _change_lines(order: Order, lines: list[OrderRow], items: list[Item], new_discount: Decimal) -> Order | None:
+def _change_lines(
+    order: Order, lines: list[OrderRow], items: list[Item], new_discount: Decimal, *, allow_short: bool
+) -> Order | None:
     """Change the lines and what is reserved for them; return the new order, None if another call has changed it."""
     head, made_by, at = order.head, callers.caller_name(), clocks.now()
     before, after = order.stock_demand, Order(tuple(lines)).stock_demand
@@ -120,7 +123,7 @@ def _change_lines(order: Order, lines: list[OrderRow], items: list[Item], new_di
             parallel.run_in_background(intent.withdraw)
             return None
         # 3. Reserve the additional units.
-        if short := reservations.change(begun, more, made_by, order.location):
+        if short := reservations.change(begun, more, made_by, order.location, allow_short=allow_short):
             if settling.apply_effects(begun, more):
                 parallel.run_in_background(intent.withdraw)
             raise _stock_short_error(short, items, lines, before)

@@ -40,7 +40,7 @@ from store_manager.services.documents.protocol import DocumentKind, is_repeated,
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import baskets, effects, payment_entries, settling
+from store_manager.services.orders import baskets, effects, payment_entries, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
@@ -211,9 +211,11 @@ def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Orde
     return changed and settling.ensure_settled(changed)
 
 
-def fulfil(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
-    """Fulfil a paid order: its units leave the stock. Raises as `pay`."""
-    return _end_once(order_id, FULFILLED, version, key)
+def fulfil(
+    order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None, *, allow_short: bool = False
+) -> Order:
+    """Fulfil a paid order: its units leave the stock. Raises as `pay`, and `StockShort` if it waits for its goods."""
+    return _end_once(order_id, FULFILLED, version, key, must_be_ready=not allow_short)
 
 
 def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
@@ -237,7 +239,9 @@ def cancel_own(order_id: UUID, version: int | None, require_right: Callable[[], 
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def _end_once(order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None) -> Order:
+def _end_once(
+    order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None, *, must_be_ready: bool = False
+) -> Order:
     first = _read_for(status, order_id, version) if status == FULFILLED else None
     for _ in conditional.attempts():
         order, first = first or get(order_id, serial=True), None
@@ -247,7 +251,10 @@ def _end_once(order_id: UUID, status: str, version: int | None, key: Idempotency
         check_allowed(order, status)
         if not order.head.settled:
             settling.ensure_settled(order)
-        elif ended := end(order, status, payment_entries.make_stamp(clocks.now(), None, step_key_of(key))):
+            continue
+        if must_be_ready:
+            waiting.require_ready(order, order.remaining)
+        if ended := end(order, status, payment_entries.make_stamp(clocks.now(), None, step_key_of(key))):
             return ended
     raise Contended("Other requests keep changing this order; nothing was changed.")
 

@@ -40,7 +40,8 @@ def place(
 
     Raises as `baskets.draft` and `submit`.
     """
-    return submit(partial(baskets.draft, Basket(items, currency, user_id=user_id, **details)), key)
+    basket = Basket(items, currency, user_id=user_id, **details)
+    return submit(partial(baskets.draft, basket), key, allow_short=basket.allow_short)
 
 
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
@@ -66,44 +67,54 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     )
 
 
-def submit(make_draft: Callable[[UUID, datetime], Draft], key: IdempotencyKey | None) -> Order:
+def submit(
+    make_draft: Callable[[UUID, datetime], Draft], key: IdempotencyKey | None, *, allow_short: bool = False
+) -> Order:
     """Write the order that `make_draft` returns for an id and a time, once for each key, and return it decided.
 
     Raises `StockShort` with each short line, `OrderGivenUp`; with an idempotency key also
     `KeyReused`, `KeyInUse` and `KeySpent`.
     """
+    decide = partial(_reserve_and_confirm, allow_short=allow_short)
     # 1. Write the intent, so that recovery finds the order; in parallel, read everything that the order names.
     draft = pending.prepare(make_draft, key)
     if draft is None:
-        return pending.take_over(key, _reserve_and_confirm)
+        return pending.take_over(key, decide)
     order = draft.order
     outcomes.locate(f"/orders/{order.head.order_id}")
     # 2. Write the order, with all its lines; in parallel, read the stocks.
     prefetch = partial(reservations.prefetch_stocks, order.stock_demand, order.location)
     is_written, seems_available = parallel.run(partial(order_rows.insert, order), prefetch)
     if not is_written:
-        return pending.take_over(key, _reserve_and_confirm)
+        return pending.take_over(key, decide)
     if order.head.status != PENDING:  # a return without an order, or an imported sale, reserves nothing
         return order
-    return _reserve_and_confirm(order, draft.products, seems_available=seems_available)
+    return decide(order, draft.products, seems_available=seems_available)
 
 
 def _reserve_and_confirm(
-    order: Order, found: dict[UUID, Product] | None = None, *, seems_available: bool = False
+    order: Order, found: dict[UUID, Product] | None = None, *, seems_available: bool = False, allow_short: bool = False
 ) -> Order:
     """Do steps 3 and 4. Several calls may do so at the same time; the first conditional write decides."""
     head, made_by = order.head, order.name_for(PENDING)
+    again = partial(_reserve_and_confirm, allow_short=allow_short)
     reserve = partial(
-        reservations.reserve, head.order_id, order.stock_demand, made_by, found=found, location=order.location
+        reservations.reserve,
+        head.order_id,
+        order.stock_demand,
+        made_by,
+        found=found,
+        location=order.location,
+        allow_short=allow_short,
     )
     add_to_listings = partial(order_listings.add, order)
     # 3. Reserve every product; in parallel, add the order to its listings, unless it will probably be rejected.
     short = parallel.run(reserve, add_to_listings)[0] if seems_available else reserve()
     if short:
-        return pending.reject(order, short, _reserve_and_confirm, is_listed=seems_available)
+        return pending.reject(order, short, again, is_listed=seems_available)
     if not seems_available:
         add_to_listings()
     sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
     # 4. Confirm the order. From here on it is placed.
     confirmed = order_rows.change_status(order, CONFIRMED, at=clocks.now(), by=made_by, settled=True)
-    return confirmed or pending.resume(order, _reserve_and_confirm)
+    return confirmed or pending.resume(order, again)

@@ -78,41 +78,50 @@ def sell(basket: Basket, tenders: Sequence[Tender], till: str | None = None, key
 
     Raises as `baskets.draft`, `plan_payments` and `placing.submit`, and `InsufficientBalance`.
     """
+    decide = partial(_decide, allow_short=basket.allow_short)
     # 1. Write the intent, so that recovery finds the sale; in parallel, read the products, the shift and the stocks.
     draft = pending.prepare(partial(_draft, basket, tenders, till), key)
     if draft is None:
-        return _settle(pending.take_over(key, _decide))
+        return _settle(pending.take_over(key, decide))
     outcomes.locate(f"/orders/{draft.order.head.order_id}")
     # 2. Write the PENDING order, with its lines and planned payments.
     is_written = order_rows.insert(draft.order)
-    return _settle(_decide(*draft) if is_written else pending.take_over(key, _decide))
+    return _settle(decide(*draft) if is_written else pending.take_over(key, decide))
 
 
-def _decide(order: Order, found: Mapping[UUID, Product] | None = None, scarce: Collection[UUID] | None = None) -> Order:
+def _decide(
+    order: Order,
+    found: Mapping[UUID, Product] | None = None,
+    scarce: Collection[UUID] | None = None,
+    *,
+    allow_short: bool = False,
+) -> Order:
     """Do steps 3 to 5. Several calls may do so at the same time; the first conditional write decides."""
     if order.terms.received_at:
         return offline.complete(order) or resume(order)
     head, is_listed = order.head, scarce is not None and not scarce
+    again = partial(_decide, allow_short=allow_short)
     take, add_to_listings = (
-        partial(sold_units.take, order, found, first=scarce or ()),
+        partial(sold_units.take, order, found, first=scarce or (), allow_short=allow_short),
         partial(order_listings.add, order),
     )
     # 3. Take the units of every product; in parallel, list the sale, unless it may well be rejected.
     taken = parallel.run(take, add_to_listings)[0] if is_listed else take()
     if taken.short:
-        return pending.reject(order, taken.short, _decide, is_listed=is_listed, untried=taken.untried)
+        return pending.reject(order, taken.short, again, is_listed=is_listed, untried=taken.untried)
     # 4. Debit the cards.
     payments = [replace(entry, version=head.version + 1) for entry in order.stored_entries]
     try:
         for payment in payments:
             payment_entries.debit(order, payment)
     except InsufficientBalance:
-        return pending.reject(order, [], _decide, is_listed=is_listed)
+        return pending.reject(order, [], again, is_listed=is_listed)
     if not is_listed:
         add_to_listings()
     sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
     # 5. Make the order paid and FULFILLED. From here on it is sold.
-    return order_rows.complete_sale(order, payments, order.terms, at=clocks.now(), values=taken.values) or resume(order)
+    sold = order_rows.complete_sale(order, payments, order.terms, at=clocks.now(), values=taken.values)
+    return sold or pending.resume(order, again)
 
 
 def _settle(order: Order) -> Sale:

@@ -6,7 +6,6 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from itertools import takewhile
 from typing import TYPE_CHECKING, NamedTuple
-from uuid import uuid5
 
 from store_manager.dao import conditional, orders, stocks
 from store_manager.errors import Contended
@@ -15,7 +14,7 @@ from store_manager.models.stocks import HELD
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.cost_replay import SELLING, version_of
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Action, Balance
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -39,14 +38,17 @@ class Taken(NamedTuple):
 
 @dataclass
 class AppliedOrders:
-    """The known values that have left the stock, and whether missing units were booked as found."""
+    """The known values that have left the stock, and whether it lacked some of the units."""
 
     values: list[Taken] = field(default_factory=list)
-    has_found: bool = False
+    was_short: bool = False
 
 
-def apply_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing: bool = False) -> AppliedOrders:
-    """Apply the moves of these orders to a stock, except returns. With `finds_missing`, the stock is never short."""
+def apply_orders(place: StockPlace, oldest_first: list[Order], *, is_from_till: bool = False) -> AppliedOrders:
+    """Apply the moves of these orders to a stock, except returns. What the stock lacks becomes a shortage.
+
+    An order that `is_from_till` comes late, so the stock may have been counted since.
+    """
     product_id, applied = place.product_id, AppliedOrders()
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
     found = stocks.find_operations(place.stock_id, wanted)
@@ -61,10 +63,10 @@ def apply_orders(place: StockPlace, oldest_first: list[Order], *, finds_missing:
             if key not in unmade:
                 sold_units.put_back(order, [product_id])
         elif key in found and found[key].operation_state == HELD:
-            _replay_reservation(order, product_id, found[key], applied, finds_missing=finds_missing)
+            _replay_reservation(order, product_id, found[key], applied, is_from_till=is_from_till)
         elif key in unmade and order.head.status in SALE_STATUSES:
             # A sale that took its units at once does it in two writes here, with the same movements.
-            _replay_reservation(order, product_id, None, applied, finds_missing=finds_missing)
+            _replay_reservation(order, product_id, None, applied, is_from_till=is_from_till)
     return applied
 
 
@@ -95,7 +97,7 @@ def store_values(order: Order, taken: list[Taken]) -> Order:
 
 
 def _replay_reservation(
-    order: Order, product_id: UUID, stored: StockOperation | None, applied: AppliedOrders, *, finds_missing: bool
+    order: Order, product_id: UUID, stored: StockOperation | None, applied: AppliedOrders, *, is_from_till: bool
 ) -> None:
     """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
     held, seen = (stored.held, stored.order_version or 0) if stored else (None, 0)
@@ -104,11 +106,12 @@ def _replay_reservation(
         if units is None or move.action is Action.RETURN:
             continue
         is_placing = move.action is Action.CHANGE and move.handover is None
+        if is_placing and is_from_till and (held is None or not order.handovers):
+            stock = Balance.of(balances.find(product_id, order.location, serial=True))
+            applied.was_short |= units - (held or 0) > stock.available
         if is_placing and held is None and units:
-            applied.has_found |= _reserve(order, move.units, finds_missing=finds_missing)
+            applied.was_short |= _reserve(order, move.units, is_late=is_from_till or bool(order.terms.received_at))
         elif not is_placing or held != units:
-            if finds_missing and is_placing and not order.handovers:
-                applied.has_found |= _find_missing(order, product_id, units - (held or 0))
             left = replace(move, is_known=False).apply()
             # A partial fulfilment that the stock has seen returns the value of the last one. The order has its own.
             if left and not (move.handover and move.handover.version <= seen):
@@ -116,23 +119,12 @@ def _replay_reservation(
                 applied.values.append(Taken(order.head.order_id, version, product_id, left[product_id]))
 
 
-def _reserve(order: Order, units: dict[UUID, int], *, finds_missing: bool) -> bool:
-    """Reserve units, and tell whether some had to be found."""
-    head, by, received_at = order.head, order.name_for(PENDING), order.terms.received_at
-    if not (received_at or finds_missing):
-        reservations.reserve(head.order_id, units, by, order.location)
+def _reserve(order: Order, units: dict[UUID, int], *, is_late: bool) -> bool:
+    """Reserve units, and tell whether the stock lacked some of a late sale."""
+    head = order.head
+    if not (is_late and order.terms.is_sale):
+        reservations.reserve(head.order_id, units, order.name_for(PENDING), order.location, allow_short=True)
         return False
     # A later count already lacks the units that have left the shop.
-    heads = balances.find_many(units, order.location) if order.terms.is_sale else {}
-    return bool(reservations.reserve_sold(order, units, reservations.find_counted(heads, head.created_at)))
-
-
-def _find_missing(order: Order, product_id: UUID, wanted: int) -> bool:
-    """Make this many units available, and tell whether some had to be found."""
-    stock = balances.find(product_id, order.location, serial=True)
-    missing = wanted - (stock.available if stock else 0)
-    if missing > 0:
-        operation_id = uuid5(order.head.order_id, f"found {product_id} {order.head.version}")
-        finding = Operation(Action.ADJUST, operation_id, missing, reason="FOUND", digest="")
-        balances.run_together(balances.locate({product_id: finding}, order.location))
-    return missing > 0
+    counted = reservations.find_counted(balances.find_many(units, order.location), head.created_at)
+    return bool(reservations.reserve_sold(order, units, counted))

@@ -233,7 +233,9 @@ def return_items(
 
     def plan(order: Consignment) -> Plan:
         PURCHASE_ORDERS.require_status(order, "returned", SENT, CLOSED)
-        location, leaving = _plan_leaving(order, items, "More units would go back than have arrived.")
+        location, leaving = _plan_leaving(
+            order, items, "More units would go back than have arrived.", {} if values else None
+        )
         if replace:
             upgrades.TO_1_2.require_finished("A replacement")
             if order.was_closed_by_hand:
@@ -255,7 +257,7 @@ def _plan_leaving(
     named = [item.product_id for item in items]
     kept = {one: line.arrived.units - line.returned.units for one, line in order.lines.items()}
     steps.require_at_most(named, units, kept, TooManyUnits, message)
-    return location, steps.plan_outflow(location, units, named, came_at)
+    return location, steps.plan_outflow(location, units, named, came_at, order.head.consignment_id)
 
 
 def _cost_of(line: Line, units: int) -> Decimal | None:

@@ -46,6 +46,7 @@ from store_manager.services.purchasing import settling
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import key_spent_error
 from store_manager.services.shop import currencies, locations
+from store_manager.services.stock import consignment_moves
 from store_manager.services.stock.operations import Balance
 from store_manager.services.system import upgrades
 
@@ -297,18 +298,25 @@ def completes(consignment: Consignment, units: Mapping[UUID, int]) -> bool:
 
 
 def plan_outflow(
-    location: str, units: Mapping[UUID, int], named: Iterable[UUID], came_at: Mapping[UUID, int] | None = None
+    location: str,
+    units: Mapping[UUID, int],
+    named: Iterable[UUID],
+    came_at: Mapping[UUID, int] | None = None,
+    consignment_id: UUID | None = None,
 ) -> list[ConsignmentRow]:
     """Return the items that take these units from a location. Raises `StockShort` if a read shows too few.
 
     Nothing is reserved, so a sale may still come first. Settling then records how many units have left.
-    `came_at` is that of `Operation`, by product.
+    `came_at` is that of `Operation`, by product. With it, the step reverses arrivals of this consignment.
     """
     heads = stocks.find_many(stock_id_of(key, location) for key in units)
     available = Counter[UUID]()
     for head in heads.values():
         key = head.place.product_id
-        available[key] = head.available + Balance.of(head).count_written_off((came_at or {}).get(key))
+        available[key] = head.available
+        if came_at is not None and consignment_id:
+            written_off = Balance.of(head).count_written_off(came_at.get(key))
+            available[key] += written_off or consignment_moves.find_settled(head, consignment_id, units[key]).units
     result = "sent" if came_at is None else "taken back. If only a cost was wrong, correct the order's costs"
     message = f"There is not enough stock at {location}; nothing was {result}."
     require_at_most(named, units, available, StockShort, message)

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
     from store_manager.services.reports.sales import DayRange
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -55,6 +56,7 @@ class Suggestion:
     supplier_id: UUID | None
     packs: int
     available: int
+    short: int
     incoming: int
     levels: Levels
     unit_cost: Decimal | None = None
@@ -146,15 +148,14 @@ class _Planner:
         for product in found:
             key = product.product_id
             supplier = active.get(product.supplier)
-            available = sum(some[key].available for some in stocks if key in some)
-            made[key] = self._decide(product, supplier, available, incoming[key])
+            made[key] = self._decide(product, supplier, [some[key] for some in stocks if key in some], incoming[key])
         return {
             key: replace(one, unit_cost=self._costs_of(one.supplier_id).find(one.product, stocks[0]))
             for key, one in made.items()
             if one.packs
         }
 
-    def _decide(self, product: Product, supplier: Supplier | None, available: int, incoming: int) -> Suggestion:
+    def _decide(self, product: Product, supplier: Supplier | None, stocks: list[Stock], incoming: int) -> Suggestion:
         """Add up the product's own levels, and those that follow from the sales of the other locations."""
         own, basis = [one for one in self._locations if one in (product.reorder_points or ())], dict[str, Any]()
         parts = [Levels(product.reorder_points[one], product.reorder_targets[one]) for one in own]
@@ -168,8 +169,11 @@ class _Planner:
             basis["sent"] = sent
         levels = Levels(sum(one.point for one in parts), sum(one.target for one in parts))
         product = product.replace(supplier=supplier.name) if supplier and supplier.former_names else product
-        packs = count_packs(levels, available, incoming, product.pack_size or 1)
-        return Suggestion(product, supplier and supplier.supplier_id, packs, available, incoming, levels, **basis)
+        available, short = sum(one.available for one in stocks), sum(one.short for one in stocks)
+        packs = count_packs(levels, available - short, incoming, product.pack_size or 1)
+        return Suggestion(
+            product, supplier and supplier.supplier_id, packs, available, short, incoming, levels, **basis
+        )
 
 
 def find_page(recent: DayRange, supplier_id: UUID | None, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:

@@ -25,7 +25,9 @@ from store_manager.services.requests.paging import Page
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.stock.group_commit import build_head
+from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance
+from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -104,7 +106,8 @@ def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
     for pack in found:
         if head := heads.get(pack.pack_of):
             on_hand, available = head.on_hand // pack.pack_units, head.available // pack.pack_units
-            balance = Balance(on_hand=on_hand, reserved=on_hand - available, version=head.version)
+            short, sold = (-(-units // pack.pack_units) for units in (head.short, head.units_sold_ahead))
+            balance = Balance(on_hand, on_hand - available + short - sold, head.version, sold_ahead=Lot(sold))
             derived[pack.product_id] = build_head(StockPlace(pack.product_id, location), balance, head.updated_at)
     return derived
 
@@ -135,22 +138,33 @@ def overview(*, limit: int, cursor: str | None, location: str = MAIN, **named: A
 
 
 def find_low(
-    *, below: int | None, limit: int, cursor: str | None, location: str = MAIN, counted: bool | None = None
+    *,
+    below: int | None,
+    limit: int,
+    cursor: str | None,
+    location: str = MAIN,
+    counted: bool | None = None,
+    short: bool | None = None,
 ) -> Page[StockLine]:
     """Return a page of the products on sale with fewer than `below` available units, newest first.
 
     Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`. The lists of a branch have only the
     products that were `counted` there, so any other report on a branch reads all products.
+    With `short`, the page has the products that are short, whatever their minimum, or only the others.
     """
     name = low_stock.find_list(below, location) if location == MAIN or counted else None
+    if short:
+        name = low_stock.SHORT if upgrades.TO_1_4.is_finished() else None
     at, outdated = clocks.now(), list[Product]()
 
     def keep(line: StockLine) -> bool:
         available = line.stock.available
-        if name and not low_stock.belongs(line.product, name, available if line.counted or location == MAIN else None):
+        listed_with = available if line.counted or location == MAIN else None
+        if name and not (line.stock.short if short else low_stock.belongs(line.product, name, listed_with)):
             outdated.append(line.product)
-        minimum = low_stock.minimum_of(line.product) if below is None else below
-        return available < minimum and bool(line.product.tracked) and counted in (None, line.counted)
+        is_low = available < below if below else short or available < low_stock.minimum_of(line.product)
+        is_wanted = counted in (None, line.counted) and short in (None, bool(line.stock.short))
+        return is_low and is_wanted and bool(line.product.tracked)
 
     if name is None:
         return _find_lines(location, limit=limit, cursor=cursor, keep=keep)

@@ -145,9 +145,9 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
     for place in places:
         if is_repeat:
             taken += stock_replay.find_taken(place, order, since)
-        applied = stock_replay.apply_orders(place, [order], finds_missing=True)
+        applied = stock_replay.apply_orders(place, [order], is_from_till=True)
         taken += applied.values
-        if applied.has_found:
+        if applied.was_short:
             remarks.add(STOCK_FOUND)
     stock_replay.store_values(order, taken)
     for place in places:

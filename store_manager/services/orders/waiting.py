@@ -1,0 +1,88 @@
+"""Which open orders wait for their goods. Nothing stores that: the units on hand serve the oldest orders (ADR 053)."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from store_manager.dao import orders, scans, stocks
+from store_manager.errors import StockShort
+from store_manager.models.orders import CANCELLED, FULFILLED, OPEN_STATUSES, REJECTED, VOID, Order
+from store_manager.models.stocks import HEAD, HELD, stock_id_of
+from store_manager.services.stock import balances
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping, Sequence
+    from uuid import UUID
+
+    from store_manager.models.stocks import Stock, StockId
+
+
+@dataclass(frozen=True)
+class ListedOrder(Order):
+    """An order, and whether some of its goods are not there."""
+
+    is_waiting: bool
+
+
+def mark(listed: Sequence[Order]) -> list[ListedOrder]:
+    """Return these orders, each with whether it waits. Only open orders cost a read."""
+    lacking = _find_lacking(listed, stocks.find_many({key for order in listed for key in _list_promised(order)}))
+    return [ListedOrder(order.lines, order.head.order_id in lacking) for order in listed]
+
+
+def find(order: Order) -> dict[UUID, int]:
+    """Return the units for which an order waits, by product. A handover's group commits start from this read."""
+    heads = balances.GROUP_COMMITS.prefetch_heads(_list_promised(order), skips_busy=False)
+    return _find_lacking([order], heads).get(order.head.order_id, {})
+
+
+def require_ready(order: Order, units: Mapping[UUID, int]) -> None:
+    """Raise `StockShort` if the order still waits for some of these units."""
+    remaining = order.remaining
+    ready = {key: max(remaining[key] - lacking, 0) for key, lacking in find(order).items()}
+    lines = [
+        {"line": row.line, "product_id": str(key), "requested": units[key], "available": ready[key]}
+        for row in order.lines
+        if row.quantity and (key := row.product_id) in ready and units.get(key, 0) > ready[key]
+    ]
+    # If the order has changed meanwhile, the write of the handover fails, and its caller reads the order again.
+    if lines and (orders.find(order.head.order_id, serial=True) or order).head.version == order.head.version:
+        raise StockShort("The order still waits for its goods; nothing was handed over.", lines=lines)
+
+
+def _list_promised(order: Order) -> dict[StockId, int]:
+    if order.head.status not in OPEN_STATUSES:
+        return {}
+    remaining = order.remaining
+    return {stock_id_of(key, order.location): remaining[key] for key in order.stock_demand if remaining[key]}
+
+
+def _find_lacking(some: Iterable[Order], heads: Mapping[StockId, Stock]) -> dict[UUID, dict[UUID, int]]:
+    """Return the units that are not there, by order and product."""
+    short = {key: head for key, head in heads.items() if head.reserved > head.on_hand}
+    served = {key: _serve(key) if head.on_hand else {} for key, head in short.items()}
+    lacking = defaultdict["UUID", dict["UUID", int]](dict)
+    for order in some:
+        for key, promised in _list_promised(order).items():
+            if key in short and (units := promised - served[key].get(order.head.order_id, 0)) > 0:
+                lacking[order.head.order_id][short[key].place.product_id] = units
+    return lacking
+
+
+def _serve(stock_id: StockId) -> dict[UUID, int]:
+    """Return how many units on hand each order gets. Those that are just being taken from the stock come first."""
+    rows = [row for page in scans.scan_stock(stock_id) for row in page.entries]
+    left = sum(row.on_hand for row in rows if row.kind == HEAD)
+    held = {row.order_id: row.held for row in rows if row.operation_state == HELD}
+    queue = sorted(
+        (not (order.terms.is_sale or order.head.status == FULFILLED), order.head.created_at, order_id)
+        for order_id, order in orders.find_many(held).items()
+        if order.head.status not in (CANCELLED, REJECTED, VOID)
+    )
+    served = {}
+    for *_, order_id in queue:
+        served[order_id] = min(held[order_id], left)
+        left -= served[order_id]
+    return served
