@@ -751,6 +751,8 @@ def _make_item(step: Step, converted: Json) -> Json:
 def _headers(step: Step, request: Json) -> list[Json]:
     headers = []
     for header in request["header"]:
+        if header["key"] == "Store-Id":  # the collection runs against any store
+            continue
         made = {"key": header["key"], "value": header["value"]}
         if header["key"] in OPTIONAL_HEADERS:
             made["value"] = getattr(step, OPTIONAL_HEADERS[header["key"]])

@@ -38,6 +38,7 @@ from store_manager.errors import (
     StoreError,
     TooManyRequests,
     VersionStale,
+    WrongStore,
 )
 from store_manager.http import access, approvals, csv, hints, masks, requests, store_ids, till_records
 from store_manager.http.contexts import store
@@ -202,7 +203,7 @@ class Contract:
 
     def refusals(self) -> Iterator[Refusal]:
         """Give every kind of problem that the operation may return, those of all operations included."""
-        yield RequestInvalid
+        yield from (RequestInvalid, WrongStore)
         if self.needs != NO_KEY:
             yield from (AccessKeyNeeded, OperationNotAllowed, TooManyRequests)
         yield from self.refuses
@@ -354,6 +355,11 @@ def _documentation(namespace: Namespace, contract: Contract, method: str) -> dic
         "description": _describe(contract, method, has_rows=has_rows),
         "security": None if contract.needs == NO_KEY else access.SCHEME,
         "produces": [contract.media_type, *([csv.MEDIA_TYPE] if has_rows else []), MEDIA_TYPE],
+    }
+    documentation["params"][store_ids.HEADER] = {
+        "in": "header",
+        "type": "string",
+        "description": "With `*`, the response has this header with the store's id. With an id, other stores refuse",
     }
     if contract.reads is not None:
         documentation["params"][requests.LEVEL_HEADER] = {

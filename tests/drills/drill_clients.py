@@ -102,9 +102,10 @@ def test_the_tutorial_has_the_tested_versions_and_no_way_round_the_types(folder)
     assert blocks_of("(?:ts|html)", "fr") == blocks_of("(?:ts|html)")
 
 
-def test_the_steps_work_in_python(run, cable_id):
+def test_the_steps_work_in_python(run, cable_id, folder, owner):
     run(f"'{sys.executable}' -m venv tools; tools/bin/pip install --no-deps --no-compile -r requirements.txt")
-    run('openapi-spec-validator "$STORE_URL/openapi.json"')
+    (folder / "openapi.json").write_bytes(owner.get("/openapi.json").data)
+    run("openapi-spec-validator openapi.json")
     assert run(RUN_IN_PYTHON).endswith(PRINTED)
     assert json.loads(run(f"python sell.py $STORE_URL $STORE_KEY {cable_id}")) == SOLD
 

@@ -27,6 +27,7 @@ from store_manager.services.system import upgrades
 from tests.support.audits import find_wrong
 from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for
 from tests.support.database.keyspaces import forget_buckets
+from tests.support.effect_operations import assert_documented
 from tests.support.hosting.grown_shop import Computer, opened
 from tests.support.increments import SECRET, Chain
 from tests.support.stateful import books
@@ -142,6 +143,8 @@ def narrowed(now, before):
 
 def assert_whole(client, shown, unfinished=upgrades.UPGRADES):
     assert {path: narrowed(client.get(path).json, before) for path, before in shown.items()} == shown
+    for path in shown:
+        assert_documented(client.get(path))
     assert list(client.get("/products?sku=SHIRT").json["products"][0]["options"]) == ["Size", "Colour"]
     assert client.get("/products/scan?code=2100042003330").json["quantity"] == 333
     assert columns_of("BRIE", "cost", "unit", "barcodes") == [20, "g", ["B2", "A1"]]

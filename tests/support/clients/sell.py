@@ -16,7 +16,7 @@ store = AuthenticatedClient(url, token=secret, raise_on_unexpected_status=True)
 
 order, short = (
     place_order.sync(client=store, body=OrderNew(items=[NewOrderItem(product_id=UUID(product_id), quantity=quantity)]))
-    for quantity in (2, 99)
+    for quantity in (2, 999)
 )
 assert Problem.from_dict(short.to_dict() | {"code": "OF_A_LATER_RELEASE"}).code == "OF_A_LATER_RELEASE"
 sheet = read_spreadsheet.sync(client=store, body=File(BytesIO("sku,name,price\nTV,Télé,1299.00\n".encode())))

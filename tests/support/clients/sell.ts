@@ -8,7 +8,7 @@ const [baseUrl, secret, product_id] = process.argv.slice(2);
 const store = createClient<paths>({ baseUrl, headers: { Authorization: `Bearer ${secret}` } });
 
 const order = await store.POST("/orders", { body: { items: [{ product_id, quantity: 2 }] } });
-const short = await store.POST("/orders", { body: { items: [{ product_id, quantity: 99 }] } });
+const short = await store.POST("/orders", { body: { items: [{ product_id, quantity: 999 }] } });
 // @ts-expect-error: the code is misspelt
 "STOK_SHORT" satisfies components["schemas"]["ProblemCode"];
 const sale = await store.POST("/sales", { body: { items: [{ product_id, quantity: 1 }], payments: [{ method: "CARD" }] } });

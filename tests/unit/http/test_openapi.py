@@ -6,6 +6,7 @@ from copy import deepcopy
 import pytest
 from jsonschema import Draft4Validator, FormatChecker
 
+from store_manager.http import origins
 from store_manager.http.groups import GROUPS
 from store_manager.http.problems import PROBLEM_TYPES
 
@@ -128,3 +129,22 @@ def test_each_post_takes_an_idempotency_key_or_says_that_it_ignores_it(document)
 def test_only_a_field_that_can_be_null_is_nullable(document, name, always_set, may_be_null):
     fields = document["components"]["schemas"][name]["properties"]
     assert (fields[always_set].get("nullable"), fields[may_be_null].get("nullable")) == (None, True)
+
+
+def test_a_page_of_another_origin_may_send_and_read_every_documented_header(document):
+    operations = [one for item in document["paths"].values() for one in item.values()]
+    sent = {header["name"] for one in operations for header in one["parameters"] if header["in"] == "header"}
+    read = {
+        name for one in operations for response in one["responses"].values() for name in response.get("headers", ())
+    }
+    assert {"Store-Id"} <= sent <= set(origins.SENT)
+    assert {"Store-Id", *read} <= set(origins.READ)
+
+
+def test_a_field_that_a_role_may_not_see_is_nullable(document):
+    responses = {
+        name: one for name, one in document["components"]["schemas"].items() if "additionalProperties" not in one
+    }
+    guarded = {path: one for path, one in find_schemas(responses) if "null if your role" in str(one.get("description"))}
+    assert "/Stock/properties/value" in guarded
+    assert [path for path, one in guarded.items() if not one.get("nullable")] == []
