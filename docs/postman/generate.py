@@ -409,6 +409,7 @@ FOLDERS: dict[str, tuple[Step, ...]] = {
             checks=("answer.code === 'REFERENCE_INVALID'",),
         ),
         Step("get_order", 200, path=THE_ORDER, checks=("answer.lines[0].quantity === 2",)),
+        Step("list_waiting_items", 200, path=THE_ORDER, checks=("answer.items.length === 0",)),
         Step(
             "change_order",
             200,

@@ -107,10 +107,14 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         409, "Another user has this e-mail address", "Choose another. `user_id` names that user."
     ),
     "SUPPLIER_EXISTS": ProblemType(409, "A supplier has this name", "Use or change the supplier in `supplier_id`."),
-    "STOCK_SHORT": ProblemType(409, "Not enough stock", "For an order, `lines` says how many units are available."),
+    "STOCK_SHORT": ProblemType(
+        409,
+        "Not enough stock",
+        "For an order, `lines` says how many units are available. `allow_short` accepts a shortage.",
+    ),
     "STOCK_FULL": ProblemType(409, "The stock would exceed its maximum", "`detail` names the maximum."),
     "COUNT_BELOW_RESERVED": ProblemType(
-        409, "Open orders have reserved more units than that", "Fulfil or cancel orders first."
+        409, "Open orders have reserved more units than that", "Send `allow_short`; the newest orders then wait."
     ),
     "TOTAL_CHANGED": ProblemType(409, "The total is not the expected one", "Tell the customer the present `total`."),
     "ORDER_STATE_CONFLICT": ProblemType(

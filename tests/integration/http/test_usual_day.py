@@ -113,6 +113,7 @@ def test_an_order_is_placed_changed_paid_handed_over_and_repeated(api, mug, jane
     assert pick(api.on(order, "payment", method="CHEQUE"), "status paid") == ("PAID", "48.00")
     assert api.on(order, "payment", "PATCH", method="CARD")["payment_method"] == "CARD"
     assert api.on(order, "cancellations", items=[one(mug)])["refunded"] == "12.00"
+    assert api.on(order, "waiting", "GET")["items"] == []
     api.on(order, "fulfilment")
     assert (api.on(order, verb="GET")["status"], stock_of(mug)) == ("FULFILLED", (7, 0))
 

@@ -98,6 +98,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /categories", "GET /catalogue", "POST /catalogue/availability"),
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
+        "GET /orders/{order_id}/waiting",
         *("GET /orders/{order_id}/slip.html", "PUT /orders/{order_id}/customer"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
