@@ -2,6 +2,7 @@
 
 import pytest
 
+from store_manager import clocks
 from tests.support.shop.tills import TillClient, configured_shop, pick
 
 VOUCHER = {"method": "VOUCHER", "name": "Meal <voucher>"}
@@ -35,6 +36,12 @@ def test_a_renamed_or_removed_method_keeps_its_takings_and_its_receipts(counter)
     shift = counter.get(counter.shift())
     assert [pick(one, "method total") for one in shift["methods"]] == [["Unlisted", "10.00"], ["VOUCHER", "20.00"]]
     assert shift["expected"] == "0.00"
+
+
+def test_a_locked_till_may_take_a_listed_method(counter):
+    offer(counter, VOUCHER)
+    sale = counter.sell_units(1, {"method": "VOUCHER"}, locked=True, sold_at=clocks.system_time().isoformat())
+    assert [flag["kind"] for flag in sale["flags"]] == ["LOCKED"]
 
 
 @pytest.mark.parametrize("field", ["method", "name"])
