@@ -75,14 +75,15 @@ const VALUE = { title: t("value"), isNumber: true, isWide: true, cell: ({ value 
 
 /** @param {Line} line */
 function availableCell(line) {
-  const state = stateOf(line);
+  const isPack = !line.counted && line.available > 0;
+  const state = isPack ? null : stateOf(line);
   return h(
     "span",
     { class: "available" },
     line.short > 0
       ? h("span", { class: "mark bad" }, t("units_short", { units: showUnits(line.short, line) }))
       : state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
-    (line.counted || line.available > 0) && showUnits(line.available, line),
+    (line.counted || isPack) && showUnits(line.available, line),
   );
 }
 
