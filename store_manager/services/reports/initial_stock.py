@@ -38,7 +38,6 @@ MAX_MOVEMENTS = 2_000
 """How far a report searches a stock's oldest movements for its first count."""
 
 _PAGE_SIZE = stock_scans.FIRST_MOVEMENTS
-_SETTLING = (ALREADY_SOLD, "SETTLED")
 _FLOWS = {*flows.ALL_SURPLUSES, *flows.ALL_MISSING, Flow.REVALUATIONS} - {Flow.LOST}
 """The flows in which the ledger may have initial stock."""
 
@@ -85,7 +84,7 @@ def _read_beginning(oldest_first: Iterator[Movement]) -> _Beginning:
         elif one.reason == Action.REVALUE:
             is_initial = changed_at is not None and _is_soon(one, changed_at)
         else:
-            is_initial = one.reason in (Action.COUNT, "CORRECTION", "FOUND", *_SETTLING)
+            is_initial = one.reason in (Action.COUNT, "CORRECTION", "FOUND", *flows.SETTLING)
         if is_initial or beginning.includes(one):
             beginning.add(one)
             changed_at = one.created_at
@@ -107,7 +106,7 @@ def _add_sold_ahead(beginning: _Beginning, delivered: int, later: Iterator[Movem
             delivered += one.delta
         elif delivered or beginning.units <= 0 or one.reason == Action.COUNT:
             return
-        elif one.reason in ("FOUND", *_SETTLING):
+        elif one.reason in ("FOUND", *flows.SETTLING):
             beginning.add(one)
         elif _is_delivery(one):
             delivered = one.delta
@@ -160,7 +159,7 @@ class InitialStock:
     def _is_initial(self, movement: Movement, flow: Flow) -> bool:
         if flow is not Flow.REVALUATIONS:
             return self._beginning.includes(movement)
-        if movement.reason in _SETTLING:  # the difference to the cost of what came belongs to the sales
+        if movement.reason in flows.SETTLING:  # the difference to the cost of what came belongs to the sales
             return False
         return self._beginning.includes(movement) or (self.came_without_value and self._gives_first_value(movement))
 

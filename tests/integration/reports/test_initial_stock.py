@@ -83,6 +83,9 @@ STORIES = {
     # Sales before the first count
     "cost 4, sell 2, wait 20, sell 1, count 7": {"initial_stock": 40},
     "cost 4, count 7, sell 1, sold_at_first 3": {"initial_stock": 40},
+    "cost 4, sell 3, correct 10": {"initial_stock": 40},
+    "cost 4, sell 3, import 100, undo_first, wait 8, count 7": {"initial_stock": 40},
+    "cost 4, sell 3, deliver 10 400, undo_first, buy 10 4": {},
     "cost 4, sell 3, buy 10 4": {},
     "cost 4, sell 5, buy 3 5, sell 2, buy 10 6": {},
     "cost 4, sell 3, buy 4 4, sell 3": {"surpluses": 8},
