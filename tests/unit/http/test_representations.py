@@ -169,6 +169,8 @@ def test_a_stock_is_answered_with_what_is_available() -> None:
         "updated_at",
         "location",
         "value",
+        "short",
+        "sold_ahead",
     }
 
 
@@ -186,6 +188,8 @@ def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
         "reserved": 1,
         "available": 4,
         "counted": True,
+        "short": 0,
+        "sold_ahead": 0,
         "low_stock_at": None,
         "value": None,
     }
