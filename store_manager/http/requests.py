@@ -185,6 +185,9 @@ def _find_repeated(names: Iterable[str]) -> list[FieldError]:
 def read_query(expected: Query, errors: list[FieldError]) -> dict[str, Any]:
     """Return the values of the query's parameters, defaults filled in."""
     wrong = _find_repeated(name for name, _ in request.args.items(multi=True)) + _find_unreadable()
+    for name in expected.model if wrong else ():
+        if f"{name}s" in expected.model and len(request.args.getlist(name)) > 1:
+            wrong.append(FieldError(f"{name}s", "takes several values, separated by commas"))
     if wrong:
         errors += wrong
         return {}

@@ -139,6 +139,7 @@ def test_several_products_and_stocks_are_read_at_once(api):
     assert [one["available"] for one in api.get(f"/stocks/reports/overview-stocks?{skus}")["stocks"]] == [1, 0, 2]
     assert (found(api, f"sku={comma['sku']}"), found(api, f"sku={first['sku']},5")) == (ids(comma), [])
     assert "`skus`" in api.app.test_client().get(f"/products?sku={first['sku']},{second['sku']}").text
+    assert api.call("GET", "/stocks?sku=A&sku=B", 400)["errors"][-1]["param"] == "skus"
     for query in ("skus=,", "skus=" + "a," * 101, "ids=7", "skus=a&sku=a", "skus=%00"):
         assert {api.app.test_client().get(f"/{path}?{query}").status_code for path in ("products", "stocks")} == {400}
 

@@ -4,7 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from store_manager.http.contexts import EXTENSION
 from tests.support.shop.catalogues import available, batch, code, create, found, ids, item, retired, url
+from tests.support.shop.locations import limit_caller
 from tests.support.shop.promotions import remove_promotions
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -57,3 +59,12 @@ def test_leaving_a_promoted_category_gives_a_warning(api, run, request):
     assert "leaves the category “Thé” of the promotion “Tea week”" in run("import", "teas.csv", "--preview").stdout
     lost = [batch(api, tea, category=name)["lines"][0]["lost_promotions"] for name in ("thé", "Herbs", None, "Thé")]
     assert lost == [[], [], ["Tea week"], []]
+
+
+def test_an_import_restores_only_for_a_caller_who_may_restore(app, api, monkeypatch):
+    sled, roles = retired(api), app.extensions[EXTENSION].roles
+    limit_caller(monkeypatch, "main")
+    assert batch(api, sled)["lines"][0]["problem"]["code"] == "OPERATION_NOT_ALLOWED"
+    monkeypatch.setitem(roles, "manager", roles["manager"] - {"restore_product"})
+    lines = [{"sku": sled["sku"], "name": "Sled", "price": 9}]
+    assert "restore_product" in api.call("POST", "/batches/products", 403, lines=lines)["detail"]
