@@ -211,6 +211,10 @@ def test_more_than_was_ordered_arrives_with_freight_and_some_goes_back(page, sit
     page.see("Closed incomplete", "Returned $6.00")
     page.check("purchase-order")
     assert held(site, tea) == (3, "9.00")
+    for button in ("Receive the rest", "Fill in the empty quantities", "Save the delivery"):
+        page.click(button)
+    page.see("Receive more")
+    assert held(site, mug) == (1, "5.00")
 
 
 def test_a_delivery_with_surprises_is_booked_corrected_and_labelled(page, site):

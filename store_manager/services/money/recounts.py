@@ -11,7 +11,6 @@ from __future__ import annotations
 
 from datetime import timedelta
 from typing import TYPE_CHECKING
-from uuid import uuid4
 
 from store_manager import clocks
 from store_manager.dao import conditional
@@ -54,7 +53,9 @@ def correct(till: str, number: int, *, counted: Decimal, note: str, left_in_draw
             _finish_earlier(later)
             return closed
         figures = _plan_figures(number, counted - before.counted, left - before.left_in_drawer, later)
-        posting = Posting(section=CASH_MOVEMENT, position=str(uuid4()), kind=RECOUNT, note=note)
+        # A correction that is made again after a restore gets the position of the lost one, which then stays out.
+        position = f"recount-{number}-{sum_for(closed, Figure.RECOUNTS, later) + 1:.0f}"
+        posting = Posting(section=CASH_MOVEMENT, position=position, kind=RECOUNT, note=note)
         posting.counted, posting.left_in_drawer, posting.amount = counted, left, figures.of(Figure.EXPECTED_CORRECTED)
         posting.at, posting.made_by = clocks.now(), callers.caller_name()
         if shifts.add_posting(later[-1], posting, figures):

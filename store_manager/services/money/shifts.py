@@ -234,7 +234,7 @@ def _recount_document(shift: Shift, recount: Posting) -> tuple[Position, Figures
     (closed,) = added.names(Figure.RECOUNTS)
     taken_out = added.of(Figure.COUNT_CORRECTED, closed) - added.of(Figure.LEFT_CORRECTED, closed)
     figures = Figures().add(Figure.CASH_OUT, taken_out).add(Figure.DIFFERENCE, taken_out + recount.amount)
-    return Position(recount.at, TILL, shift.till, f"{shift.shift}-{recount.position[:8]}"), figures.mark(shift.location)
+    return Position(recount.at, TILL, shift.till, f"{shift.shift}-{recount.position}"), figures.mark(shift.location)
 
 
 def add_recounts_to_journal(shift: Shift) -> None:

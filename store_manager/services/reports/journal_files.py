@@ -142,7 +142,8 @@ def _read_texts(language: str) -> dict[str, str]:
 def _label(account: str, settings: Shop, language: str) -> str:
     texts, (kind, _, code) = _read_texts(language), account.partition(":")
     tax = next((one for one in settings.taxes if one.code == code), None) if kind == "tax" else None
-    detail = ((language == "fr" and tax.name_fr) or tax.name) if tax else texts.get(f"method_{code}", code)
+    own = next((one.name for one in settings.payment_methods if account == f"payments:{one.method}"), None)
+    detail = ((language == "fr" and tax.name_fr) or tax.name) if tax else own or texts.get(f"method_{code}", code)
     return " ".join(texts[f"account_{kind}"].format(detail=detail).split()).rstrip(" :")
 
 

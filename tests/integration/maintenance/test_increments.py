@@ -66,6 +66,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
     offline = {"sold_at": (clocks.system_time() - timedelta(days=2)).isoformat(), "payments": [{"method": "CARD"}]}
     TillClient(app).post("/sales", {"items": [{"product_id": str(product.product_id), "quantity": 1}], **offline})
+    shifts.close(counter, 1, None, counted=Decimal(500))
+    TillClient(app).call("PATCH", f"/tills/{counter}/shifts/1/closing", counted=50, note="Typo")
     shops.drain(monkeypatch, product.product_id)
     with crashes.crash_in(books, "record_booking"):
         sell(product, counter)
