@@ -28,7 +28,7 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
         return compare(*arguments)
 
     monkeypatch.setattr(last_year, "compare", compare_slowly)
-    page.click("Compare with last year")
+    page.fill("Report", "Compare with last year")
     page.see("Adding up the sales: 40%")
     page.check("report-progress")
     is_ready.set()

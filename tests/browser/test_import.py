@@ -17,7 +17,7 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     file.write_text("\n".join(["Réf;Nom;Prix;Stock;Couleur", *rows, f"{unique_word()};Tasse;5 €"]), "cp1252")
     page.open("/import", width=390)
     preview(page, file)
-    page.see("New: 1 Changed: 1 Unchanged: 1 Refused: 1", "not imported: E “Couleur”", "C5 “5 €” is not in")
+    page.see("New 1 Changed 1 Unchanged 1 To correct 1", "not imported: E “Couleur”", "C5 “5 €” is not in")
     page.see("Nom: Cup → <b>Mug</b>", "new: Lampe, 1234.50, 7 in stock")
     page.check("import-preview")
     assert find(site, new) is None
@@ -26,7 +26,7 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     page.click("Import these rows")
     page.see("This page tries again")
     site.line.mend()
-    page.see("The import is done, except for 1 refused row.", "New: 1")
+    page.see("The import is done, except for 1 refused row.", "New 1")
     assert on_hand(site, find(site, new)) == 7
 
     page.click("Undo", row=file.name)
@@ -41,7 +41,7 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
     file.write_text("\n".join(["SKU,Name,Price", *(f"{one['sku']},{one['name']},{price}" for one, price in prices)]))
     page.open("/office#/import")
     preview(page, file)
-    page.see("Changed: 2 Unchanged: 1")
+    page.see("Changed 2 Unchanged 1")
     site.post("/batches/prices", {"lines": [{"sku": same["sku"], "price": "11.11"}]})
     products.retire(UUID(retired["product_id"]), None)
     page.click("Import these rows")
@@ -54,8 +54,7 @@ def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):
     tea, file = site.product(name="Thé"), tmp_path / "prix.csv"
     file.write_text(f"SKU,Nom,Prix\n{tea['sku']},Thé 2.0,18.00\n{unique_word()},Bol 1.5,7.25\n")
     page.open("/office#/import", language="fr")
-    page.fill("Fichier", file)
-    page.click("Voir ce qui change")
+    page.fill("Choisir un fichier", file)
     page.see("Ce fichier est lu comme")
     page.check("import-layout-french")
     page.click("Confirmer et voir l\u2019aperçu")
@@ -160,3 +159,20 @@ def test_an_export_has_all_parts_of_a_long_table(page, site, monkeypatch, tmp_pa
     page.see("Exporter")
     page.driver.execute_script("document.querySelector('.menu').remove()")  # it has a link of the same name
     assert save_file(page, tmp_path, "Clients").read_bytes() == whole
+
+
+def test_an_unreadable_file_says_why_and_the_next_one_starts_without_its_options(page, site, tmp_path):
+    tea, empty, file = site.product(), tmp_path / "empty.csv", tmp_path / "new.csv"
+    empty.touch()
+    file.write_text(f"SKU,Name,Price\n{tea['sku']},Tea,7.00\n")
+    page.open("/office#/import", width=375)
+    page.see("Choose a file")
+    page.check("import-start")
+    send(page, empty)
+    page.see("empty.csv", "The file is empty.")
+    page.click("Options")
+    page.fill("What is in it?", "Customers")
+    page.click("See what changes")
+    page.see("The file is empty.")
+    preview(page, file)
+    page.see("Products, with their stock Changed 1")

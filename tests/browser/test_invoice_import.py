@@ -1,9 +1,10 @@
 """A supplier's electronic invoice in *Receive goods*, in a real browser."""
 
 from store_manager import clocks
-from tests.support.browser.import_pages import on_hand, send
+from tests.support.browser.import_pages import find, on_hand, send
 from tests.support.browser.sites import unique_word
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
+from tests.support.shop.tills import configured_shop
 
 
 def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_next_one_adds_its_own(
@@ -23,7 +24,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
     page.click("The goods are recorded already: only correct their costs")
     page.see("No stock is added", "2.00 → 2.50")
     page.check("import-arrived")
-    page.click("Import these rows")
+    page.click("Import the invoice")
     page.see("The import is done.")
     assert (on_hand(site, mug), site.get(f"/stocks/{mug['product_id']}")["value"]) == (10, "25.00")
 
@@ -33,7 +34,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
     file.write_bytes(invoices[1].ubl())
     send(page, file)
     page.click("These goods are not recorded yet: add them to the stock")
-    page.click("Import these rows")
+    page.click("Import the invoice")
     page.see("The import is done.")
     assert on_hand(site, mug) == 20
 
@@ -45,11 +46,46 @@ def test_an_invoice_that_a_colleague_has_booked_since_its_preview_is_not_booked_
     page.open("/office#/delivery", width=390)
     page.click("Receive from the supplier\u2019s file")
     send(page, file)
-    page.see("Import these rows")
+    page.see("Import the invoice")
     line = {"sku": mug["sku"], "delta": 10, "reason": "RECEIVED"}  # a clerk's has no cost
     site.post(
         "/batches/adjustments", {"reference": f"Acme & Co № {invoice.number} ({clocks.now().year})", "lines": [line]}
     )
-    page.click("Import these rows")
+    page.click("Import the invoice")
     page.see("Another delivery has this reference.")
     assert on_hand(site, mug) == 10
+
+
+def test_an_invoice_shows_its_heading_and_lines_and_unknown_items_are_suggested_or_created(page, site, tmp_path):
+    word, file = unique_word(), tmp_path / "invoice.xml"
+    tea = site.product(name=f"Thé vert {word}", quantity=0)
+    lines = [
+        Billed(f"THE VERT {word} BIO", 6, "30.00"),
+        Billed("Comté", "2.5", "50.00", "KGM"),
+        Billed("Pallet", 1, "20.00"),
+    ]
+    file.write_bytes(SupplierInvoice(lines, "F-41", seller=word, charges="10.00", total="126.47").ubl())
+    with configured_shop():
+        page.open("/office#/import")
+        send(page, file)
+        page.see(f"{word} Invoice F-41", "Total $126.47 3 lines need your answer", "Total before tax $110.00")
+        assert page.row("Comté").endswith("2.5 kg $20.00 $50.00")
+        assert "supplier_sku" not in page.text()
+        page.click(f"Use “{tea['name']}”")
+        page.see("2 lines need")
+        page.check("invoice-lines")
+        page.click("Choose the product: row 2")
+        page.see("remembers this for the supplier")
+        page.click("Create the product")
+        for label, text in {"Price / kg": "39", "SKU": word, "Tax class": "zero (No tax)"}.items():
+            page.fill(label, text)
+        page.click("Create and take it")
+        page.click("Choose the product: row 3")
+        page.click("Leave out")
+        page.click("Import the invoice")
+        page.see("The import is done.", "Not imported: left out")
+        cheese = find(site, word)
+        site.patch(f"/products/{cheese['product_id']}", {"tax_class": None})
+    # The cheese bears half of the charges: 55.00 for 2.5 kg.
+    assert [cheese[name] for name in ("supplier", "cost", "unit", "tax_class")] == [word, "22.00", "g", "zero"]
+    assert (on_hand(site, tea), on_hand(site, cheese)) == (6, 2500)

@@ -194,3 +194,15 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.see("5 variants")
     assert sorted(variants()) == ["L Navy", "L White", "M Navy", "M White", "S Navy"]
     assert [variants()["L White"][field] for field in ("price", "cost")] == ["28.00", "11.00"]
+
+
+def test_the_ticked_products_get_labels(page, site):
+    word = unique_word()
+    for name in ("Bowl", "Jug", "Vase"):
+        site.product(name=f"{name} {word}", category=word)
+    page.open("/office#/products", width=375)
+    page.fill("Category", word)
+    page.click(f"Select Bowl {word}")
+    page.click(f"Select Vase {word}")
+    page.click("Print labels")
+    page.see("Print 2 labels", f"Bowl {word}", f"Vase {word}")

@@ -1,6 +1,6 @@
 """A supplier's files in a real browser: the page asks what a price means, and leads with what surprises."""
 
-from tests.support.browser.import_pages import CONFIRM, find, on_hand, preview, send
+from tests.support.browser.import_pages import CONFIRM, find, give, on_hand, preview, send
 from tests.support.browser.sites import unique_word
 
 
@@ -24,11 +24,11 @@ def test_a_supplier_s_list_is_asked_about_and_changes_only_costs(page, site, tmp
     )
     page.check("import-surprises")
 
-    page.click("A supplier\u2019s costs")
-    page.click("See what changes")
+    page.click("Options")
+    give(page, "What is in it?", "A supplier\u2019s costs")
     page.click("These are our own SKUs")  # the supplier has another name for the mug
     page.click(CONFIRM)
-    page.see("Changed: 1 Skipped: 1", "3.50 → 3.20")
+    page.see("Changed 1 Skipped 1", "3.50 → 3.20")
     page.click("Import these rows")
     page.see("The import is done.")
     assert [find(site, mug["sku"])[name] for name in ("name", "price", "cost")] == ["Mug", "9.00", "3.20"]
@@ -42,8 +42,8 @@ def test_a_delivery_offers_its_costs(page, site, tmp_path):
     mug, file = site.product(quantity=5, cost="3.00"), tmp_path / "note.csv"
     file.write_text(f"SKU,Qty shipped,Unit,Units per case,Unit cost\n{mug['sku']},2,case,12,3.40\n")
     page.open("/office#/import", width=390)
-    page.fill("Reference", unique_word())
     preview(page, file)
+    give(page, "Reference", unique_word())
     page.click("Import these rows")
     page.see("The import is done.")
     page.check("import-delivery")
@@ -63,10 +63,10 @@ def test_three_unknown_lines_are_answered_once_and_the_next_document_needs_one_c
     def receive(width):
         page.open("/office#/delivery", width=width)
         page.click("Receive from the supplier\u2019s file")
-        page.fill("Reference", unique_word())
 
     receive(1280)
     preview(page, file)
+    give(page, "Reference", unique_word())
     page.see("Rows that need an answer (3)", f"is that of {teapot['sku']} (Teapot)")
     assert page.find("button", "Import these rows") is None
     page.check("matching-open")
@@ -93,6 +93,7 @@ def test_three_unknown_lines_are_answered_once_and_the_next_document_needs_one_c
 
     receive(390)
     send(page, file)
+    give(page, "Reference", unique_word())
     page.see("24 in each · quantity 48 · $24.00")
     page.check("matching-second")
     page.click("Import these rows")
@@ -116,9 +117,9 @@ def test_a_row_of_any_file_is_left_out_and_taken_in_again(page, site, tmp_path):
     page.open("/office#/import")
     preview(page, file)
     for action, counts in (
-        ("Leave out: row 2", "Skipped: 1"),
-        ("Take it in: row 2", "New: 2"),
-        ("Leave out: row 3", "Skipped: 1"),
+        ("Leave out: row 2", "Skipped 1"),
+        ("Take it in: row 2", "New 2"),
+        ("Leave out: row 3", "Skipped 1"),
     ):
         page.click(action)
         page.see(counts)

@@ -30,9 +30,11 @@ from store_manager.http.contexts import store
 from store_manager.http.fields import (
     ColumnField,
     CostField,
+    DayField,
     FlagField,
     MoneyField,
     NestedOrNull,
+    NumberField,
     ObjectField,
     TextField,
     TimeField,
@@ -60,6 +62,7 @@ if TYPE_CHECKING:
     from flask import Flask, Response
     from werkzeug.wrappers import Response as BaseResponse
 
+    from store_manager.services.spreadsheets.formats.invoices import Invoice
     from store_manager.services.spreadsheets.imports import Plan
     from store_manager.services.spreadsheets.sheets import Sheet
 
@@ -173,6 +176,30 @@ _ITEM = Representation(
         "amount": CostField(required=True, nullable=True, description="What they cost"),
     },
 )
+_INVOICE_LINE = Representation(
+    "SupplierInvoiceLine",
+    {
+        "row": WholeField(required=True, description="Its `row` in `items`, `lines` and `skipped`", example=1),
+        "name": _ITEM.model["name"],
+        "quantity": NumberField(required=True, description="How much is billed, in its `unit`", example=2.5),
+        "unit": _named("`each`, `case`, `dozen`, a measure, or else the invoice's own code", "kg"),
+        "amount": CostField(required=True, nullable=True, description="Its amount before taxes"),
+        "cost": CostField(required=True, nullable=True, description="That amount with its share of `charges`"),
+    },
+)
+_INVOICE = Representation(
+    "SupplierInvoice",
+    {
+        "seller": _named("The supplier's name", "Acme"),
+        "number": _named("Its number", "F-2041"),
+        "day": DayField(required=True, description="Its date"),
+        "is_credit": FlagField(required=True, description="Whether it is a credit note, whose amounts are negative"),
+        "lines": restx.List(restx.Nested(_INVOICE_LINE.model), required=True, description="All its lines"),
+        "charges": CostField(required=True, nullable=True, description="Its charges less its allowances"),
+        "net": CostField(required=True, nullable=True, description="Its total before taxes"),
+        "total": CostField(required=True, nullable=True, description="Its total with taxes, if it states one"),
+    },
+)
 _NEW_MATCH = Representation("SpreadsheetMatch", {"row": _ITEM.model["row"], **SUPPLIER, **shown_fields(SupplierMatch)})
 SPREADSHEET = Representation(
     "Spreadsheet",
@@ -194,6 +221,7 @@ SPREADSHEET = Representation(
             required=True,
             description="The positions in `lines` that those batches have refused. Preview them again, for `expected`",
         ),
+        "invoice": NestedOrNull(_INVOICE.model, required=True, description="What an electronic invoice states"),
         "encoding": _named("The encoding of a CSV file", "utf-8", nullable=True),
         "columns": restx.List(restx.Nested(_COLUMN.model), required=True, description="The columns with a name"),
         "fields": restx.List(TextField(example="price"), required=True, description="The fields of this kind of file"),
@@ -318,6 +346,11 @@ _QUERY = Query(
 )
 
 
+def _show_invoice(invoice: Invoice) -> SimpleNamespace:
+    lines = [SimpleNamespace(**vars(one) | {"quantity": float(one.quantity)}) for one in invoice.lines]
+    return SimpleNamespace(**vars(invoice) | {"lines": lines}, is_credit=invoice.is_credit, charges=invoice.spread)
+
+
 def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
     layout = sheet.layout.explain()
     in_lines: dict[str | None, str] = {"on_hand": "quantity", "received": "delta", "card_code": "code"}
@@ -329,6 +362,7 @@ def _show(sheet: Sheet, plan: Plan) -> dict[str, Any]:
         "begun": sorted(plan.begun),
         "retried": sorted(plan.retried),
         "can_undo": plan.can_undo,
+        "invoice": sheet.layout.invoice and _show_invoice(sheet.layout.invoice),
         "encoding": sheet.encoding,
         "program": sheet.layout.program.name or None,
         "columns": [

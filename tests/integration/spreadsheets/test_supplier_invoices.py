@@ -304,3 +304,22 @@ def test_an_invoice_that_one_store_issues_comes_into_another(api, book, mug):
     said = book(xml, "--match", f"1={mug.sku}", "--match", f"2={tea.sku}")
     assert f"invoice {number} of {SELLER['name']}, 33.30 without tax" in said
     assert [held(one.product_id) for one in (mug, tea)] == [(3, "27.00"), (350, "6.30")]
+
+
+@pytest.mark.parametrize("form", ["ubl", "pdf"])
+def test_the_preview_of_a_credit_note_has_its_heading_and_its_lines_as_billed(app, form):
+    def read(total):
+        note = SupplierInvoice([Billed("=Brie", "2.5", "50.00", "KGM")], "C-1", type="381", charges="5", total=total)
+        return (
+            app.test_client()
+            .post("/spreadsheets?goods=returned", data=getattr(note, form)(), content_type="application/octet-stream")
+            .json["invoice"]
+        )
+
+    shown = read("63.24")
+    heading = {"seller": "Acme & Co", "number": "C-1", "is_credit": True, "net": "-55.00", "total": "-63.24"}
+    assert shown.items() >= heading.items()
+    assert shown["lines"] == [
+        {"row": 1, "name": "=Brie", "quantity": -2.5, "unit": "kg", "amount": "-50.00", "cost": "-55.00"}
+    ]
+    assert read("see below")["total"] is None

@@ -43,6 +43,7 @@ class SupplierInvoice:
     allowances: str = "0"
     order: str = ""
     delivery: str = ""
+    total: str = ""
 
     @property
     def net(self) -> Decimal:
@@ -72,7 +73,7 @@ class SupplierInvoice:
             nest("OrderReference/ID", self.order),
             nest("DespatchDocumentReference/ID", self.delivery),
             nest("AccountingSupplierParty/Party/PartyLegalEntity/RegistrationName", escape(self.seller)),
-            nest("LegalMonetaryTotal", self._sums("TaxExclusiveAmount")),
+            nest("LegalMonetaryTotal", self._sums("TaxExclusiveAmount", "TaxInclusiveAmount")),
             *(nest(f"{root}Line", line) for line in lines),
         )
 
@@ -93,7 +94,9 @@ class SupplierInvoice:
         )
         day = nest("IssueDateTime/DateTimeString", f"{clocks.now():%Y%m%d}")
         parties = nest("SellerTradeParty/Name", escape(self.seller))
-        sums = nest("SpecifiedTradeSettlementHeaderMonetarySummation", self._sums("TaxBasisTotalAmount"))
+        sums = nest(
+            "SpecifiedTradeSettlementHeaderMonetarySummation", self._sums("TaxBasisTotalAmount", "GrandTotalAmount")
+        )
         trade = (
             *(nest("IncludedSupplyChainTradeLineItem", line) for line in lines),
             nest(
@@ -112,9 +115,10 @@ class SupplierInvoice:
     def pdf(self) -> bytes:
         return pdf_with(b"<terms/>", self.cii())
 
-    def _sums(self, net: str) -> str:
+    def _sums(self, net: str, total: str) -> str:
         return (
             nest(net, self.net)
+            + nest(total, self.total)
             + nest("ChargeTotalAmount", self.charges)
             + nest("AllowanceTotalAmount", self.allowances)
         )

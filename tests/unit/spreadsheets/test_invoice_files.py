@@ -95,7 +95,7 @@ def test_a_damaged_invoice_is_refused_with_a_reason_or_still_adds_up(seed):
         except Fault as fault:
             outcomes.add(bool(fault.say("en") and fault.say("fr")))
         else:
-            assert found is None or sum(row[-1] for row in found.rows) == found.net
+            assert found is None or sum(line.cost for line in found.lines) == found.net
     assert outcomes == {True}
 
 

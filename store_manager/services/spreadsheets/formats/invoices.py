@@ -46,6 +46,7 @@ _PATHS = {
     "order": ("OrderReference/ID", "*/*/BuyerOrderReferencedDocument/IssuerAssignedID"),
     "delivery": ("DespatchDocumentReference/ID", "*/*/DespatchAdviceReferencedDocument/IssuerAssignedID"),
     "net": ("LegalMonetaryTotal/TaxExclusiveAmount", f"{_SUMS}/TaxBasisTotalAmount"),
+    "total": ("LegalMonetaryTotal/TaxInclusiveAmount", f"{_SUMS}/GrandTotalAmount"),
     "charges": ("LegalMonetaryTotal/ChargeTotalAmount", f"{_SUMS}/ChargeTotalAmount"),
     "allowances": ("LegalMonetaryTotal/AllowanceTotalAmount", f"{_SUMS}/AllowanceTotalAmount"),
     "lines": ("InvoiceLine|CreditNoteLine", "*/IncludedSupplyChainTradeLineItem"),
@@ -70,6 +71,26 @@ _NUMBER = re.compile(r"[+-]?(\d{1,15}(\.\d{0,20})?|\.\d{1,20})", re.ASCII)
 
 
 @dataclass(frozen=True)
+class InvoiceLine:
+    """A line as the supplier bills it. Its `cost` is its `amount` with its share of the charges and allowances."""
+
+    row: int
+    sku: str
+    supplier_sku: str
+    barcode: str
+    name: str
+    quantity: Decimal
+    unit: str
+    amount: Decimal
+    cost: Decimal
+
+    def list_cells(self) -> list[Cell]:
+        """Return the values of the `COLUMNS`."""
+        texts = map(escape, (self.sku, self.supplier_sku, self.barcode, self.name))
+        return [*texts, self.quantity, self.unit, self.cost]
+
+
+@dataclass(frozen=True)
 class Invoice:
     """An invoice. Its rows have the `COLUMNS` and are numbered from 1. Those of a credit note are negative."""
 
@@ -83,7 +104,9 @@ class Invoice:
     net: Decimal
     spread: Decimal
     """Its charges less its allowances, which are part of the rows' amounts."""
-    rows: list[list[Cell]]
+    total: Decimal | None
+    """Its total with taxes, if it states one. It is only shown."""
+    lines: list[InvoiceLine]
     name: str = "EN 16931"
 
     @property
@@ -94,7 +117,7 @@ class Invoice:
     def read_rows(self) -> Iterator[tuple[int, list[Cell]]]:
         """Yield the header and the rows, with their numbers."""
         yield 0, [*COLUMNS]
-        yield from enumerate(map(list, self.rows), 1)
+        yield from ((line.row, line.list_cells()) for line in self.lines)
 
 
 def find_invoice(file: BinaryIO, limits: Limits, currency: str) -> Invoice | None:
@@ -181,21 +204,23 @@ class _Document:
             raise Fault("other_sum", sentence="invoice_sums", amount=sum(amounts) + spread, net=net)
         kind = "381" if self._root.tag.endswith("CreditNote") and kind not in _CREDIT_TYPES else kind
         sign = -1 if kind in _CREDIT_TYPES else 1
-        rows = [self._row_of(*pair, sign) for pair in zip(lines, _spread(spread, amounts, currency), strict=True)]
+        costs = _spread(spread, amounts, currency)
+        billed = [self._read_line(row, *pair, sign) for row, pair in enumerate(zip(lines, costs, strict=True), 1)]
+        total = sign * self._number("total") if _NUMBER.fullmatch(self._text("total")) else None
         if (issued := date.fromisoformat(day.replace("-", "")[:8])).year < FIRST_YEAR:
             raise Fault("invoice_incomplete")
         order, delivery = self._text("order"), self._text("delivery")
-        return Invoice(seller, number, kind, issued, order, delivery, sign * net, sign * spread, rows)
+        return Invoice(seller, number, kind, issued, order, delivery, sign * net, sign * spread, total, billed)
 
-    def _row_of(self, line: Any, amount: Decimal, sign: int) -> list[Cell]:
-        """Return the cells of a line. Its amount tells whether goods come or go: some sellers negate the price."""
+    def _read_line(self, row: int, line: Any, cost: Decimal, sign: int) -> InvoiceLine:
+        """Return a line. Its amount tells whether goods come or go: some sellers negate the price."""
         sku, code, barcode, name = (self._text(field, line) for field in COLUMNS[:4])
         if not re.fullmatch(r"\d{8,14}", barcode):
             code, barcode = code or barcode, ""
         quantity, element = self._number("quantity", line), self._find("quantity", line)
         unit = "" if element is None else element.get("unitCode", "").strip().upper()[:3]
-        texts = map(escape, (sku, code, barcode, name))
-        return [*texts, sign * quantity.copy_sign(amount or quantity), _UNITS.get(unit, unit), sign * amount]
+        quantity, amount = sign * quantity.copy_sign(cost or quantity), sign * self._number("amount", line)
+        return InvoiceLine(row, sku, code, barcode, name, quantity, _UNITS.get(unit, unit), amount, sign * cost)
 
     def _find(self, name: str, parent: Any) -> Any:
         found = ((self._root if parent is None else parent).find(path) for path in self._paths[name])

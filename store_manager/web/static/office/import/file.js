@@ -1,21 +1,23 @@
-// One file on its way in: its options, its layout, the preview, and the import.
+// One file on its way in: it is read as soon as it is chosen, then previewed, then imported.
 
 import { call, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
-import { Mistake } from "../../ui/errors.js";
+import { explain, Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, fromShopClock } from "../../ui/formats.js";
 import { loadLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useEffect, useId, useRef, useState } from "../../ui/preact.js";
+import { h, useEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
+import { FileCard } from "./file-card.js";
+import { InvoiceHeading, InvoiceLines } from "./invoice.js";
 import { LayoutCheck } from "./layout.js";
 import { Items } from "./matching.js";
-import { kindFields, NO_OPTIONS, queryOf, rareFields } from "./options.js";
+import { MissingOption, OptionsDialog, queryOf } from "./options.js";
 import { useProgress } from "./progress.js";
-import { Rows, Summary, Surprises } from "./rows.js";
+import { describeColumns, Notes, Rows, Summary, Surprises } from "./rows.js";
 
 /** @import { Values } from "../../ui/form.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
@@ -39,7 +41,9 @@ import { Rows, Summary, Surprises } from "./rows.js";
 
 const t = texts("import");
 
-const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,.xml,.pdf";
+/** The option that each of these refusals asks for. @type {Record<string, "reference" | "supplier" | undefined>} */
+const MISSING_OPTIONS = { reference_missing: "reference", supplier_missing: "supplier" };
+
 const MAX_BYTES = 20_000_000;
 const READING_TIMEOUT_MS = 300_000;
 
@@ -88,57 +92,75 @@ async function remember(sheet, answers) {
  * @param {{ undos?: number, only?: "delivery", location?: string, onImported?: () => void }} props
  */
 export function FileImport({ undos, only, location = "", onImported }) {
-  const id = useId();
-  const form = useForm({ ...NO_OPTIONS, kind: only ?? "", location });
+  const firstOptions = { kind: only ?? null, location: location || null };
+  const [options, setOptions] = useState(/** @type {Values} */ (firstOptions));
+  const [showsOptions, showOptions] = useState(false);
   const progress = useProgress();
   const [file, setFile] = useState(/** @type {File | undefined} */ (undefined));
-  const [second, setSecond] = useState(/** @type {File | undefined} */ (undefined));
+  const [obstacle, setObstacle] = useState(
+    /** @type {{ why: string, missing?: "reference" | "supplier" } | null} */ (null),
+  );
   const [layout, setLayout] = useState(/** @type {Layout | null} */ (null));
   const [assigned, setAssigned] = useState(/** @type {Assigned} */ ({}));
   const [accepted, setAccepted] = useState({ choices: "", isConfirmed: false });
-  const [result, setResult] = useState(/** @type {{ inputs: string, preview: Preview } | null} */ (null));
-  const [answers, setAnswers] = useState(0);
+  const [result, setResult] = useState(/** @type {{ undos?: number, preview: Preview } | null} */ (null));
+  const [readings, setReadings] = useState(0);
   const ofRows = useRef(/** @type {Answers} */ (new Map())).current;
-  const top = useRef(/** @type {HTMLFieldSetElement | null} */ (null));
-  const inputs = JSON.stringify([form.values, assigned, undos]);
-  const isAccepted = accepted.choices === JSON.stringify([form.values.kind, assigned]);
-  const orders = form.values.kind === "purchases" ? second : undefined;
-  const preview =
-    result?.inputs === inputs && result.preview.file === file && result.preview.orders === orders
-      ? result.preview
-      : null;
-  // An answer fills in the form, so it is sent as if people had entered it there.
+  const latestLook = useRef(0);
+  const isAccepted = accepted.choices === JSON.stringify([options.kind, assigned]);
+  /** @type {File | undefined} */
+  const orders = options.kind === "purchases" ? options.orders : undefined;
+  const preview = result && result.undos === undos ? result.preview : null;
   useEffect(() => {
-    if (answers > 0) {
-      top.current?.querySelector("form")?.dispatchEvent(new Event("submit", { cancelable: true }));
+    if (file && file.size + (orders?.size ?? 0) > MAX_BYTES) {
+      setObstacle({ why: t("too_large") });
+    } else if (file) {
+      const query = queryOf(options, assigned);
+      look(file, { ...query, confirmation: isAccepted ? undefined : "ask" }).catch((error) =>
+        setObstacle({ why: explain(error) }),
+      );
     }
-  }, [answers]);
+  }, [readings]);
+
+  /** Read the file again, once the state has these changes of the options. @param {Values} changes */
+  function readWith(changes) {
+    setOptions((old) => ({ ...old, ...changes }));
+    showOptions(false);
+    setResult(null);
+    setObstacle(null);
+    setReadings((count) => count + 1);
+  }
 
   /** @param {File} chosen @param {FileQuery} query */
   async function look(chosen, query, isDated = false) {
+    const thisLook = ++latestLook.current;
     const files = { file: chosen, orders, byRow: writeAnswers(ofRows) };
     await progress.run("comparing", async (onProgress) => {
       const sheet = await readFile(files, query).catch(explainRefusal);
-      if (sheet?.columns.some((one) => one.needs_decision) && accepted.isConfirmed) {
+      if (!sheet) {
+        setResult(null); // the answer for a row can raise a question about the whole file
+      } else if (sheet.columns.some((one) => one.needs_decision) && accepted.isConfirmed) {
         setLayout(sheet); // a correction has left another column unread
-      } else if (sheet) {
+      } else {
         setLayout(null);
         await remember(sheet, ofRows);
         const outcomes = await sendLines(sheet, { onProgress });
         const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
-        setResult({ inputs, preview: { ...files, query, sheet, outcomes, needsTime, isDated } });
+        // People may answer the next row before this preview has come.
+        if (thisLook === latestLook.current) {
+          setResult({ undos, preview: { ...files, query, sheet, outcomes, needsTime, isDated } });
+        }
       }
     });
   }
 
   /** Show the store's question about a file, or throw why it can't be read. @param {any} error */
   function explainRefusal(error) {
-    const { columns, reason, kind } = error.problem ?? {};
-    setLayout(columns ? { ...error.problem, refusal: reason === "unconfirmed" ? "" : error.message } : null);
-    if (reason === "supplier_missing") {
-      form.set({ kind }); // which shows the field that is missing
-    }
-    if (columns) {
+    const { columns, reason } = error.problem ?? {};
+    const missing = MISSING_OPTIONS[reason];
+    setLayout(columns ? { ...error.problem, refusal: missing || reason === "unconfirmed" ? "" : error.message } : null);
+    setObstacle(missing ? { why: error.message, missing } : null);
+    if (columns || missing) {
       return null;
     }
     if (error.code === "CONTENDED") {
@@ -150,9 +172,8 @@ export function FileImport({ undos, only, location = "", onImported }) {
 
   /** @param {string | null} kind @param {Assigned} columns @param {string} [goods] */
   function onAnswer(kind, columns, goods) {
-    form.set({ ...(kind && { kind }), ...(goods && { goods }) });
+    readWith({ ...(kind && { kind }), ...(goods && { goods }) });
     setAssigned(columns);
-    setAnswers(answers + 1);
   }
 
   /** Go on to the preview without a further check of the layout. @param {string | null} kind @param {boolean} isConfirmed */
@@ -163,7 +184,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
 
   /** The costs get a reference of their own, so that they and the delivery are undone separately. */
   function seeCosts() {
-    form.set({ reference: "", goods: "" });
+    setOptions({ ...options, reference: null, goods: null, location: null });
     accept("costs", false);
   }
 
@@ -177,15 +198,6 @@ export function FileImport({ undos, only, location = "", onImported }) {
   function changeLayout(sheet) {
     setResult(null);
     setLayout(sheet);
-  }
-
-  /** @param {Values} values */
-  function onSubmit(values) {
-    setResult(null);
-    if (!file || file.size + (orders?.size ?? 0) > MAX_BYTES) {
-      throw new Mistake(t(file ? "too_large" : "no_file"));
-    }
-    return look(file, { ...queryOf(values, assigned), confirmation: isAccepted ? undefined : "ask" });
   }
 
   /** @param {Preview} shown */
@@ -203,7 +215,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
         return sendLines(shown.sheet, { preview: shown.outcomes, onProgress }).catch(explainRival);
       })
       .finally(onImported);
-    setResult({ inputs, preview: { ...shown, outcomes, isDone: true } });
+    setResult({ undos, preview: { ...shown, outcomes, isDone: true } });
   }
 
   /** @param {Preview} shown */
@@ -219,55 +231,40 @@ export function FileImport({ undos, only, location = "", onImported }) {
     }
   }
 
-  /** A browser reports no change when the same file is chosen again, as after a correction. @param {Event} event */
-  function forget(event) {
-    /** @type {HTMLInputElement} */ (event.target).value = "";
-    setFile(undefined);
-  }
-
-  /** @param {Event} event */
-  function choose(event) {
-    setFile(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
+  /** Options and answers hold for one file. A corrected file of the same name keeps its options until it is imported. @param {File} chosen */
+  function choose(chosen) {
+    const isCorrection = chosen.name === file?.name && !result?.preview.isDone;
+    setFile(chosen);
+    setOptions(isCorrection ? options : firstOptions);
     setLayout(null);
     setAssigned({});
     ofRows.clear();
-    form.set({ goods: "" });
     setAccepted({ choices: "", isConfirmed: false });
-    if (answers > 0) {
-      form.set({ kind: only ?? "" }); // an answer holds for one file
-      setAnswers(0);
-    }
+    readWith({ goods: null });
   }
 
+  const isStopped = !progress.isRunning && !preview && !obstacle?.missing && Boolean(obstacle || result);
   return [
-    h(
-      "fieldset",
-      { ref: top, class: "card stack", disabled: progress.isRunning, "aria-label": t("import") },
-      h("h2", null, t("import")),
-      !only && h("p", { class: "soft" }, t("intro")),
-      h(
-        Form,
-        { form, submit: t("look"), onSubmit },
-        h(
-          "div",
-          { class: "field" },
-          h("label", { for: id }, t("file")),
-          h("input", {
-            id,
-            type: "file",
-            accept: FILE_TYPES,
-            "aria-describedby": `${id}-hint`,
-            onClick: forget,
-            onChange: choose,
-          }),
-          h("span", { id: `${id}-hint`, class: "hint" }, t("file_hint")),
-        ),
-        kindFields(form.values.kind, form.values.kind === only),
-        form.values.kind === "purchases" && h(OrdersFile, { onChoose: setSecond }),
-        rareFields(),
-      ),
-    ),
+    h(FileCard, {
+      file,
+      intro: !only && t("intro"),
+      isBusy: progress.isRunning,
+      onChoose: choose,
+      onOptions: () => showOptions(true),
+    }),
+    showsOptions &&
+      h(OptionsDialog, {
+        options: { ...options, kind: options.kind ?? preview?.sheet.kind },
+        isFixed: options.kind === only,
+        onApply: readWith,
+        onClose: () => showOptions(false),
+      }),
     !preview && progress.bar,
+    obstacle &&
+      (obstacle.missing
+        ? h(MissingOption, { name: obstacle.missing, why: obstacle.why, onApply: readWith })
+        : h(Notice, { kind: "bad" }, obstacle.why)),
+    isStopped && h("p", null, h(Action, { class: "quiet", run: () => readWith({}) }, t("read_again"))),
     layout &&
       h(LayoutCheck, {
         layout,
@@ -291,36 +288,19 @@ export function FileImport({ undos, only, location = "", onImported }) {
   ];
 }
 
-/** @param {{ onChoose: (file: File | undefined) => void }} props */
-function OrdersFile({ onChoose }) {
-  const id = useId();
-  useEffect(() => () => onChoose(undefined), [onChoose]);
-  return h(
-    "div",
-    { class: "field" },
-    h("label", { for: id }, t("orders_file")),
-    h("input", {
-      id,
-      type: "file",
-      accept: FILE_TYPES,
-      "aria-describedby": `${id}-hint`,
-      onChange: (/** @type {Event} */ event) => onChoose(/** @type {HTMLInputElement} */ (event.target).files?.[0]),
-    }),
-    h("span", { id: `${id}-hint`, class: "hint" }, t("orders_file_hint")),
-  );
-}
-
 /** @param {{ preview: Preview, bar: ComponentChildren, onStart: () => Promise<void>, onLayout: () => void, onCosts: () => void, onRow: OnAnswer, onLocations: () => Promise<void>, onDated: (time: string | null) => Promise<void> }} props */
 function Result({ preview, bar, onStart, onLayout, onCosts, onRow, onLocations, onDated }) {
   const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
     title.current?.focus({ preventScroll: true });
-    title.current?.parentElement?.scrollIntoView();
+    title.current?.scrollIntoView({ block: "center" });
   }, [isDone, needsTime]);
   const { created, changed, before, refused } = countRows(sheet, outcomes);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
-  const hasSupplier = Boolean(query.supplier) || sheet.columns.some((one) => one.field === "supplier");
+  const { invoice } = sheet;
+  const supplier = query.supplier ?? invoice?.seller;
+  const onAnswer = isDone ? undefined : onRow;
   const hasWork = created + changed + before > 0;
 
   async function saveCorrections() {
@@ -330,32 +310,53 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRow, onLocations, 
     URL.revokeObjectURL(href);
   }
 
+  const startLabel = invoice
+    ? sheet.kind === "costs"
+      ? "save_costs"
+      : invoice.is_credit
+        ? "start_credit"
+        : "start_invoice"
+    : "start";
+  const heading = h(
+    "h2",
+    { ref: title, tabIndex: -1, class: "lead" },
+    invoice?.seller ?? t(isDone ? "outcome" : "result"),
+  );
   return h(
     "section",
     { class: "card stack" },
-    h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isDone ? "outcome" : "result")),
+    invoice ? h(InvoiceHeading, { invoice }, heading) : heading,
     isDone &&
       h(Notice, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
-    isPartOfDelivery && h(Notice, { kind: "warn" }, t("delivery_whole")),
+    isPartOfDelivery &&
+      h(Notice, { kind: "warn" }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
+    invoice && !isDone && before > 0 && h(Notice, null, t("invoice_known")),
     !isDone && !hasWork && !isPartOfDelivery && h(Notice, null, t("nothing_to_do")),
     !isDone && h(Surprises, { sheet }),
-    h(Summary, { sheet, outcomes }),
-    h(Items, { sheet, hasSupplier, onAnswer: isDone ? undefined : onRow }),
+    invoice
+      ? h(InvoiceLines, { invoice, sheet, outcomes, supplier, onAnswer })
+      : [h(Summary, { sheet, outcomes }), h(Items, { sheet, supplier, onAnswer })],
+    h(Notes, { sheet }),
     needsTime && h(CountTime, { file, onDated }),
     bar,
     h(
       "div",
       { class: "buttons" },
-      hasWork && !isDone && !isPartOfDelivery && !needsTime && h(Action, { run: onStart }, t("start")),
+      hasWork && !isDone && !isPartOfDelivery && !needsTime && h(Action, { run: onStart }, t(startLabel)),
       !isDone &&
         sheet.new_locations.length > 0 &&
         may("create_location") &&
         h(Action, { class: "quiet", run: onLocations }, t("create_locations")),
-      !isDone && h(Action, { class: "quiet", run: onLayout }, t("change_layout")),
       isDone && sheet.has_new_costs && may("batch_products") && h(Action, { run: onCosts }, t("see_costs")),
-      (refused > 0 || sheet.wrong.length > 0) && h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
+      !invoice &&
+        (refused > 0 || sheet.wrong.length > 0) &&
+        h(Action, { class: "quiet", run: saveCorrections }, t("corrections")),
     ),
-    !needsTime && h(Rows, { sheet, outcomes, isDone, onAnswer: onRow }),
+    !invoice && [
+      !needsTime && h(Rows, { sheet, outcomes, isDone, onAnswer: onRow }),
+      h("p", { class: "soft small" }, describeColumns(sheet)),
+      !isDone && h("p", null, h(Action, { class: "quiet", run: onLayout }, t("change_layout"))),
+    ],
   );
 }
 

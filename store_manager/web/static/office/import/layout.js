@@ -67,7 +67,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useEffect(() => {
     title.current?.focus({ preventScroll: true });
-    title.current?.parentElement?.scrollIntoView();
+    title.current?.scrollIntoView({ block: "center" });
   }, [layout]);
   const kinds = allowedKinds();
   const answers = choices.filter((one) => !one.kind || kinds.includes(one.kind));
@@ -134,6 +134,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
     { class: "card stack", disabled: isBusy, "aria-label": t("question") },
     question,
     kind && h("p", null, t("read_as"), " ", h("strong", null, t(`kind_${kind}`))),
+    h("ul", { class: "file-columns", "aria-label": t("file_columns") }, columns.map(showColumn)),
     h(
       "details",
       { key: kind, open: !kind && answers.length === 0 },
@@ -146,7 +147,6 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
           .map((one) => h(Action, { key: one, class: "quiet", run: () => onAnswer(one, {}) }, t(`kind_${one}`))),
       ),
     ),
-    h("ul", { class: "file-columns", "aria-label": t("file_columns") }, columns.map(showColumn)),
     undecided.length > 0 && h(Notice, { kind: "warn" }, t("undecided", { count: undecided.length })),
     kind && [
       h(

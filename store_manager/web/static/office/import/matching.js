@@ -4,17 +4,22 @@ import { callOnce, newKey } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { money, number } from "../../ui/formats.js";
+import { decimalInput, money, number, parseWhole } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
-import { may } from "../../ui/session.js";
+import { h, useLayoutEffect, useMemo, useState } from "../../ui/preact.js";
+import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { nameOf } from "../goods/catalogue.js";
+import { useCatalogue } from "../goods/catalogue-copy.js";
 import { Picker } from "../goods/picker.js";
-import { showUnits } from "../goods/units.js";
+import { showUnits, unitOf } from "../goods/units.js";
+import { taxClassOptions } from "../products/fields.js";
 import { makeSku } from "../products/values.js";
 import { Entry, entryList, opener } from "../section.js";
 import { MAX_SHOWN_ROWS } from "./batches.js";
+import { billedCost } from "./billed-cost.js";
 import { namesSupplier } from "./options.js";
+import { suggestFrom } from "./suggestions.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -38,8 +43,17 @@ const nameProduct = ({ name, sku }) => `${name} (${sku})`;
 export const describeMatch = (product, case_size) =>
   nameProduct(product) + (case_size ? ` · ${t("in_each", { units: showUnits(case_size, product) })}` : "");
 
-/** The rows that wait for an answer, then the others, and their sum. @param {{ sheet: Sheet, hasSupplier: boolean, onAnswer?: OnAnswer }} props */
-export function Items({ sheet, hasSupplier, onAnswer }) {
+/** Return a function that suggests products for a supplier's item. It finds none until the catalogue is read. */
+export function useSuggestions() {
+  const { data, isComplete } = useCatalogue();
+  return useMemo(
+    () => suggestFrom(isComplete ? data.map((one) => ({ ...one, name: nameOf(one) })) : []),
+    [data, isComplete],
+  );
+}
+
+/** The rows that wait for an answer, then the others, and their sum. @param {{ sheet: Sheet, supplier?: string | null, onAnswer?: OnAnswer }} props */
+export function Items({ sheet, supplier, onAnswer }) {
   const [asked, setAsked] = useState(/** @type {Item | null} */ (null));
   const isBought = namesSupplier(sheet.kind);
   /** @param {string} status @param {boolean} isOpen */
@@ -74,40 +88,54 @@ export function Items({ sheet, hasSupplier, onAnswer }) {
     );
   }
 
-  const isRemembered = hasSupplier && may("set_supplier_match");
   return [
     list("open", true),
     list("found", isBought && Boolean(onAnswer)),
     list("skipped", false),
     sheet.total !== null && h("p", { class: "lead" }, t("total", { amount: money(sheet.total) })),
     Number(sheet.left_out) !== 0 && h("p", null, t("total_left_out", { amount: money(sheet.left_out) })),
-    asked &&
-      onAnswer &&
-      h(MatchDialog, {
-        item: asked,
-        hint: isBought ? t(isRemembered ? "match_remembered" : "match_once") : "",
-        hasCases: sheet.kind !== "prices",
-        onAnswer: (answer) => onAnswer(asked.row, answer),
-        onClose: () => setAsked(null),
-      }),
+    asked && onAnswer && h(RowDialog, { sheet, item: asked, supplier, onAnswer, onClose: () => setAsked(null) }),
   ];
+}
+
+/** Asks for the product of a file's row. @param {{ sheet: Sheet, item: Item, supplier?: string | null, onAnswer: OnAnswer, onClose: () => void }} props */
+export function RowDialog({ sheet, item, supplier, onAnswer, onClose }) {
+  const hasSupplier = supplier || sheet.columns.some((one) => one.field === "supplier");
+  const isRemembered = hasSupplier && may("set_supplier_match");
+  return h(MatchDialog, {
+    item,
+    supplier,
+    billed: sheet.invoice?.lines[item.row - 1],
+    hint: namesSupplier(sheet.kind) ? t(isRemembered ? "match_remembered" : "match_once") : "",
+    hasCases: sheet.kind !== "prices",
+    onAnswer: (answer) => onAnswer(item.row, answer),
+    onClose,
+  });
 }
 
 /**
  * @param {object} props
  * @param {Pick<Item, "code" | "product" | "case_size"> & { name: string | null, barcode: string | null, candidates?: Named[] }} props.item
+ * @param {string | null} [props.supplier]
+ * @param {Schema<"SupplierInvoiceLine">} [props.billed]
  * @param {string} props.hint
  * @param {boolean} props.hasCases
  * @param {(answer: Answer) => Promise<unknown>} props.onAnswer
  * @param {() => void} props.onClose
  */
-export function MatchDialog({ item, hint, hasCases, onAnswer, onClose }) {
+export function MatchDialog({ item, supplier, billed, hint, hasCases, onAnswer, onClose }) {
   const [product, setProduct] = useState(/** @type {Named | null} */ (item.product));
   const [isNew, setNew] = useState(false);
   // A request that is sent again has the same SKU, so it creates one product.
   const [skuEnding] = useState(() => newKey().slice(0, 6));
   const barcode = item.product || item.candidates?.length ? "" : item.barcode;
-  const form = useForm({ case_size: String(item.case_size ?? ""), name: item.name, barcode });
+  const form = useForm({ case_size: String(item.case_size ?? ""), name: item.name, barcode, supplier });
+  const suggest = useSuggestions();
+  const candidates = item.product || item.candidates?.length ? item.candidates : suggest(item.name ?? "");
+  const { unit, cost } = billedCost(billed, parseWhole(form.values.case_size));
+  useLayoutEffect(() => form.set({ cost: decimalInput(cost?.toFixed(shop()?.decimal_places)) }), [cost]);
+  /** @param {string} label */
+  const perUnit = (label) => (unit ? `${label} / ${unitOf({ unit })}` : label);
   /** @param {Answer} answer */
   const send = (answer) => onAnswer(answer).then(onClose);
 
@@ -118,8 +146,9 @@ export function MatchDialog({ item, hint, hasCases, onAnswer, onClose }) {
   }
 
   /** @param {Values} values */
-  async function onSubmit({ name, sku, barcode, price, case_size }) {
-    const body = { name, price, sku: sku ?? makeSku(name ?? "", skuEnding), ...(barcode && { barcode }) };
+  async function onSubmit({ name, sku, price, case_size, ...details }) {
+    const given = Object.fromEntries(Object.entries({ ...details, unit }).filter(([, value]) => value));
+    const body = { ...given, name, price, sku: sku ?? makeSku(name ?? "", skuEnding) };
     const chosen = isNew ? await callOnce("POST", "/products", { body }) : product;
     if (!chosen) {
       throw new Mistake(t("choose_first"));
@@ -135,13 +164,14 @@ export function MatchDialog({ item, hint, hasCases, onAnswer, onClose }) {
       "div",
       { class: "stack" },
       !isNew && h(Picker, { takesPacks: true, onPick: choose }),
-      h(
-        "div",
-        { class: "buttons" },
-        item.candidates?.map((one) => opener(nameProduct(one), () => choose(one))),
-        !isNew && may("create_product") && opener(t("create_product"), () => setNew(true)),
-        h(Action, { class: "quiet", run: () => send({ product: null }) }, t("leave_row_out")),
-      ),
+      !isNew &&
+        h(
+          "div",
+          { class: "buttons" },
+          candidates?.map((one) => opener(nameProduct(one), () => choose(one))),
+          may("create_product") && opener(t("create_product"), () => setNew(true)),
+          h(Action, { class: "quiet", run: () => send({ product: null }) }, t("leave_row_out")),
+        ),
       !isNew && product && h(Notice, { kind: "good" }, nameProduct(product)),
       h(
         Form,
@@ -149,9 +179,13 @@ export function MatchDialog({ item, hint, hasCases, onAnswer, onClose }) {
         isNew &&
           h(
             "div",
-            { class: "columns" },
+            { class: "columns new-product" },
             h(Field, { name: "name", label: t("field_name"), required: true, maxLength: 200 }),
-            h(Field, { name: "price", label: t("field_price"), required: true, kind: "money" }),
+            h(Field, { name: "price", label: perUnit(t("field_price")), required: true, kind: "money" }),
+            h(Field, { name: "cost", label: perUnit(t("field_cost")), kind: "money" }),
+            Boolean(shop()?.tax_classes.length) &&
+              h(Field, { name: "tax_class", label: t("field_tax_class"), kind: "select", options: taxClassOptions() }),
+            h(Field, { name: "supplier", label: t("field_supplier"), maxLength: 200 }),
             h(Field, { name: "sku", label: t("field_sku"), maxLength: 64 }),
             h(Field, { name: "barcode", label: t("field_barcode") }),
           ),

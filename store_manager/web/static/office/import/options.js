@@ -1,8 +1,9 @@
 // What people say about a file: what is in it, and how to read its cells.
 
-import { Field } from "../../ui/form.js";
+import { Dialog } from "../../ui/dialog.js";
+import { Field, Form, useForm } from "../../ui/form.js";
 import { isChain, locationOptions } from "../../ui/locations.js";
-import { h } from "../../ui/preact.js";
+import { h, useId } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 
@@ -11,6 +12,8 @@ import { language, texts } from "../../ui/texts.js";
 /** @typedef {NonNullable<Options<"POST", "/spreadsheets">["query"]>} FileQuery */
 
 const t = texts("import");
+
+export const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,.xml,.pdf";
 
 /** @type {[string, Operation][]} */
 const KINDS = [
@@ -35,22 +38,6 @@ const ENCODINGS = [
   ["cp850", "MS-DOS (850)"],
 ];
 
-export const NO_OPTIONS = {
-  kind: "",
-  reference: "",
-  replace_stock: false,
-  negative_as_zero: false,
-  decimal: "",
-  dates: "",
-  encoding: "",
-  sheet: "",
-  location: "",
-  supplier: "",
-  purchase_order: "",
-  allow_more: false,
-  goods: "",
-};
-
 /** @param {Values} values @param {Record<string, string>} assigned Fields by `@` and a column's letter. @returns {FileQuery} */
 export function queryOf(values, assigned) {
   const { kind, reference, replace_stock, negative_as_zero, decimal, dates, encoding, sheet } = values;
@@ -73,19 +60,68 @@ export function queryOf(values, assigned) {
   };
 }
 
-/** @param {string} kind A file of no known kind may be a supplier's, too. */
-export const namesSupplier = (kind) => ["", "costs", "delivery", "suppliers", "purchases"].includes(kind);
+/** @param {string | null} [kind] A file of no known kind may be a supplier's, too. */
+export const namesSupplier = (kind) => !kind || ["costs", "delivery", "suppliers", "purchases"].includes(kind);
 
-/** @param {string} chosen The kind of file. @param {boolean} isFixed */
-export const kindFields = (chosen, isFixed) => [
+/** @typedef {{ options: Values, onApply: (options: Values) => void }} OptionsProps */
+
+/** `isFixed` says that the kind of file can't be changed. @param {OptionsProps & { isFixed: boolean, onClose: () => void }} props */
+export function OptionsDialog({ options, isFixed, onApply, onClose }) {
+  const form = useForm(options);
+  const { kind, orders } = form.values;
+  return h(
+    Dialog,
+    { title: t("options"), onClose },
+    h(
+      Form,
+      { form, submit: t("look"), onSubmit: onApply, onCancel: onClose },
+      kindFields(kind, isFixed),
+      kind === "purchases" && h(OrdersFile, { file: orders, onChoose: (file) => form.set({ orders: file }) }),
+      rareFields(),
+    ),
+  );
+}
+
+/** Asks for the one option without which a file can't be read. @param {{ name: keyof typeof TEXT_FIELDS, why: string, onApply: OptionsProps["onApply"] }} props */
+export function MissingOption({ name, why, onApply }) {
+  const form = useForm({});
+  const field = h(Field, { name, ...TEXT_FIELDS[name](), hint: why, required: true });
+  return h("div", { class: "card" }, h(Form, { form, submit: t("look"), onSubmit: onApply }, field));
+}
+
+const TEXT_FIELDS = {
+  reference: () => ({ label: t("reference"), hint: t("reference_hint"), maxLength: 100 }),
+  supplier: () => ({ label: t("field_supplier"), hint: t("supplier_hint"), maxLength: 200 }),
+};
+
+/** @param {{ file?: File, onChoose: (file: File | undefined) => void }} props */
+function OrdersFile({ file, onChoose }) {
+  const id = useId();
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { for: id }, t("orders_file")),
+    h("input", {
+      id,
+      type: "file",
+      accept: FILE_TYPES,
+      "aria-describedby": `${id}-hint`,
+      onChange: (/** @type {Event} */ event) => onChoose(/** @type {HTMLInputElement} */ (event.target).files?.[0]),
+    }),
+    h("span", { id: `${id}-hint`, class: "hint" }, file?.name ?? t("orders_file_hint")),
+  );
+}
+
+/** @param {string | null} chosen The kind of file. @param {boolean} isFixed */
+const kindFields = (chosen, isFixed) => [
   !isFixed &&
     h(Field, {
       name: "kind",
       label: t("kind"),
-      kind: "radio",
+      kind: "select",
       options: [["", t("kind_auto")], ...allowedKinds().map((kind) => [kind, t(`kind_${kind}`)])],
     }),
-  h(Field, { name: "reference", label: t("reference"), hint: t("reference_hint"), maxLength: 100 }),
+  h(Field, { name: "reference", ...TEXT_FIELDS.reference() }),
   isChain() &&
     h(Field, {
       name: "location",
@@ -94,8 +130,7 @@ export const kindFields = (chosen, isFixed) => [
       kind: "select",
       options: [["", t("location_auto")], ...locationOptions()],
     }),
-  namesSupplier(chosen) &&
-    h(Field, { name: "supplier", label: t("field_supplier"), hint: t("supplier_hint"), maxLength: 200 }),
+  namesSupplier(chosen) && h(Field, { name: "supplier", ...TEXT_FIELDS.supplier() }),
   chosen === "delivery" &&
     may("batch_arrivals") && [
       h(Field, { name: "purchase_order", label: t("purchase_order"), hint: t("purchase_order_hint"), maxLength: 100 }),
@@ -103,7 +138,7 @@ export const kindFields = (chosen, isFixed) => [
     ],
 ];
 
-export const rareFields = () =>
+const rareFields = () =>
   h(
     "details",
     null,

@@ -87,16 +87,21 @@ function describeChange(sheet, row) {
     const shown = [...details, debt, to.points && t("points", { count: to.points })].filter(Boolean);
     return `${nameRow(row)} · ${t("new_row", { values: shown.join(", ") })}`;
   }
-  const changes = Object.keys(from).map((name) => {
+  return `${nameRow(row)} · ${describeValues(sheet, row)}`;
+}
+
+/** Say how a row changes the values of something that exists. @param {Sheet} sheet @param {Row} row */
+export function describeValues(sheet, { from, to }) {
+  const changes = Object.entries(from ?? {}).map(([name, before]) => {
     const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
     const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
-    return t("change", { field, before: brief(name, from[name]), after: brief(name, to[name]) });
+    return t("change", { field, before: brief(name, before), after: brief(name, to?.[name]) });
   });
-  return `${nameRow(row)} · ${changes.join(", ")}`;
+  return changes.join(", ");
 }
 
 /** @param {Sheet} sheet @param {Row} row @param {Schema<"Problem">} problem */
-function describeRefusal(sheet, row, problem) {
+export function describeRefusal(sheet, row, problem) {
   const letter = sheet.columns.find((one) => one.field === problem.errors?.[0]?.param)?.letter ?? "";
   const param = problem.errors?.[0]?.param ?? "";
   const own =
@@ -109,7 +114,7 @@ function describeRefusal(sheet, row, problem) {
 }
 
 /** @param {string} cell */
-const rowOf = (cell) => Number(cell.replace(/^\D+/, ""));
+export const rowOf = (cell) => Number(cell.replace(/^\D+/, ""));
 
 /** @template T @param {T[]} rows */
 const first = (rows) => rows.slice(0, MAX_SHOWN_ROWS);
@@ -151,31 +156,36 @@ export function Surprises({ sheet }) {
   return surprises.length > 0 && h("div", { class: "notice warn" }, listMessages("rows_surprising", surprises));
 }
 
-/** The counts, and how the columns were read. @param {{ sheet: Sheet, outcomes: Outcomes }} props */
+/** What the file is, and how many rows have each outcome. @param {{ sheet: Sheet, outcomes: Outcomes }} props */
 export function Summary({ sheet, outcomes }) {
   const counts = Object.entries(countRows(sheet, outcomes)).filter(([, count]) => count > 0);
-  const read = sheet.columns
-    .filter((one) => one.field)
-    .map((one) => `${nameColumn(one)} → ${t(`field_${one.read_as}`)}`);
   const unread = sheet.columns.filter((one) => !one.field).map(nameColumn);
-  const remarks = [
-    [t(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · "),
-    t("read", { columns: read.join(", ") }),
-    ...sheet.notes,
-  ];
   return [
+    h("p", { class: "soft file-kind" }, [t(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · ")),
     h(
-      "p",
-      { class: "buttons" },
-      counts.map(([name, count]) => h("span", { class: `mark ${MARKS[name] ?? ""}` }, t(`sum_${name}`, { count }))),
-    ),
-    h(
-      "div",
-      { class: "soft small" },
-      remarks.map((text) => h("p", null, text)),
+      "dl",
+      { class: "tiles" },
+      counts.map(([name, count]) =>
+        h("div", { class: `card ${MARKS[name] ?? ""}` }, h("dt", null, t(`sum_${name}`)), h("dd", null, number(count))),
+      ),
     ),
     unread.length > 0 && h(Notice, { kind: "warn" }, t("unread", { columns: unread.join(", ") })),
   ];
+}
+
+/** What was guessed or converted. @param {{ sheet: Sheet }} props */
+export const Notes = ({ sheet: { notes } }) =>
+  notes.length > 0 &&
+  h(
+    "div",
+    { class: "soft small" },
+    notes.map((text) => h("p", null, text)),
+  );
+
+/** @param {Sheet} sheet */
+export function describeColumns({ columns }) {
+  const read = columns.filter((one) => one.field).map((one) => `${nameColumn(one)} → ${t(`field_${one.read_as}`)}`);
+  return t("read", { columns: read.join(", ") });
 }
 
 /** The rows, the wrong ones first. @param {{ sheet: Sheet, outcomes: Outcomes, isDone: boolean, onAnswer: OnAnswer }} props */

@@ -12,6 +12,7 @@ import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { listAll, nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
+import { refreshCatalogue } from "../goods/catalogue-copy.js";
 import { CategorySelect } from "../goods/category-select.js";
 import { focusPicker, Picker } from "../goods/picker.js";
 import { removeButton } from "../goods/tally-view.js";
@@ -22,15 +23,22 @@ import { OwnBarcodes } from "./own-barcodes.js";
 /** @typedef {{ product: Product, typed: string }} Line */
 
 const t = texts("labels");
-const MAX_LABELS = 1000;
+export const MAX_LABELS = 1000;
 const PAPER_KEY = "store-manager.label-paper";
 
 /** How many labels each paper has on a page. Their sizes are in labels.css. @type {Record<string, number>} */
 const PAPERS = { letter: 30, a4: 24, roll: 1 };
 
-/** @param {import("../../ui/routes.js").Route} route The route may name the first product, or an arrival. */
+/** @param {import("../../ui/routes.js").Route} route The route may name one product, the ticked products, or an arrival. */
 export function View({ parts: [product_id], query }) {
   const first = useLoad(async () => {
+    if (query.has("product")) {
+      const catalogue = await refreshCatalogue();
+      return query
+        .getAll("product")
+        .flatMap((id) => catalogue.get(id) ?? [])
+        .map((product) => ({ product, typed: "1" }));
+    }
     const items = product_id ? [{ product_id, quantity: 1 }] : await readArrival(query);
     const read = items.map(async ({ product_id, quantity }) => {
       const product = await call("GET", "/products/{product_id}", { path: { product_id } });

@@ -2,11 +2,13 @@
 
 import { newKey } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money, number } from "../../ui/formats.js";
 import { currentLocation, isChain, locationName } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
@@ -17,6 +19,7 @@ import { refreshCatalogue, useCatalogue } from "../goods/catalogue-copy.js";
 import { showPrice, showUnits } from "../goods/units.js";
 import { sendLines } from "../import/batches.js";
 import { useProgress } from "../import/progress.js";
+import { MAX_LABELS } from "../labels/view.js";
 import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
 import { taxClassOptions } from "./fields.js";
@@ -56,6 +59,13 @@ export function Selection({ selected, onClear, onChanged }) {
     setResult(outcome);
   }
 
+  function openLabels() {
+    if (selected.size > MAX_LABELS) {
+      throw new Mistake(t("too_many_labels", { max: MAX_LABELS }));
+    }
+    location.hash = `${href("labels")}?${new URLSearchParams([...selected].map((id) => ["product", id]))}`;
+  }
+
   if (selected.size > 0) {
     return h(
       "div",
@@ -65,6 +75,8 @@ export function Selection({ selected, onClear, onChanged }) {
         "div",
         { class: "buttons" },
         button(t("edit"), "", () => open("category")),
+        may("draw_barcode") &&
+          h(Action, { class: "quiet", run: openLabels, "aria-label": label("print_label") }, texts("labels")("title")),
         may("retire_product") && button(label("retire"), "danger", () => open("retired")),
         h("button", { type: "button", class: "bare cross", "aria-label": t("clear"), onClick: onClear }, "×"),
       ),

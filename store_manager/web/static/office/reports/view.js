@@ -12,6 +12,7 @@ import { Select } from "../../ui/select.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { SalesByPromotion } from "../promotions/report.js";
 import { ALL, useScope } from "../scope.js";
 import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
@@ -254,31 +255,16 @@ export function View({ parts: [name, till, shift], query: asked }) {
   }
   const saveSales = () =>
     download("/orders", { ...days, location, sort: "oldest" }, `${texts("sales")("title")} ${span}.csv`);
-  /** @param {Report} one */
-  const linkTo = (one) =>
-    h(
-      "a",
-      { href: href("reports", one.name), "aria-current": one === report ? "page" : undefined },
-      t(`report_${one.name}`),
-    );
-  const groups = GROUPS.map((group) => allowed.filter((one) => groupOf(one) === group));
-  const links = groups.map(
-    (some, index) =>
-      some.length > 0 && [
-        h("strong", null, t(`group_${GROUPS[index]}`)),
-        h("div", { class: "pills" }, some.map(linkTo)),
-      ],
-  );
+  const grouped = GROUPS.flatMap((group) => allowed.filter((one) => groupOf(one) === group));
   return [
-    h(Heading, { title: t("title") }),
-    h("nav", { class: "report-links", "aria-label": t("title") }, links),
+    h("div", { class: "report-title" }, h(Heading, { title })),
     h(
       "div",
       { class: "toolbar report-tools" },
       h(Select, {
         label: t("report"),
         value: report.name,
-        options: groups.flat().map((one) => [one.name, t(`report_${one.name}`), t(`group_${groupOf(one)}`)]),
+        options: grouped.map((one) => [one.name, t(`report_${one.name}`), t(`group_${groupOf(one)}`)]),
         onChange: (one) => go("reports", one),
       }),
       !report.isChainWide && select,
@@ -306,21 +292,13 @@ export function View({ parts: [name, till, shift], query: asked }) {
           options: ["money", "stock"].map((one) => [one, t(`content_${one}`)]),
           onChange: setContent,
         }),
-    ),
-    h(
-      "div",
-      { class: "heading report-head" },
-      h("h2", null, title),
-      h(
-        "div",
-        { class: "buttons" },
-        (!option || chosen) && h(Action, { key: report.name, class: "bare", run: save }, t("export")),
-        report.name === "sales" &&
-          may("list_orders") &&
-          h(Action, { class: "bare", run: saveSales }, t("export_sales")),
-      ),
+      (!option || chosen) &&
+        h(Action, { key: report.name, class: "quiet", run: save, "aria-label": t("export") }, icon("download"), "CSV"),
     ),
     h(report.component, { key: `${report.name} ${chosen} ${where} ${include}`, days, moment, option: chosen, include }),
     h("p", { class: "soft small" }, t(`about_${report.name}`)),
+    report.name === "sales" &&
+      may("list_orders") &&
+      h("div", { class: "buttons" }, h(Action, { class: "quiet", run: saveSales }, t("export_sales"))),
   ];
 }
