@@ -142,7 +142,7 @@ def test_a_clerk_reserves_at_another_shop_where_a_colleague_finds_it(page, site,
     page.check("till-other-shops")
     page.click("Reserve at North for $12.60")
     page.fill("Pick-up time", "2031-05-04T10:30")
-    page.click("Reserve the goods")
+    page.click("Save the order")
     page.see("Order saved", "Pick-up at North")
     order = booked(site, tea)
     assert (order["location"], order["total"], order["pickup_at"][11:16]) == ("north", "12.60", "16:30")

@@ -254,6 +254,27 @@ def test_a_manager_approves_a_discount_at_a_clerks_till(page, team):
     assert wait_for_sellers(page, team, product_id) == {"Ada (OK: Marie)"}
 
 
+def test_a_paid_sale_gets_a_new_customer_with_a_managers_approval(page, team):
+    body = {"items": [{"product_id": team.product(), "quantity": 1}], "payments": [{"method": "CARD"}]}
+    path, name = "/orders/" + team.owner.post("/sales", json=body).json["order_id"], unique_word()
+    become(page, team.till_of(team.add("Ada")))
+    page.open(f"/counter#{path}")
+    page.click("Add the customer")
+    page.fill("Customer\u2019s name", name)
+    page.click("Add as a customer")
+    page.click("Save")
+    page.see_no("Add as a customer")
+    page.check("order-customer")
+    page.click("Save")
+    page.see("Ada wants to")
+    assert name in page.dialog()
+    assert team.owner.get(path).json["user_id"] is None
+    type_pin(page, "Marie")
+    page.see(f"The order now belongs to {name}.")
+    page.see_no("Add the customer")
+    assert team.owner.get(f"/users/{team.owner.get(path).json['user_id']}").json["name"] == name
+
+
 def test_a_link_signs_a_guest_in_and_leads_on(page, team):
     link = team.owner.post("/keys/links", json={"name": "Guest", "role": "clerk"}).json["url"]
     page.open(f"/sign-in#{link.partition('#')[2]}")

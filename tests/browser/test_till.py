@@ -380,7 +380,7 @@ def test_goods_are_kept_for_pick_up_with_note_time_and_customer(page, site):
     page.fill("Customer\u2019s name", name)
     page.click(name)
     page.check("till-pickup")
-    page.click("Reserve the goods")
+    page.click("Save the order")
     page.see("Order saved")
     order = booked(site, tea)
     assert (order["user_id"], order["note"], order["pickup_at"][:10]) == (user["user_id"], "Gift wrap", "2031-05-04")

@@ -218,7 +218,7 @@ def keep_and_hand_over_by_double_taps(page, finger, tea):
     total_is(page, "$23.00")
     finger.tap("More")
     finger.tap("Customer order")
-    finger.double_tap("Reserve the goods", "Order saved")
+    finger.double_tap("Save the order", "Order saved")
     _, kept = orders_of(page.site, tea)
     show(page, f"/counter#/orders/{kept['order_id']}", TABLET)
     finger.tap("Take payment")

@@ -3,6 +3,7 @@
 import json
 from contextlib import suppress
 from datetime import timedelta
+from string import Template
 from uuid import uuid4
 
 import psutil
@@ -12,6 +13,7 @@ from store_manager import clocks
 from store_manager.controllers.shop import till_page
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
+from store_manager.services.system import store_id
 from tests.support.browser.browsers import start_chrome
 from tests.support.browser.page_driver import Visitor
 from tests.support.browser.sites import unique_word
@@ -238,3 +240,26 @@ def test_the_sales_that_the_former_page_left_are_booked_once_from_every_state(pa
     unsent = site.get(f"/orders/{movement['order_id']}")
     assert (unsent["total"], unsent["created_at"]) == ("8.70", yesterday)
     assert page.driver.execute_script("return Object.keys(localStorage).filter((one) => one.includes('/sale/'))") == []
+
+
+def test_what_a_till_of_version_1_3_has_stored_offline_is_booked_unchanged(page, site, seller, pytestconfig):
+    tea, cup = site.product(1, price="10.00", asks_for_note=True), site.product(1, price="10.00")
+    at = clocks.system_time().isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    stored = Template((pytestconfig.rootpath / "tests/support/browser/waiting_sales_of_1_3.json").read_text())
+    sales = stored.substitute(
+        tea=tea["product_id"], cup=cup["product_id"], till=seller.till, at=at, store=store_id.get_id()
+    )
+    open_counter(page)
+    page.driver.execute_async_script(
+        """const [sales, done] = arguments;
+        import("/static/till/offline/storage.js")
+          .then(({ Database }) => new Database("/till", []).table("sales"))
+          .then((table) => Promise.all(sales.map((sale) => table.update(sale.id, () => sale))))
+          .then(done)""",
+        json.loads(sales),
+    )
+    open_counter(page)
+    sale, order = booked(site, tea), booked(site, cup)
+    assert (sale["number"], sale["paid"], sale["created_at"]) == ("WGQK-423W", "34.49", at)
+    assert (order["number"], order["due"]) == ("5581-6XFQ", "11.50")
+    page.see_no("on this device")

@@ -75,7 +75,7 @@ def test_pick_ups_and_exchanges_get_promotions(page, site, tea):
     scan(page, tea["barcode"])
     page.see("Tea week")
     choose_more(page, "Customer order")
-    page.click("Reserve")
+    page.click("Save the order")
     page.see("Order saved")
     order = orders_of(site, tea)[-1]
     assert (order["total"], [one["name"] for one in order["promotions"]]) == ("10.35", ["Tea week"])
@@ -167,7 +167,7 @@ def test_points_belong_to_the_customer_who_offered_them_and_a_pick_up_has_earned
 
     page.click("Back")
     choose_more(page, "Customer order")
-    page.click("Reserve")
+    page.click("Save the order")
     page.see("Order saved")
     assert "Points earned" not in page.text()
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { add, EMPTY, priceBasket, setQuantity } from "../../store_manager/web/static/till/basket/basket.js";
+import { add, EMPTY, priceBasket, requestOf, setQuantity } from "../../store_manager/web/static/till/basket/basket.js";
 
 const NOW = new Date("2026-03-01T03:00:00Z");
 const SHOP = {
@@ -27,3 +27,36 @@ for (const open_price of [false, true]) {
     assert.equal(setQuantity(basketOf(product, ["TAX"]), 0, 11, NOW).lines.length, 1);
   });
 }
+
+const BIKE = { product_id: "bike", sku: "BIKE", name: "Bike", price: "9.00" };
+const contents = ({ lines }) => lines.map(({ quantity, price, note }) => [quantity, price, note]);
+const itemsOf = (basket) => requestOf(basket, priceBasket(basket, SHOP, NOW), 2).items;
+
+test("only lines with the same note merge, and a request names no missing note", () => {
+  const basket = ["A1", "B2", undefined, "", "A1"].reduce((one, note) => add(one, { product: BIKE, note }, NOW), EMPTY);
+  assert.deepEqual(itemsOf(basket), [
+    { product_id: "bike", quantity: 2, note: "A1" },
+    { product_id: "bike", quantity: 1, note: "B2" },
+    { product_id: "bike", quantity: 2 },
+  ]);
+});
+
+test("the units of an order keep their price when they get or lose a note", () => {
+  const ordered = basketOf(BIKE, ["TAX"]);
+  Object.assign(ordered.lines[0], { quantity: 2, note: "A1" });
+  const split = add(setQuantity(ordered, 0, 1, NOW), { product: BIKE }, NOW);
+  const grown = add(split, { product: BIKE, note: "C3" }, NOW);
+  assert.deepEqual(contents(grown), [
+    [1, "5.00", "A1"],
+    [1, "5.00", undefined],
+    [1, "9.00", "C3"],
+  ]);
+  assert.deepEqual(
+    grown.lines.map(({ id }) => id),
+    [0, 1, 2],
+  );
+  assert.deepEqual(
+    itemsOf(grown).map(({ note }) => note),
+    ["A1", null, "C3"],
+  );
+});

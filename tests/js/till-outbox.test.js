@@ -5,6 +5,7 @@ import { Connection } from "../../store_manager/web/static/till/offline/connecti
 import { adoptSales } from "../../store_manager/web/static/till/offline/former-page.js";
 import { Outbox } from "../../store_manager/web/static/till/offline/outbox.js";
 import { sendMails } from "../../store_manager/web/static/till/offline/receipt-mails.js";
+import { Refused } from "../../store_manager/web/static/ui/api.js";
 
 const BOOKED = { order: { order_id: "o", number: "AAAA-BBBB", total: "10.00" } };
 const SILENCE = {};
@@ -147,4 +148,18 @@ test("a sale that a server of 1.0.0 does not understand waits unchanged, and hol
   await outbox.send();
   assert.deepEqual(outbox.sent.at(-1), { path: "/sales", body: { locked: true }, key: "1" });
   assert.deepEqual(await states(table), ["booked", "booked"]);
+});
+
+test("during the upgrade, an offline order is sent without the flag that lets it wait", async () => {
+  const table = memory();
+  const outbox = tab(table, { refusal: new Refused(409, { code: "UPGRADE_UNFINISHED" }) }, SILENCE, BOOKED);
+  await outbox.keep({ ...sale("1"), path: "/orders", body: { allow_short: true }, pickup: { customer: "Zoé" } });
+  await outbox.send();
+  await outbox.send();
+  assert.deepEqual(
+    outbox.sent.map(({ body }) => body),
+    [{ allow_short: true }, {}, {}],
+  );
+  assert.deepEqual(await states(table), ["booked"]);
+  assert.doesNotMatch(JSON.stringify(await table.all()), /Zoé/);
 });

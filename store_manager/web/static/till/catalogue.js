@@ -27,19 +27,20 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @property {number} [pack_units]
  * @property {boolean} [tracked]
  * @property {boolean} [open_price]
+ * @property {boolean} [asks_for_note]
  * @property {string} [scale_code]
  * @property {string} [sale_price]
  * @property {string} [sale_from]
  * @property {string} [sale_until]
  *
- * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined}} Picked
- *   A product on its way into a basket. A scale label gives its quantity or its price.
+ * @typedef {{product: Product, quantity?: number | undefined, price?: string | undefined, note?: string | undefined}} Picked
+ *   A product on its way into a basket. A scale label gives its quantity or its price. An empty note was declined.
  */
 
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
   ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
-  ...["photo_id", "pack_of", "pack_units"],
+  ...["photo_id", "pack_of", "pack_units", "asks_for_note"],
 ]);
 
 /**

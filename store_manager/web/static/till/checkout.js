@@ -129,9 +129,8 @@ async function store(till, sale, body, headers) {
 }
 
 /**
- * Make the basket a sale or an order. Throws the refusal if nothing was sold.
- * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip" | "isLocked">} content @param {object} body
- * @returns {Promise<void>}
+ * Make the basket a sale or an order, and return its id in the outbox. Throws the refusal if nothing was sold.
+ * @param {Till} till @param {Pick<Sale, "at" | "path" | "body" | "slip" | "isLocked" | "pickup">} content @param {object} body
  */
 async function submit(till, content, body) {
   if (!till.isOnline && needsApproval(till)) {
@@ -164,7 +163,8 @@ async function submit(till, content, body) {
   }
   if (!refusal) {
     till.endSale(sale.id);
-    return serveCustomer(till, sale);
+    serveCustomer(till, sale);
+    return sale.id;
   }
   const location = sale.slip.pickupLocation ?? till.location;
   if (refusal.code === "STOCK_SHORT" && location !== till.location) {
@@ -217,10 +217,11 @@ export function keepForPickUp(till, location = till.namedLocation) {
   const { cart, places } = till;
   const { basket, priced } = basketAt(till, location ?? till.location);
   const slip = { ...slipOf(basket, priced, [], places), points: 0, pickupLocation: location };
+  const pickup = { customer: basket.customer?.name, at: basket.pickupAt, note: basket.note };
   /** @param {import("./shortages.js").Flag} flag */
   function send(flag) {
     const body = { ...orderRequestOf(basket, priced, places), location, ...flag };
-    return submit(till, { at: now().toISOString(), path: "/orders", body, slip }, body);
+    return submit(till, { at: now().toISOString(), path: "/orders", body, slip, pickup }, body);
   }
   if (!till.isOnline && till.may("adjust_stock")) {
     // Nobody knows the stock, and the customer leaves with a slip. So the order may wait for its goods.
@@ -237,6 +238,9 @@ export function keepForPickUp(till, location = till.namedLocation) {
  */
 export async function saveOrder(till, order, expected_total = till.cart.total) {
   const { cart } = till;
+  if (order.paid && Number(order.paid) > 0 && Number(expected_total) <= Number(order.paid)) {
+    throw new Mistake(t("total_below_paid", { paid: till.money(order.paid) }));
+  }
   try {
     const body = { ...cart.request(), expected_total };
     const slip = slipOf(cart.basket, cart.priced, [], till.places);
@@ -290,4 +294,5 @@ async function putItems(till, order, body, summary) {
 }
 
 /** @param {import("./basket/basket.js").ChangedOrder} order */
-const contentOf = ({ lines }) => lines.map((line) => [line.product.product_id, line.quantity, line.price]).join();
+const contentOf = ({ lines }) =>
+  lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note]).join();

@@ -4,8 +4,8 @@ import { openPrintDialog, printDocument } from "../shared/equipment/printer.js";
 import { InvoiceButton } from "../shared/invoices.js";
 import { priceText } from "../shared/measures.js";
 import { methodName } from "../shared/orders/labels.js";
-import { GiftReceipt, printMarked, printReceipt } from "../shared/orders/printing.js";
-import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
+import { GiftReceipt, printMarked, printOrder, printReceipt } from "../shared/orders/printing.js";
+import { dateTime, dateTimeAt, money, number, quantity as quantityText } from "../ui/formats.js";
 import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h, render, useRef } from "../ui/preact.js";
@@ -21,7 +21,7 @@ import { MailLastReceipt } from "./mail.js";
 
 const t = texts("counter");
 
-/** @param {string} label @param {string} amount @param {import("../ui/preact.js").ComponentChildren} [control] */
+/** @param {import("../ui/preact.js").ComponentChildren} label @param {string} amount @param {import("../ui/preact.js").ComponentChildren} [control] */
 export const figure = (label, amount, control) =>
   h("p", { class: "figure" }, h("span", null, label), control, h("span", { class: "number" }, money(amount)));
 
@@ -49,11 +49,14 @@ export function SlipLines({ till, sale: { slip } }) {
   return h(
     Fragment,
     null,
-    slip.lines.map(({ name, quantity, unit, price, pricePer, total }) =>
+    slip.lines.map(({ name, note, quantity, unit, price, pricePer, total }) =>
       figure(
-        quantity === 1 && !unit
-          ? name
-          : `${name}, ${quantityText(quantity, unit)} × ${priceText(price, unit, pricePer)}`,
+        [
+          quantity === 1 && !unit
+            ? name
+            : `${name}, ${quantityText(quantity, unit)} × ${priceText(price, unit, pricePer)}`,
+          note && h("small", { class: "item-note" }, note),
+        ],
         total,
       ),
     ),
@@ -72,7 +75,7 @@ export function SlipLines({ till, sale: { slip } }) {
 
 /** @param {{till: import("./till.js").Till, sale: Sale, isCopy?: boolean}} props */
 export function LastSale({ till, sale, isCopy }) {
-  const { order, slip } = sale;
+  const { order, slip, pickup } = sale;
   const { name, address, printed_address, phone, business_number, taxes, receipt_footer } = till.shop;
   const slipNumber = order?.number ?? sale.number;
   const isPaid = sale.path === "/sales";
@@ -102,6 +105,8 @@ export function LastSale({ till, sale, isCopy }) {
         },
       ),
     );
+  const printPaper = () =>
+    order && !isPaid && till.isOnline && till.may("print_order") ? printOrder(order.order_id) : printSlip();
   async function printCards() {
     await printSlip();
     await till.outbox.markPrinted(sale.id);
@@ -135,6 +140,13 @@ export function LastSale({ till, sale, isCopy }) {
     ),
     slip.pickupLocation &&
       h("p", null, h("strong", null, t("pickup_location", { location: locationName(slip.pickupLocation) }))),
+    pickup &&
+      [
+        pickup.customer,
+        pickup.at &&
+          texts("orders")("pickup_at", { time: dateTimeAt(pickup.at, slip.pickupLocation ?? till.location) }),
+        pickup.note,
+      ].map((text) => text && h("p", null, text)),
     h(SlipLines, { till, sale }),
     h(
       "div",
@@ -156,7 +168,7 @@ export function LastSale({ till, sale, isCopy }) {
       hasReceipt && h(Action, { class: "quiet", run: () => printReceipt(order.order_id) }, t("print_receipt")),
       hasReceipt && slip.lines.length > 0 && h(GiftReceipt, { orderId: order.order_id }),
       hasReceipt && h(InvoiceButton, { key: order.order_id, orderId: order.order_id }),
-      !hasReceipt && slip.cards.length === 0 && h(Action, { class: "quiet", run: printSlip }, t("print_slip")),
+      !hasReceipt && slip.cards.length === 0 && h(Action, { class: "quiet", run: printPaper }, t("print_slip")),
       h(MailLastReceipt, { till, sale }),
     ),
   );

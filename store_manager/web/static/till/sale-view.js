@@ -11,7 +11,8 @@ import { setDiscount } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
 import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
-import { keepForPickUp, needsApproval, prepare, saveOrder, sell } from "./checkout.js";
+import { needsApproval, prepare, saveOrder, sell } from "./checkout.js";
+import { CustomerDialog, CustomerOrderDialog } from "./customer-dialogs.js";
 import { icon, iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
@@ -20,7 +21,7 @@ import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
 import { QuoteDialog } from "./quote.js";
-import { CustomerDialog, DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
+import { DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
 import { useScanField } from "./scan/scan-field.js";
 
 /**
@@ -106,13 +107,7 @@ export function SaleView({ till }) {
       ),
     dialog?.name === "code" && h(CodeDialog, { till, cart, onClose }),
     dialog?.name === "customer" && h(CustomerDialog, { till, onClose }),
-    dialog?.name === "pickup" &&
-      h(CustomerDialog, {
-        till,
-        onClose,
-        location: dialog.location,
-        onReserve: () => keepForPickUp(till, dialog.location).then(onClose),
-      }),
+    dialog?.name === "pickup" && h(CustomerOrderDialog, { till, onClose, location: dialog.location }),
     dialog?.name === "other-shops" &&
       h(OtherShopsDialog, { till, onClose, onChoose: (location) => setDialog({ name: "pickup", location }) }),
     dialog?.name === "discount" && h(DiscountDialog, { till, line: dialog.line, onClose }),
@@ -171,7 +166,14 @@ function Basket({ till, open, onFold }) {
         h("p", { class: "nothing soft" }, icon("orders"), t("empty_basket")),
       h(CartLines, { till, cart, onDiscount: mayDiscount ? discountLine : undefined }),
     ),
-    h("div", { class: "sums" }, h(Rewards, { till }), discounts, taxFigures(till, slip)),
+    h(
+      "div",
+      { class: "sums" },
+      h(Rewards, { till }),
+      discounts,
+      taxFigures(till, slip),
+      order && Number(order.paid) > 0 && figure(t("already_paid"), String(order.paid)),
+    ),
     !order && h(Options, { till, open }),
   );
 }
@@ -215,8 +217,7 @@ function rareActions(till, open) {
   const { cart, isOnline } = till;
   const canReserve = cart.basket.lines.length > 0 && cart.basket.cards.length === 0;
   /** @param {OpenDialog["name"]} name */
-  const prepared = (name) => async () =>
-    open((await prepare(till, { needsOwnStock: name === "pickup" })) ? { name } : null);
+  const prepared = (name) => async () => open((await prepare(till, { needsOwnStock: false })) ? { name } : null);
   return [
     takesCodes(till) && option("tag", texts("rewards")("code"), !cart.isEmpty, () => open({ name: "code" })),
     till.may("issue_gift_card") && option("gift", t("sell_gift_card"), isOnline, () => open({ name: "gift-card" })),

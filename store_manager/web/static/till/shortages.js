@@ -69,11 +69,12 @@ export async function sendAllowingShort(purchase, send, shortages = purchase.car
 }
 
 /** @template T @param {Purchase} purchase @param {(flag: Flag) => Promise<T>} send @param {Shortage[]} shortages */
-async function sendShort({ till }, send, shortages) {
+async function sendShort({ till, cart }, send, shortages) {
   try {
     return await send({ allow_short: true });
   } catch (error) {
-    if (!needsUpgrade(error)) {
+    // A note waits for the upgrade too, so found units would be left behind.
+    if (!needsUpgrade(error) || cart.basket.lines.some((line) => line.note)) {
       throw error;
     }
     await addAsFound(till, shortages);

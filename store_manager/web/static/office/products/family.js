@@ -289,6 +289,7 @@ function lineOf({ key, options, text, sku }, values, like, hasStock) {
     ...{ sku: values[`sku.${key}`] ?? sku, name: `${name}, ${text}`, family: name, options, price },
     ...{ category, tax_class, cost, supplier, tracked, unit, price_per, description, low_stock_at, open_price },
     barcode: values[`barcode.${key}`],
+    asks_for_note: like.asks_for_note || null,
     prices: prices.length > 0 && Number(price) === Number(like.price) ? Object.fromEntries(prices) : null,
     ...(hasStock && {
       initial_quantity: parseUnits(values[`quantity.${key}`] ?? 0, like),

@@ -132,9 +132,10 @@ export function ProductFields({ values, measured, isNew }) {
       ),
     section(
       "more",
-      ["description", "barcodes", "scale_code", "open_price"],
+      ["description", "barcodes", "scale_code", "open_price", "asks_for_note"],
       !isNew && !isPack && field("tracked", { kind: "checkbox", hint: t("tracked_hint") }),
       !isPack && field("open_price", { kind: "checkbox" }),
+      field("asks_for_note", { kind: "checkbox" }),
       columns(
         field("barcodes", { kind: "textarea", rows: 2, hint: t("barcodes_hint") }),
         field("scale_code", { hint: t("scale_code_hint"), onKeyDown: ignoreEnter }),

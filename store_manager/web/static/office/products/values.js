@@ -41,6 +41,7 @@ export const toForm = (product) => ({
   tracked: product.tracked !== false,
   pack_of: product.pack_of ?? "",
   open_price: Boolean(product.open_price),
+  asks_for_note: Boolean(product.asks_for_note),
   barcodes: (product.barcodes ?? []).join("\n"),
   options: Object.entries(product.options ?? {})
     .map((option) => option.join(": "))
@@ -56,6 +57,7 @@ export const toBody = (values, product) => ({
   ]),
   tracked: values.tracked,
   open_price: values.open_price,
+  asks_for_note: values.asks_for_note || null,
   barcodes: values.barcodes ? values.barcodes.split(/\s*[\n,;]\s*/).filter(Boolean) : null,
   options: parseOptions(values.options),
 });

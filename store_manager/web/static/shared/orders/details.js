@@ -58,6 +58,7 @@ function drawLines({ lines, currency, status }) {
       "div",
       { class: "order-summary" },
       nameUnits(line, line.quantity),
+      line.note && h("span", { class: "small" }, line.note),
       h(
         "span",
         { class: "soft small" },

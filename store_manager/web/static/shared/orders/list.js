@@ -58,7 +58,9 @@ const totalOf = (order) => money(order.lines.length ? order.total : `-${order.re
 
 /** @param {Schema<"OrderSummary">} order @param {string} href @param {boolean} showsLocation */
 function describe({ number, user_id, lines, pickup_at, status, created_at, location, waiting }, href, showsLocation) {
-  const named = lines.slice(0, MAX_NAMED_LINES).map((line) => nameUnits(line, line.quantity));
+  const named = lines
+    .slice(0, MAX_NAMED_LINES)
+    .map((line) => nameUnits(line, line.quantity) + (line.note ? ` (${line.note})` : ""));
   return h(
     "div",
     { class: "order-summary" },

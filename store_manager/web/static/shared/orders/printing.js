@@ -70,6 +70,10 @@ export const printReceipt = (order_id, entry, options) =>
     ...options,
   });
 
+/** Print an order that is not fully paid. Each version has its own original. @param {string} order_id */
+export const printOrder = (order_id, version = "") =>
+  printPaper(`${order_id} slip ${version}`, `/orders/${order_id}/slip.html`);
+
 /** Prints the receipt of a sale without its prices. @param {{orderId: string}} props */
 export const GiftReceipt = ({ orderId }) =>
   h(

@@ -15,6 +15,7 @@ import { isMoney } from "./tenders.js";
  * @property {Product} product
  * @property {number} quantity
  * @property {string} price
+ * @property {string} [note]
  * @property {string} [priceBefore] The price that the line showed before it changed.
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
  *
@@ -26,6 +27,7 @@ import { isMoney } from "./tenders.js";
  * @property {string} order_id
  * @property {string} number
  * @property {string | undefined} version
+ * @property {string} [paid]
  * @property {Line[]} lines
  * @property {Record<string, string>} rates
  * @property {boolean} pricesIncludeTax
@@ -80,23 +82,25 @@ const nextId = (basket) =>
   1 + Math.max(-1, ...[...basket.lines, ...(basket.order?.lines ?? [])].map((line) => line.id));
 
 /**
- * Add a product. Pieces at the same price share a line, unless it has a discount. Each weighing has its own.
+ * Add a product. Pieces with the same price and note share a line, unless it has a discount. Each weighing has its own.
  * @param {Basket} basket
  * @param {Picked} pick
  * @param {Date} at
  * @returns {Basket}
  */
-export function add(basket, { product, quantity = 1, price: chosen }, at) {
+export function add(basket, { product, quantity = 1, price: chosen, note: typed }, at) {
+  const note = typed || undefined;
   const unitPrice = (product.open_price && chosen) || priceAt(product, at);
   const same = basket.lines.find(
     (line) =>
       line.product.product_id === product.product_id &&
       line.price === unitPrice &&
+      line.note === note &&
       (basket.order || !(product.unit || basket.discounts.some((discount) => discount.lineId === line.id))),
   );
   const lines = same
     ? basket.lines.map((line) => (line === same ? { ...line, quantity: line.quantity + quantity } : line))
-    : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice }];
+    : [...basket.lines, { id: nextId(basket), product, quantity, price: unitPrice, note }];
   return asOrderKeeps({ ...basket, lines }, { product, price: unitPrice }, at);
 }
 
@@ -119,6 +123,7 @@ export function setQuantity(basket, id, quantity, at) {
 
 /**
  * Spread the units of a product as a change of an order does: first over the order's lines, the rest on today's terms.
+ * Units prefer the lines with their note, and keep their price if they get another note.
  * @param {Basket} basket
  * @param {Pick<Line, "product" | "price">} changed
  * @param {Date} at
@@ -131,27 +136,42 @@ function asOrderKeeps(basket, { product, price: chosen }, at) {
   const isOfProduct = (/** @type {Line} */ line) =>
     line.product.product_id === product.product_id && (!product.open_price || line.price === chosen);
   const present = basket.lines.filter(isOfProduct);
-  let left = present.reduce((units, line) => units + line.quantity, 0);
-  const kept = basket.order.lines.filter(isOfProduct).flatMap((line) => {
-    const quantity = Math.min(left, line.quantity);
-    left -= quantity;
-    return quantity ? [{ ...line, product, quantity }] : [];
-  });
+  /** The units that have no line yet, by note. @type {Map<string | undefined, number>} */
+  const left = new Map();
+  for (const { note, quantity } of present) {
+    left.set(note, (left.get(note) ?? 0) + quantity);
+  }
+  const spare = basket.order.lines.filter(isOfProduct).map((line) => ({ ...line }));
+  const addedIds = present.map(({ id }) => id).filter((id) => !spare.some((line) => line.id === id));
+  let newId = nextId(basket);
+  /** @type {Line[]} */
+  const kept = [];
+  for (const needsSameNote of [true, false]) {
+    for (let [note, units] of left) {
+      for (const line of spare.filter((one) => !needsSameNote || one.note === note)) {
+        const quantity = Math.min(units, line.quantity);
+        if (quantity) {
+          const id = kept.some((one) => one.id === line.id) ? (addedIds.shift() ?? newId++) : line.id;
+          kept.push({ ...line, id, product, quantity, note });
+          line.quantity -= quantity;
+          units -= quantity;
+        }
+      }
+      left.set(note, units);
+    }
+  }
   const today = product.open_price ? chosen : priceAt(product, at);
   const { shop } = basket.order;
   const taxes = shop && taxCodesOf(shop, product).filter((code) => code in ratesAt(shop, at));
   const isTaxedAlike = (/** @type {Line} */ { orderTaxes = [] }) =>
     !taxes || (taxes.length === orderTaxes.length && taxes.every((code) => orderTaxes.includes(code)));
-  const same = kept.find((line) => line.price === today && isTaxedAlike(line));
-  if (same) {
-    same.quantity += left;
-  } else if (left) {
-    kept.push({
-      id: present.find((line) => !line.orderTaxes)?.id ?? nextId(basket),
-      product,
-      quantity: left,
-      price: today,
-    });
+  for (const [note, quantity] of left) {
+    const same = kept.find((line) => line.price === today && line.note === note && isTaxedAlike(line));
+    if (same) {
+      same.quantity += quantity;
+    } else if (quantity) {
+      kept.push({ id: addedIds.shift() ?? newId++, product, quantity, price: today, note });
+    }
   }
   const lines = [...basket.lines.filter((line) => !isOfProduct(line)), ...kept];
   return { ...basket, lines: lines.sort((one, other) => one.id - other.id) };
@@ -287,9 +307,12 @@ export function priceBasket({ lines, cards, discounts, codes: typed = [], custom
  * @param {boolean} [withPrices]
  */
 export function requestOf({ lines, discounts, order }, priced, places, withPrices = false) {
-  const items = lines.map(({ product, quantity, price: unitPrice }) => ({
+  // Without the field, the units of an order would keep a note that was removed. A server of 1.3.0 refuses the field.
+  const hadNotes = order?.lines.some((line) => line.note);
+  const items = lines.map(({ product, quantity, price: unitPrice, note }) => ({
     product_id: product.product_id,
     quantity,
+    ...((note || hadNotes) && { note: note ?? null }),
     ...(product.unit && { unit: product.unit }),
     ...((withPrices || product.open_price) && { unit_price: unitPrice }),
   }));

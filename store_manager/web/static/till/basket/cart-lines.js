@@ -10,6 +10,7 @@ import { nameOf, stockIdOf } from "../catalogue.js";
 import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { now } from "../offline/connection.js";
+import { NoteInput } from "../scan/note-input.js";
 import { NumberInput } from "../scan/number-input.js";
 import { OpenScan } from "../scan/open-scans.js";
 import { takeText } from "../scan/scan-field.js";
@@ -104,6 +105,7 @@ function CartLine({ till, cart, line, total, available, isNewest, isRetired, isO
       h("span", { class: "name" }, nameOf(product)),
       h("span", { class: "number total" }, money(total)),
     ),
+    line.note && !isOpen && h("span", { class: "item-note" }, line.note),
     notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),
     isOpen && h(LineControls, { till, cart, line, onDiscount }),
   );
@@ -117,7 +119,8 @@ function LineControls({ till, cart, line, onDiscount }) {
   /** The field for which the keypad is drawn. It stays after the focus has left, so that no button moves under a press. */
   const [keypadField, setKeypadField] = useState("");
   const [failure, setFailure] = useState("");
-  useLayoutEffect(() => box.current?.parentElement?.scrollIntoView({ block: "nearest" }), [keypadField]);
+  const [isNoting, setNoting] = useState(false);
+  useLayoutEffect(() => box.current?.parentElement?.scrollIntoView({ block: "nearest" }), [keypadField, isNoting]);
   const { product } = line;
   const { unit } = product;
   const name = nameOf(product);
@@ -154,6 +157,13 @@ function LineControls({ till, cart, line, onDiscount }) {
       setFailure(t("not_a_price"));
       till.say(t("price_unchanged", { name }), "bad");
     }
+  }
+
+  /** @param {string} note */
+  function onNote(note) {
+    cart.setNote(line.id, note);
+    setNoting(false);
+    focusField();
   }
 
   function finish() {
@@ -208,6 +218,19 @@ function LineControls({ till, cart, line, onDiscount }) {
         { field: `${id}-${keypadField}`, hasDecimals: Boolean(unit) || keypadField === "price" },
         h("button", { type: "button", onClick: finish }, t("done")),
       ),
+    isNoting
+      ? h(NoteInput, {
+          till,
+          note: line.note,
+          action: t("done"),
+          onNote,
+          onLeave: (note) => cart.setNote(line.id, note),
+        })
+      : h(
+          "button",
+          { type: "button", class: "quiet", "aria-label": t("note_on", { name }), onClick: () => setNoting(true) },
+          line.note ?? t("line_note"),
+        ),
     h(
       "div",
       { class: "line-actions" },

@@ -6,7 +6,7 @@ import { quantity as quantityText } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf, stockIdOf, unitsByStock } from "../catalogue.js";
 import { now } from "../offline/connection.js";
-import { interpret, meaningOfPick, ScanQueue } from "../scan/scans.js";
+import { interpret, lacksNumber, meaningOfPick, ScanQueue } from "../scan/scans.js";
 import { add, EMPTY, isEmpty, priceBasket, reprice, requestOf } from "./basket.js";
 
 /**
@@ -106,6 +106,12 @@ export class Cart {
     this.set({ ...this.basket, lines: this.basket.lines.map((one) => (one.id === lineId ? { ...one, price } : one)) });
   }
 
+  /** An empty text removes the note of a line. @param {number} lineId @param {string} text */
+  setNote(lineId, text) {
+    const note = text || undefined;
+    this.set({ ...this.basket, lines: this.basket.lines.map((one) => (one.id === lineId ? { ...one, note } : one)) });
+  }
+
   /** Empty the basket. Scans that are not in it yet stay. */
   clear() {
     this.isPaying = false;
@@ -188,6 +194,8 @@ export class Cart {
       this.#till.onUnknownScan(this, entry.id, entry.code);
     } else if (entry.state === "looking") {
       this.#till.changed();
+    } else if ("pick" in entry && !lacksNumber(entry.pick)) {
+      this.#till.say(t("needs_note", { name: nameOf(entry.pick.product) }), "ask");
     } else {
       this.#till.say(t(entry.state === "several" ? "choose" : "needs_input", { text: entry.text }), "ask");
     }

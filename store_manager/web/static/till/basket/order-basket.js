@@ -17,7 +17,7 @@ export async function readBasketOfOrder(order_id, till) {
   const order = await call("GET", "/orders/{order_id}", { path: { order_id } });
   const lines = /** @type {OrderLine[]} */ (order.lines)
     .filter((line) => line.quantity > 0)
-    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, taxes }) => ({
+    .map(({ line, product_id, sku, name, quantity, unit_price, unit, price_per, taxes, note }) => ({
       id: line,
       product: till.copy.catalogue.get(product_id) ?? {
         product_id,
@@ -29,6 +29,7 @@ export async function readBasketOfOrder(order_id, till) {
       },
       quantity,
       price: unit_price,
+      note: note ?? undefined,
       orderTaxes: taxes.map((tax) => tax.code),
     }));
   const discounts = order.discounts.map(({ percent, amount, line, reason }) => ({
@@ -49,6 +50,7 @@ export async function readBasketOfOrder(order_id, till) {
       order_id: order.order_id,
       number: order.number,
       version: versionOf(order),
+      paid: order.paid,
       lines,
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,

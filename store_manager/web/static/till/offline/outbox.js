@@ -34,6 +34,7 @@ import { sendFormer } from "./former-page.js";
  * @property {string} [problem] Why the server refused it, in the server's words.
  * @property {string} [problemCode]
  * @property {string | null} [email] The address of its customer, until the sale is booked.
+ * @property {{customer?: string, at: string, note: string} | null} [pickup] For the slip of an order, until it is booked.
  * @property {import("./receipt-mails.js").WaitingMail} [mail]
  * @property {Booked} [order]
  */
@@ -262,5 +263,6 @@ const booked = ({ order_id, number, total }) => ({
   state: "booked",
   body: {},
   email: null,
+  pickup: null,
   order: { order_id, number, total },
 });

@@ -12,7 +12,7 @@ import { nameOf } from "../catalogue.js";
  * @typedef {ReturnType<typeof priceBasket>} Priced
  *
  * @typedef {object} Slip
- * @property {{name: string, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
+ * @property {{name: string, note?: string | undefined, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
  * @property {{name: string, amount: string}[]} [promotions]
  * @property {number} [points] What the customer has earned.
  * @property {{reason: string, amount: string}[]} discounts
@@ -37,8 +37,9 @@ export function slipOf(basket, priced, paid, places) {
   const amount = (/** @type {bigint | undefined} */ units) => toDecimal(units ?? 0n, places);
   const rounding = sum(paid.map((one) => one.rounding));
   return {
-    lines: basket.lines.map(({ product, quantity, price }, index) => ({
+    lines: basket.lines.map(({ product, quantity, price, note }, index) => ({
       name: nameOf(product),
+      note,
       quantity,
       price,
       unit: product.unit,

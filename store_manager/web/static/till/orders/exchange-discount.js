@@ -24,12 +24,26 @@ const counter = texts("counter");
 /** Rounding may leave an even swap this many minor units apart. */
 const ROUNDING = 2n;
 
+/**
+ * Return how much less than the regular price some units cost.
+ * @param {import("../catalogue.js").Product | undefined} product @param {string} price @param {number} quantity
+ */
+function markdownOf(product, price, quantity) {
+  const less = product && !product.open_price ? unitsOf(product.price) - unitsOf(price) : 0n;
+  return less > 0n ? divide(less * BigInt(quantity), BigInt(product?.price_per ?? 1)) : 0n;
+}
+
 /** Return what the returned units had saved and the new ones don't, but no more than makes the swap even. @param {Swap} swap */
 function savingToKeep({ till, cart, chosen, credit }) {
-  const had = chosen.map(({ line, quantity }) =>
-    divide(unitsOf(line.discount) * BigInt(quantity), BigInt(line.quantity)),
+  const had = chosen.map(
+    ({ line, quantity }) =>
+      divide(unitsOf(line.discount) * BigInt(quantity), BigInt(line.quantity)) +
+      markdownOf(till.copy.catalogue.get(line.product_id), line.unit_price, quantity),
   );
-  const lost = sum(had) - sum(cart.priced.lines.map((line) => line.discount));
+  const has = cart.basket.lines.map(
+    ({ product, price, quantity }, index) => cart.priced.lines[index].discount + markdownOf(product, price, quantity),
+  );
+  const lost = sum(had) - sum(has);
   if (lost <= 0n) {
     return 0n;
   }

@@ -3,8 +3,9 @@
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, places, statusMark } from "../../shared/orders/labels.js";
+import { printOrder } from "../../shared/orders/printing.js";
 import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
-import { call, callOnce, Refused } from "../../ui/api.js";
+import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
 import { dateTime, money } from "../../ui/formats.js";
@@ -19,6 +20,7 @@ import { describeBalances } from "../balances.js";
 import { focusField } from "../input-guards.js";
 import { useScanField } from "../scan/scan-field.js";
 import { OrderCards } from "./cards.js";
+import { SetCustomer } from "./customer.js";
 import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
@@ -40,7 +42,7 @@ const DIALOGS = {
   notes: Notes,
 };
 
-/** @typedef {keyof typeof DIALOGS | "pay" | "exchange"} Step */
+/** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "customer"} Step */
 
 /** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Till} till @param {Order} order @returns {Step[]} */
 function stepsOf(till, order) {
@@ -49,6 +51,7 @@ function stepsOf(till, order) {
   const isOpen = isOwn && (status === "CONFIRMED" || status === "PAID");
   const isSold = status === "PAID" || status === "FULFILLED";
   const hasGoodsOut = lines.some((line) => unitsToReturn(inUnits(line)) > 0);
+  const takesCustomer = isOwn && (isOpen || isSold) && !order.user_id && order.returns.length === 0;
   /** @type {[Step, boolean][]} */
   const steps = [
     ["pay", status === "CONFIRMED" && may("pay_order")],
@@ -56,6 +59,7 @@ function stepsOf(till, order) {
     ["return", hasGoodsOut && till.mayAsk("return_items")],
     ["exchange", hasGoodsOut && till.mayAsk("exchange_items")],
     ["notes", isOpen && may("change_order")],
+    ["customer", takesCustomer && (order.entries.length > 0 ? till.mayAsk("set_customer") : may("change_order"))],
     ["refund", isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n && till.mayAsk("return_items")],
     ["correct", isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment")],
     ["cancel", isOpen && till.mayAsk("give_up_items")],
@@ -63,10 +67,13 @@ function stepsOf(till, order) {
   return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);
 }
 
-/** @param {{ till: Till, id: string }} props */
-export function OrderPage({ till, id }) {
+/** @param {{ till: Till, id: string, deposit: string }} props */
+export function OrderPage({ till, id, deposit }) {
   const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
-  const [step, setStep] = useState(/** @type {Step | null} */ (null));
+  const [chosenStep, setStep] = useState(/** @type {Step | null} */ (deposit ? "deposit" : null));
+  // The address keeps the deposit, and a reload must not ask for it twice.
+  const isUnpaid = load.data?.status === "CONFIRMED" && load.data.entries.length === 0;
+  const step = chosenStep === "deposit" && !isUnpaid ? null : chosenStep;
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
 
   // An exchange takes the scans for its cart. During a payment, they must not lead away.
@@ -121,7 +128,7 @@ export function OrderPage({ till, id }) {
   /** @param {Order} order */
   function drawBody(order) {
     const onCancel = () => end(null);
-    if (step === "pay") {
+    if (step === "pay" || step === "deposit") {
       const creditOwner = order.user_id ?? undefined;
       return h(
         "div",
@@ -129,7 +136,7 @@ export function OrderPage({ till, id }) {
         h(OrderPayment, {
           till,
           order,
-          total: order.due,
+          total: step === "deposit" ? deposit : order.due,
           creditOwner,
           allowsPart: true,
           onPay: (payments, _change, paid) => pay(order, payments, paid),
@@ -140,6 +147,7 @@ export function OrderPage({ till, id }) {
     if (step === "exchange") {
       return h(Exchange, { till, order, onEnd: end });
     }
+    const props = { order, onCancel, finish: finish.bind(null, order) };
     return [
       outcome && drawOutcome(outcome),
       order.location !== till.location && drawOtherLocation(till, order),
@@ -150,13 +158,9 @@ export function OrderPage({ till, id }) {
         h(
           Dialog,
           { title: t(`title_${step}`, { number: order.number }), onClose: onCancel },
-          h(DIALOGS[step], {
-            order,
-            till: till.code,
-            location: till.namedLocation,
-            finish: (request, sentence) => finish(order, request, sentence),
-            onCancel,
-          }),
+          step === "customer"
+            ? h(SetCustomer, { ...props, till })
+            : h(DIALOGS[step], { ...props, till: till.code, location: till.namedLocation }),
         ),
     ];
   }
@@ -204,7 +208,7 @@ function Steps({ till, order, onStep }) {
     );
   }
   const isHere = order.location === till.location;
-  const mayChange = isHere && order.status === "CONFIRMED" && order.entries.length === 0 && may("change_items");
+  const mayChange = isHere && order.status === "CONFIRMED" && may("change_items");
   const mayRepeat =
     isHere && ["FULFILLED", "CANCELLED"].includes(order.status) && order.lines.length > 0 && may("repeat_order");
   return h(
@@ -212,6 +216,9 @@ function Steps({ till, order, onStep }) {
     { class: "buttons" },
     buttons.slice(0, 1),
     mayChange && h(Action, { class: "quiet", run: () => till.changeOrder(order) }, t("change_items")),
+    order.status === "CONFIRMED" &&
+      may("print_order") &&
+      h(Action, { class: "quiet", run: () => printOrder(order.order_id, versionOf(order)) }, t("print_order")),
     buttons.slice(1),
     mayRepeat && h(Action, { class: "quiet", run: repeat }, t("repeat")),
   );

@@ -70,9 +70,10 @@ export function UnitFields({ order, form, available, opensPacks }) {
     const isSingles = line.product_id === line.pack_of;
     const openPack = () => form.set({ [`open_${line.line}`]: true });
     const hasTwin = !isSingles && lines.some((other) => other !== line && other.product_id === line.product_id);
+    const item = [line.name, line.note].filter(Boolean).join(" · ");
     const field = {
       name,
-      label: line.unit ? `${line.name} (${LARGE_UNITS[line.unit]})` : line.name,
+      label: line.unit ? `${item} (${LARGE_UNITS[line.unit]})` : item,
       hint: t(hasTwin ? "available_at" : "available", {
         units: line.unit ? quantity(most / 1000, LARGE_UNITS[line.unit]) : quantity(most),
         price: money(line.unit_price),
@@ -91,7 +92,7 @@ export function UnitFields({ order, form, available, opensPacks }) {
     const step = line.unit ? most : 1;
     /** @param {"minus" | "plus"} sign @param {string} label @param {number} next */
     const button = (sign, label, next) =>
-      iconButton(sign, t(label, { name: line.name }), () =>
+      iconButton(sign, t(label, { name: item }), () =>
         form.set({ [name]: unitsInput(Math.max(0, Math.min(most, next)), line) }),
       );
     return h(

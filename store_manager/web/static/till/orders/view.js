@@ -16,15 +16,20 @@ import { OrderPage } from "./order.js";
 const t = texts("orders");
 
 const ORDER_ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+const AMOUNT = /^\d+(\.\d+)?$/;
 
 /** @param {string} orderId */
 const linkTo = (orderId) => href("orders", orderId);
 
-/** Routes: an order's id, `past`, `return`, or a text to search for. @param {{ till: Till, path: string[] }} props */
-export function OrdersView({ till, path: [first = ""] }) {
+/** Routes: an order's id and perhaps a deposit to take, `past`, `return`, or a text to search for. @param {{ till: Till, path: string[] }} props */
+export function OrdersView({ till, path: [first = "", deposit = ""] }) {
   const [period, setPeriod] = useState(periodNamed("today"));
   if (ORDER_ID.test(first)) {
-    return h("div", { class: "stack" }, h(OrderPage, { key: first, till, id: first }));
+    return h(
+      "div",
+      { class: "stack" },
+      h(OrderPage, { key: first, till, id: first, deposit: AMOUNT.test(deposit) ? deposit : "" }),
+    );
   }
   return h(
     "div",

@@ -1,4 +1,4 @@
-// A scan that is not in the basket yet: it needs a weight, a price or a choice, or no product has its code.
+// A scan that is not in the basket yet: it needs a weight, a price, a note or a choice, or no product has its code.
 // These are lines and not dialogs, so that the clerk can go on scanning.
 
 import { toUnits } from "../../shared/amounts.js";
@@ -17,8 +17,9 @@ import { Choice } from "../choices.js";
 import { iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { shelfPrice } from "../product-text.js";
+import { NoteInput } from "./note-input.js";
 import { NumberInput } from "./number-input.js";
-import { interpret, meaningOfPick } from "./scans.js";
+import { interpret, lacksNumber, meaningOfPick } from "./scans.js";
 
 /**
  * @import {Picked} from "../catalogue.js"
@@ -56,7 +57,10 @@ export function OpenScan({ till, cart, entry }) {
       const title = pick.product.open_price
         ? nameOf(pick.product)
         : `${nameOf(pick.product)} · ${shelfPrice(pick.product)}`;
-      return row("ask", title, h(MissingNumber, { key: pick.quantity, till, pick, settle }));
+      const question = lacksNumber(pick)
+        ? h(MissingNumber, { key: pick.quantity, till, pick, settle })
+        : h(NoteInput, { till, action: t("add"), onNote: (note) => settle(meaningOfPick({ ...pick, note })) });
+      return row("ask", title, question);
     }
     case "several":
       return h(Choice, { till, entry, settle, dismiss });

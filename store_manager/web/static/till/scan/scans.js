@@ -11,7 +11,7 @@ import { readCount } from "./codes.js";
  * @typedef {{state: "found" | "incomplete", pick: Picked}
  *   | {state: "several", products: Product[], count?: number | undefined}
  *   | {state: "unknown" | "unreachable", code: string, count?: number | undefined}} Meaning
- *   `incomplete` lacks a weight or a price. `unreachable` is unknown here, and the server could not be asked.
+ *   `incomplete` lacks a weight, a price or a note. `unreachable` is unknown here, and the server could not be asked.
  * @typedef {{id: number, text: string} & (Meaning | {state: "looking"})} Entry
  *
  * @typedef {object} Finder
@@ -24,16 +24,21 @@ import { readCount } from "./codes.js";
 
 const MAX_CHOICES = 8;
 
+/** @param {Picked} pick */
+export const lacksNumber = ({ product, quantity, price }) =>
+  quantity === undefined || (product.open_price && price === undefined);
+
 /**
  * @param {Picked} pick
  * @param {number} [count]
  * @returns {Meaning}
  */
-export function meaningOfPick({ product, quantity, price }, count) {
+export function meaningOfPick({ product, quantity, price, note }, count) {
   // A count multiplies a label's weight. It is never a weight itself.
   const units = quantity === undefined ? (product.unit ? undefined : (count ?? 1)) : quantity * (count ?? 1);
-  const isComplete = units !== undefined && (price !== undefined || !product.open_price);
-  return { state: isComplete ? "found" : "incomplete", pick: { product, quantity: units, price } };
+  const pick = { product, quantity: units, price, note };
+  const isIncomplete = lacksNumber(pick) || (product.asks_for_note && note === undefined);
+  return { state: isIncomplete ? "incomplete" : "found", pick };
 }
 
 /**

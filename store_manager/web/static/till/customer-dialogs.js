@@ -1,0 +1,201 @@
+// The customer of a basket, and the one step that makes a basket a customer order.
+
+import { toUnits } from "../shared/amounts.js";
+import { CustomerForm } from "../shared/customer-form.js";
+import { call } from "../ui/api.js";
+import { Dialog } from "../ui/dialog.js";
+import { Mistake } from "../ui/errors.js";
+import { readField, SearchField } from "../ui/form.js";
+import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../ui/formats.js";
+import { loaded, useDebounced, useLoad } from "../ui/loading.js";
+import { isChain, locationName } from "../ui/locations.js";
+import { Action, Notice } from "../ui/notice.js";
+import { h, useState } from "../ui/preact.js";
+import { go } from "../ui/routes.js";
+import { texts } from "../ui/texts.js";
+import { AccountLine } from "./account.js";
+import { basketAt, keepForPickUp } from "./checkout.js";
+import { iconButton } from "./icons.js";
+import { describeShortages } from "./shortages.js";
+
+/**
+ * @import {Customer} from "./basket/basket.js"
+ * @import {Cart} from "./basket/cart.js"
+ * @import {Till} from "./till.js"
+ * @typedef {{till: Till, onClose: () => void}} Props
+ */
+
+const t = texts("counter");
+
+/** Return the field of a customer that a search text belongs in. @param {string} text */
+const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
+
+/**
+ * Let the clerk find or add a customer. `requireChoice` throws while a name is only typed, as it would be lost.
+ * @param {Till} till @param {Customer | null} customer @param {(customer: Customer | null) => void} onChoose
+ */
+export function useCustomerChoice(till, customer, onChoose) {
+  const [typed, setTyped] = useState("");
+  const [isAdding, setAdding] = useState(false);
+  const text = typed.trim();
+  const search = useDebounced(text);
+  const found = useLoad(
+    async () => (search.length < 2 ? null : call("GET", "/users", { query: { search, limit: 8 } })),
+    [search],
+  );
+  const mayAdd = till.isOnline && till.may("create_user");
+  /** @param {import("../ui/api.js").Schema<"User">} user */
+  function choose({ user_id, name, email, tax_exemption, exempt_from }) {
+    onChoose({ user_id, name: name ?? "", email, tax_exemption, exempt_from });
+    setTyped("");
+    setAdding(false);
+  }
+  /** @param {import("../ui/api.js").Schema<"User">} user */
+  function choice(user) {
+    const label = [user.name, user.phone ?? user.email].filter(Boolean).join(" · ");
+    return h("button", { type: "button", class: "quiet", onClick: () => choose(user) }, label);
+  }
+  function requireChoice() {
+    if (text) {
+      throw new Mistake(t(mayAdd ? "customer_not_chosen" : "customer_not_added", { text }));
+    }
+  }
+  const chooser = customer
+    ? h(
+        "p",
+        { class: "figure" },
+        h("strong", null, customer.name),
+        iconButton("close", t("remove", { name: customer.name }), () => onChoose(null)),
+      )
+    : till.may("list_users") && [
+        h(SearchField, { label: t("customer_search"), value: typed, onInput: setTyped }),
+        loaded(
+          found,
+          (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),
+        ),
+        text &&
+          mayAdd &&
+          h("button", { type: "button", class: "quiet", onClick: () => setAdding(true) }, t("add_customer")),
+      ];
+  const newCustomer =
+    isAdding && h(CustomerForm, { typed: { [fieldOf(text)]: text }, onSaved: choose, onClose: () => setAdding(false) });
+  return { chooser, newCustomer, text, requireChoice };
+}
+
+/** @param {string} label @param {Record<string, unknown>} attributes @param {(value: string) => void} onValue */
+const field = (label, attributes, onValue) =>
+  h(
+    "label",
+    { class: "field" },
+    label,
+    h("input", { ...attributes, onInput: (event) => onValue(event.currentTarget.value) }),
+  );
+
+/** @param {Cart} cart */
+const noteField = (cart) =>
+  field(t("note"), { defaultValue: cart.basket.note, maxLength: 500 }, (text) =>
+    cart.set({ ...cart.basket, note: text.trim() }),
+  );
+
+/** Each choice goes into the basket at once, so closing loses none. @param {Props} props */
+export function CustomerDialog({ till, onClose }) {
+  const { cart } = till;
+  const { customer } = cart.basket;
+  const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
+  function finish() {
+    choice.requireChoice();
+    onClose();
+  }
+  return (
+    choice.newCustomer ||
+    h(
+      Dialog,
+      { title: t("customer_and_note"), onClose },
+      h(
+        "div",
+        { class: "stack" },
+        choice.chooser,
+        customer && h(AccountLine, { till, userId: customer.user_id }),
+        noteField(cart),
+        h("div", { class: "buttons" }, h(Action, { key: choice.text, run: finish }, t("done"))),
+      ),
+    )
+  );
+}
+
+/** Return the deposit that was typed, or null for none. Throws why it can't be taken. @param {Till} till @param {string} typed @param {string} total */
+function readDeposit(till, typed, total) {
+  const { value, error } = readField({ name: "deposit", label: t("deposit"), kind: "money", max: total }, typed);
+  if (error) {
+    throw new Mistake(t("wrong_deposit", { total: money(total) }));
+  }
+  if (!Number(value)) {
+    return null;
+  }
+  const [deposit, step] = [String(value), till.shop.cash_step];
+  if (step && Number(deposit) < Number(total) && toUnits(deposit, till.places) % toUnits(step, till.places)) {
+    throw new Mistake(t("deposit_in_coins", { step: money(step) }));
+  }
+  if (!till.isOnline || (!till.code && till.choices.length > 0)) {
+    throw new Mistake(t(till.isOnline ? "choose_till" : "no_deposit_offline"));
+  }
+  return deposit;
+}
+
+/** The order is saved before any money is taken. Its page then takes the deposit. @param {Props & {location?: string}} props */
+export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
+  const { cart } = till;
+  const { customer, pickupAt } = cart.basket;
+  const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
+  const [typedDeposit, setDeposit] = useState("");
+  const location = elsewhere ?? till.location;
+  const timezone = timezoneOf(location);
+  const { total } = basketAt(till, location);
+  const shortages = elsewhere || !till.mayAsk("adjust_stock") ? [] : cart.shortages;
+
+  async function save() {
+    choice.requireChoice();
+    const deposit = readDeposit(till, typedDeposit, total);
+    cart.agreedShortages = shortages;
+    const saleId = await keepForPickUp(till, elsewhere);
+    onClose();
+    const order = till.outbox.sales.find(({ id }) => id === saleId)?.order;
+    if (deposit && order) {
+      await till.showSlip();
+      go("orders", order.order_id, deposit);
+    } else if (deposit) {
+      till.say(t("deposit_not_taken"), "bad");
+    }
+  }
+
+  const action = t(Number(parseMoney(typedDeposit)) > 0 ? "to_deposit" : "save_order");
+  return (
+    choice.newCustomer ||
+    h(
+      Dialog,
+      { title: `${t("keep_for_pickup")} · ${money(total)}`, onClose },
+      h(
+        "div",
+        { class: "stack" },
+        shortages.length > 0 &&
+          h(Notice, { kind: "warn" }, [...describeShortages(till, shortages), t("order_anyway_text")].join(" ")),
+        choice.chooser,
+        field(
+          t("pickup_time"),
+          { type: "datetime-local", defaultValue: pickupAt && shopClock(pickupAt, timezone) },
+          (clock) => cart.set({ ...cart.basket, pickupAt: clock && fromShopClock(clock, timezone) }),
+        ),
+        noteField(cart),
+        till.may("pay_order") &&
+          field(t("deposit"), { value: typedDeposit, inputMode: "decimal", autocomplete: "off" }, setDeposit),
+        isChain() && h("p", null, h("strong", null, t("pickup_location", { location: locationName(location) }))),
+      ),
+      h(
+        "div",
+        { class: "buttons" },
+        h(Action, { key: `${choice.text} ${typedDeposit}`, run: save }, action),
+        h("button", { type: "button", class: "quiet", onClick: onClose }, t("back")),
+      ),
+    )
+  );
+}

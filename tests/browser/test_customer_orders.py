@@ -1,0 +1,127 @@
+"""Customer orders with a deposit, notes on lines, and the slips that are corrected afterwards."""
+
+from selenium.webdriver import Keys
+
+from tests.support.browser.order_pages import printed
+from tests.support.browser.sites import unique_word
+from tests.support.browser.till_driver import booked, choose_more, open_counter, open_line, pay, scan, total_is
+
+NOTE = "Note or serial number"
+
+
+def new_customer(site):
+    return site.post("/users", {"name": f"Zoé {unique_word()}", "email": f"{unique_word()}@example.com"})
+
+
+def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_part(page, site, seller):
+    bike, bell, zoe = site.product(0, price="100.00"), site.product(price="10.00"), new_customer(site)
+    page.sign_in("clerk")
+    open_counter(page)
+    scan(page, bike["barcode"])
+    page.click("More")
+    page.click("Customer order")
+    page.see("The order will wait for these goods.")
+    page.type(zoe["name"])
+    page.click(zoe["name"])
+    page.fill("Pick-up time", "2031-05-04T10:30")
+    page.fill("Note", "Call first")
+    page.fill("Deposit", " 30,00")
+    page.check("till-customer-order")
+    page.click("Take the deposit")
+    page.fill("Amount given", "50")
+    page.click("Cash")
+    page.see("Still to pay: $84.98", "Give $20.00 in change.", "Waiting for: 1")
+    page.click("Print the receipt")
+    paper = printed(page)
+    assert [text for text in (bike["name"], zoe["name"], "Call first", "30.00", "84.98") if text not in paper] == []
+
+    page.driver.refresh()
+    page.click("Change the items")
+    page.see("Already paid $30.00")
+    scan(page, bell["barcode"])
+    total_is(page, "$126.47")
+    open_line(page, bike)
+    page.click(f"Remove {bike['name']}")
+    page.click("Save the order")
+    page.see("The total must stay above the $30.00 already paid.")
+    scan(page, bike["barcode"])
+    total_is(page, "$126.47")
+    page.click("Save the order")
+    page.click("Print the order")
+    assert bell["name"] in printed(page)
+    assert seller.read(booked(site, bike))["due"] == "96.47"
+
+
+def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_the_customer(page, site, seller):
+    cake, zoe = site.product(price="10.00"), new_customer(site)
+    open_counter(page)
+    scan(page, cake["barcode"])
+    choose_more(page, "Customer order")
+    page.fill("Customer\u2019s name", zoe["name"])
+    page.click(zoe["name"])
+    page.fill("Note", "No nuts")
+    for typed, refusal in (("12", "a deposit of at most $11.50"), ("5.02", "a multiple of $0.05")):
+        page.fill("Deposit", typed)
+        page.click("Take the deposit")
+        page.see(refusal)
+    page.fill("Deposit", "5")
+    site.line.is_cut_by = "/orders"
+    page.click("Take the deposit")
+    page.see("take the deposit now", f"{zoe['name']} No nuts")
+    site.line.mend()
+    page.see("Order saved")
+    page.click("Print the slip")
+    assert zoe["name"] in printed(page)
+    assert seller.read(booked(site, cake))["paid"] == "0.00"
+
+
+def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(page, site):
+    bike, bell, serial = site.product(), site.product(), unique_word().upper()
+    page.open(f"/office#/products/{bike['product_id']}")
+    page.click("More")
+    page.click("Ask for a note or serial number")
+    page.click("Save")
+    page.wait(lambda: site.get(f"/products/{bike['product_id']}")["asks_for_note"], "the saved product")
+    open_counter(page)
+    site.line.is_cut = True
+    scan(page, bike["barcode"], serial, bike["barcode"], bell["barcode"])
+    total_is(page, "$8.70")
+    page.fill(NOTE, "x" * 201 + Keys.ENTER)
+    page.see("at most 200 characters")
+    page.check("till-serial-number")
+    page.fill(NOTE, " <b>B-2</b> " + Keys.ENTER)
+    scan(page, bike["barcode"])
+    page.click("Add")
+    open_line(page, bell)
+    page.click(NOTE)
+    page.type("Fitted")
+    pay(page)
+    page.see("1 sale waits", serial, "<b>B-2</b>", "Fitted")
+    site.line.mend()
+    page.see("Sale complete")
+    order = booked(site, bike)
+    assert [line["note"] for line in order["lines"]] == [serial, "Fitted", "<b>B-2</b>", None]
+
+    page.click("Orders")
+    scan(page, serial.lower())
+    page.click(order["number"])
+    page.click("Return items")
+    page.click(f"One more: {bike['name']} · <b>B-2</b>")
+    page.click("Save the return")
+    page.see("The return is recorded.")
+    assert [line["returned"] for line in booked(site, bike)["lines"]] == [0, 0, 1, 0]
+
+
+def test_another_size_is_swapped_evenly_after_the_sale_price_has_ended(page, site, seller):
+    medium, large = site.product(price="100.00", sale_price="70.00"), site.product(price="100.00")
+    sale = seller.sell(medium, method="CARD")
+    site.patch(f"/products/{medium['product_id']}", {"sale_price": None})
+    open_counter(page)
+    scan(page, sale["number"])
+    page.click("Exchange")
+    page.click("One more")
+    scan(page, large["barcode"])
+    page.click("Keep the discount of $30.00")
+    page.click("Save the exchange")
+    page.see("The exchange is recorded")
+    assert booked(site, large)["total"] == sale["total"]

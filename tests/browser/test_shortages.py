@@ -1,0 +1,181 @@
+"""The pages sell, order and write off more than is available, and the stock never offers what is not on the shelf."""
+
+import pytest
+from selenium.webdriver import Keys
+
+from tests.support.browser.till_driver import booked, choose_more, items, open_counter, open_line, pay, scan, total_is
+
+SOLD = "Sale complete"
+
+
+def figures(site, product):
+    """Return the units on hand, available and short."""
+    stock = site.get(f"/stocks/{product['product_id']}")
+    return stock["quantity"], stock["available"], stock["short"]
+
+
+def sell_anyway(page):
+    page.click("Pay")
+    page.click("Sell anyway")
+    page.see("To pay")
+
+
+@pytest.mark.parametrize("is_offline", [False, True])
+def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(page, site, is_offline):
+    tea = site.product(5, price="1.00")
+    page.sign_in("clerk")
+    open_counter(page)
+    scan(page, f"30*{tea['barcode']}")
+    sell_anyway(page)
+    page.click("Back")
+    page.click("Empty the basket")
+    page.see("Remove everything")
+    page.click("Empty the basket")
+    total_is(page, "$0.00")
+    assert figures(site, tea) == (5, 5, 0)
+
+    scan(page, f"30*{tea['barcode']}")
+    sell_anyway(page)
+    site.line.is_cut = is_offline
+    page.click("Back")
+    open_line(page, tea)
+    page.fill("Quantity", "3" + Keys.ENTER)
+    total_is(page, "$3.00")
+    pay(page)
+    page.see("Safe on this device" if is_offline else SOLD)
+    site.line.mend()
+    page.see(SOLD)
+    assert figures(site, tea) == (2, 2, 0)
+
+
+def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_count(page, site):
+    tea = site.product(1, reorder_points={"main": 2}, reorder_targets={"main": 12})
+    open_counter(page)
+    scan(page, f"3*{tea['barcode']}")
+    sell_anyway(page)
+    site.line.is_cut_by = "/sales"
+    page.click("Card")
+    page.see("1 sale waits")
+    site.line.mend()
+    page.see(SOLD)
+    assert figures(site, tea) == (0, 0, 2)
+
+    page.open("/office#/purchases/suggestions")
+    assert "2 short, already sold or promised" in page.row(tea["name"])
+    page.open("/office")
+    page.see(f"{tea['name']} Oversold: count it 2 short")
+    page.check("home-short")
+    page.open(f"/office#/stock/{tea['product_id']}")
+    page.see("2 short", "Sold beyond the stock: 2.")
+    page.click("Recount")
+    page.fill("Quantity counted", "4" + Keys.ENTER)
+    page.see("4 available")
+    page.see_no("2 short")
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_4")
+def test_during_the_upgrade_the_missing_units_are_found_only_at_the_payment(page, site):
+    tea = site.product(1)
+    open_counter(page)
+    scan(page, f"3*{tea['barcode']}")
+    sell_anyway(page)
+    assert figures(site, tea) == (1, 1, 0)
+    page.click("Card")
+    page.see(SOLD)
+    assert figures(site, tea) == (0, 0, 2)
+
+
+def test_a_reserved_unit_breaks_and_its_order_waits_until_it_is_handed_over_anyway(page, site):
+    vase = site.product(1)
+    order = site.post("/orders", {"items": items(vase)})
+    site.post(f"/orders/{order['order_id']}/payment", {"method": "CARD"})
+    page.sign_in("clerk")
+    page.open(f"/counter#/stock/{vase['product_id']}")
+    page.click("Write off")
+    page.fill("How many are gone?", "1" + Keys.ENTER)
+    page.see("This takes reserved goods")
+    page.click("Cancel")
+    assert figures(site, vase) == (1, 0, 0)
+    page.fill("How many are gone?", "1" + Keys.ENTER)
+    page.click("Save anyway")
+    page.see("1 short", "Customer orders wait for 1.")
+    page.check("till-short")
+
+    page.click("Orders")
+    assert "Waiting for goods" in page.row(order["number"])
+    page.click(order["number"])
+    page.see(f"Waiting for: 1 \u00d7 {vase['name']}")
+    page.click("Hand over")
+    page.click("Confirm the hand-over")
+    page.click("Hand over anyway")
+    page.see("Everything is handed over.")
+    assert figures(site, vase) == (0, 0, 1)
+
+
+def test_a_count_and_a_stocktake_go_below_the_reservations_after_a_question(page, site):
+    tea = site.product(5)
+    older, newer = (site.post("/orders", {"items": items(tea, units)}) for units in (1, 2))
+    page.open(f"/office#/stock/{tea['product_id']}")
+    page.click("Recount")
+    page.fill("Quantity counted", "2" + Keys.ENTER)
+    page.click("Save anyway")
+    page.see("0 available", "1 short")
+
+    page.open("/office#/stocktake")
+    page.fill("Scan a barcode", tea["barcode"] + Keys.ENTER)
+    page.field(f"Quantity of {tea['name']}")
+    page.click("Finish")
+    page.see("Less than is reserved: orders will wait.")
+    site.line.is_cut_by = "/batches/counts"
+    page.click("Finish")
+    page.see("nothing is recorded twice")
+    site.line.mend()
+    page.driver.refresh()
+    page.click("Finish")
+    page.see("Undo")
+    assert figures(site, tea) == (1, 0, 2)
+    page.open("/office#/sales")
+    assert "Ready" in page.row(older["number"])
+    assert "Waiting for goods" in page.row(newer["number"])
+
+
+def test_a_reserved_unit_is_sold_offline_and_an_offline_order_waits_too(page, site):
+    vase = site.product(1)
+    site.post("/orders", {"items": items(vase)})
+    page.sign_in("clerk")
+    open_counter(page)
+    site.line.is_cut = True
+    scan(page, vase["barcode"])
+    pay(page)
+    page.see("1 sale waits")
+    scan(page, vase["barcode"])
+    choose_more(page, "Customer order")
+    page.click("Save the order")
+    page.see("2 sales wait")
+    site.line.mend()
+    page.see("Order saved")
+    assert figures(site, vase) == (0, 0, 2)
+
+
+def test_an_exchange_and_a_changed_order_take_what_is_sold_out(page, site):
+    tea, cup, pot = site.product(), site.product(0), site.product(0)
+    sale = site.post("/sales", {"items": items(tea), "payments": [{"method": "CARD"}]})
+    order = site.post("/orders", {"items": items(tea)})
+    open_counter(page)
+    scan(page, sale["number"])
+    page.click("Exchange")
+    page.click("One more")
+    scan(page, cup["barcode"])
+    page.click("Save the exchange")
+    page.click("Sell anyway")
+    page.see("The exchange is recorded")
+    assert figures(site, cup) == (0, 0, 1)
+
+    scan(page, order["number"])
+    page.click("Change the items")
+    total_is(page, "$4.35")
+    scan(page, pot["barcode"])
+    page.click("Save the order")
+    page.click("Order anyway")
+    page.see(f"Waiting for: 1 \u00d7 {pot['name']}")
+    assert booked(site, pot)["order_id"] == order["order_id"]
