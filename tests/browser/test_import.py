@@ -79,6 +79,23 @@ def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, si
     assert on_hand(site, tea) == 58
 
 
+def test_a_file_counts_less_than_is_reserved_on_request(page, site, tmp_path):
+    tea, file = site.product(quantity=5), tmp_path / "count.csv"
+    site.post("/orders", {"items": items_of(tea, 3)})
+    file.write_text(f"SKU,Stock,Counted at\n{tea['sku']},2,{clocks.system_time().isoformat()}\n")
+    page.open("/office#/import")
+    preview(page, file)
+    page.see("If the count is right, tick")
+    page.click("Options")
+    page.click("More options")
+    page.click("Accept counts below what is reserved")
+    page.type("\n")
+    page.see("Stock: 5 → 2")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert on_hand(site, tea) == 2
+
+
 def test_a_quantity_is_a_delivery_if_people_say_so(page, site, tmp_path):
     mouse, file = site.product(quantity=5), tmp_path / "delivery.csv"
     file.write_text(f"sku;qty\n{mouse['sku']};30\n")

@@ -128,6 +128,7 @@ def _read_by_row(_context: click.Context, option: click.Parameter, given: tuple[
     help="When the stock was counted, in the store's time: later sales stay. Implies --replace-stock.",
 )
 @click.option("--negative-as-zero", is_flag=True, help="Read negative counts as 0.")
+@click.option("--allow-short", is_flag=True, help="Accept counts below what is reserved. Orders then wait.")
 @click.option("--location", help="The location of the stock or goods, if the file names none; by default, main.")
 @click.option("--create-locations", is_flag=True, help="Create the locations that the file names and the store lacks.")
 @click.option("--supplier", help="The supplier, if the file names none. The store remembers your matches for it.")
@@ -268,7 +269,7 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
         counted_at=local and local.replace(tzinfo=regions.timezone_of(settings)).astimezone(UTC).replace(tzinfo=None),
         **{name: options[name] for name in ("kind", "encoding", "sheet", "named", "replace_stock", "negative_as_zero")},
         **{name: options[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
-        **{name: options[name] for name in ("matches", "case_sizes", "goods")},
+        **{name: options[name] for name in ("matches", "case_sizes", "goods", "allow_short")},
     )
 
 

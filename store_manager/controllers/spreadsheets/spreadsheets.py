@@ -316,6 +316,7 @@ _QUERY = Query(
         ),
         "counted_at": TimeField(description="When the stock was counted: later sales stay. Implies `replace_stock`"),
         "negative_as_zero": FlagField(description="Read negative counts as 0", default=False),
+        "allow_short": FlagField(description="A count may be less than is reserved", default=False),
         "location": TextField(
             description="The location of the stock or goods, if the file names none", limits={"maxLength": 64}
         ),
@@ -483,6 +484,7 @@ class Spreadsheets(StoreResource):
             matches=answers["matches"],
             case_sizes=answers["case_sizes"],
             can_confirm=query["confirmation"] == ASK,
+            allow_short=query["allow_short"],
             **{name: query[name] for name in ("location", "supplier", "reference", "purchase_order", "allow_more")},
             **{
                 name: query[name]

@@ -60,6 +60,7 @@ class Hints:
     named: Mapping[str, str] = field(default_factory=dict)
     replace_stock: bool = False
     negative_as_zero: bool = False
+    allow_short: bool = False
     counted_at: datetime | None = None
     location: str | None = None
     """The code or the name of the location, for the rows that name none."""

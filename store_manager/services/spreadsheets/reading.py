@@ -63,7 +63,7 @@ _READERS: dict[str, type[LineReader]] = {
 _TOGETHER = {
     "family": ("options",),
     "options": ("family",),
-    "quantity": ("counted_at", "location", "other_stocks"),
+    "quantity": ("counted_at", "allow_short", "location", "other_stocks"),
     "initial_quantity": ("location", "other_stocks"),
     "reorder_points": ("reorder_targets",),
     "reorder_targets": ("reorder_points",),

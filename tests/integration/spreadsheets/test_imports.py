@@ -362,6 +362,17 @@ def test_only_the_named_sheet_of_a_workbook_is_imported(run):
     assert [is_sold(sku) for sku in skus.values()] == [False, True]
 
 
+def test_a_count_goes_below_the_reservations_only_on_request(run, app):
+    mug = shops.new_product(5)
+    app.test_client().post("/orders", json={"items": [{"product_id": mug.product_id, "quantity": 3}]})
+    for options, expected in (((), (5, 0)), (("--allow-short",), (2, 1))):
+        bring(run, f"SKU,Stock¶{mug.sku},2", *options)
+        stock = balances.get(mug.product_id)
+        assert (stock.on_hand, stock.short) == expected
+    bring(run, f"SKU,Name,Price,Stock¶{mug.sku},Mug,2.00,1", "--replace-stock", "--allow-short")
+    assert balances.get(mug.product_id).short == 2
+
+
 def test_a_negative_count_empties_the_stock_only_on_request(run):
     mug = shops.new_product(5)
     for options, units in (((), 5), (("--negative-as-zero",), 0)):

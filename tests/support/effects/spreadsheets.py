@@ -33,6 +33,11 @@ def counts(_shop):
 
 
 @case("read_spreadsheet")
+def counts_below_reservations(_shop):
+    return Call("/spreadsheets", b"sku,stock\nA,2", {"?allow_short": "true"}, ignore=("key", "reference"))
+
+
+@case("read_spreadsheet")
 def new_headers(shop):
     content = f"sku,name,price,{shop.word}\nA,Tea,1,".encode()
     return Call("/spreadsheets", content, {"?confirmation": Refused("ask", "SPREADSHEET_UNREADABLE")})

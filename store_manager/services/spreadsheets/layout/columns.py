@@ -218,6 +218,7 @@ class Layout:
             "supplier": self.kind.name in kinds.FROM_SUPPLIERS,
             "purchase_order": self.kind == kinds.ARRIVAL or hints.goods == ARRIVED,
             "allow_more": self.kind == kinds.ARRIVAL,
+            "allow_short": self.kind.name == kinds.STOCK or hints.replace_stock or hints.counted_at,
         }
         if unused := [name for name, is_used in uses.items() if getattr(hints, name) and not is_used]:
             raise Fault("unused_option", sentence=f"unused_{unused[0]}")

@@ -88,8 +88,10 @@ class StockReader(GoodsReader):
         row.report("on_hand", Fault("invalid", sentence="negative", text=min(counts.values())))
         return None
 
-    def read_count_time(self, row: Row) -> None:
-        """Give a count its time, from the row or from the user."""
+    def read_count_terms(self, row: Row) -> None:
+        """Give a count its time, from the row or from the user, and say whether it may leave the stock short."""
+        if self.hints.allow_short:
+            row.values["allow_short"] = True
         if self.hints.counted_at:
             row.put("counted_at", f"{self.hints.counted_at.isoformat()}Z")
         row.copy("counted_at")
@@ -122,7 +124,7 @@ class CountReader(StockReader):
                 row.report(name, Fault("invalid", message=message))
             at_location = {} if location == MAIN else {"location": location}
             row.parts.append({"quantity": row.values.get("quantity"), **at_location})
-        self.read_count_time(row)
+        self.read_count_terms(row)
         for location in counts:
             self.report_repeat(row, key, location)
 

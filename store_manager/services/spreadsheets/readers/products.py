@@ -391,7 +391,7 @@ class ProductReader(StockReader):
         elif self.hints.replace_stock or self.hints.counted_at:
             _put_stocks(row, "quantity", counts, scale)
             if "quantity" in row.values:
-                self.read_count_time(row)
+                self.read_count_terms(row)
         else:
             _put_stocks(row, "initial_quantity", counts, scale)
             row.notes.append(Fault("initial_stock"))

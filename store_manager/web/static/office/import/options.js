@@ -52,6 +52,7 @@ export function queryOf(values, assigned) {
     encoding,
     sheet,
     columns,
+    allow_short: values.allow_short || undefined,
     location: values.location,
     goods: values.goods,
     ...(namesSupplier(kind) && { supplier: values.supplier }),
@@ -149,6 +150,7 @@ const rareFields = () =>
       may("batch_counts") && [
         h(Field, { name: "replace_stock", label: t("replace_stock"), hint: t("replace_stock_hint"), kind: "checkbox" }),
         h(Field, { name: "negative_as_zero", label: t("negative_as_zero"), kind: "checkbox" }),
+        h(Field, { name: "allow_short", label: t("allow_short"), hint: t("allow_short_hint"), kind: "checkbox" }),
       ],
       h(
         "div",

@@ -31,6 +31,7 @@ const MARKS = { created: "good", changed: "good", refused: "bad" };
  * @type {Record<string, string>}
  */
 const REFUSALS = {
+  COUNT_BELOW_RESERVED: "below_reserved",
   REFERENCE_INVALID: "no_such_product",
   "REFERENCE_INVALID supplier": "no_such_supplier",
   "REFERENCE_INVALID number": "no_such_order",
