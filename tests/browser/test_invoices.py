@@ -104,7 +104,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         page.click(f"Cancel this document {wrong}")
         page.click("Issue the cancellation")
         page.see(f"Cancels {wrong}")
-        for label, value in {"Country": "Germany", "Buyer\u2019s order number": "PO-7"}.items():
+        for label, value in {"Country": "Germany", "Customer\u2019s order number": "PO-7"}.items():
             page.fill(label, value)
         page.fill("Kind of exemption", "Supply within the EU")
         page.click("Issue the invoice")

@@ -165,7 +165,7 @@ function InvoiceDialog({ order_id, onClose }) {
       await confirm({
         title,
         text: t("cancel_text"),
-        cancel: t("keep"),
+
         action: t("issue_cancellation"),
         isDanger: true,
       })

@@ -53,6 +53,9 @@ export function Questions() {
     setQuestions((waiting) => waiting.filter((one) => one !== question));
     question.answer(isConfirmed);
   }
+  // To "Cancel it?", a button "Cancel" would sound like yes.
+  const asksToCancel = question.title.toLowerCase().includes(t("cancel").toLowerCase());
+  const refusal = question.cancel ?? t(asksToCancel ? "keep" : "cancel");
   // Cancel comes first and gets the focus, so that a scanner's Enter confirms nothing.
   return h(
     Dialog,
@@ -62,7 +65,7 @@ export function Questions() {
     h(
       "div",
       { class: "buttons" },
-      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, question.cancel ?? t("cancel")),
+      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, refusal),
       h(
         "button",
         { type: "button", class: question.isDanger ? "danger" : "", onClick: () => close(true) },
