@@ -106,7 +106,8 @@ def test_a_stock_is_counted_adjusted_revalued_and_reported(api, travel):
 
 
 def test_an_order_is_placed_changed_paid_handed_over_and_repeated(api, mug, jane):
-    order = api.place(one(mug, quantity=2), user_id=jane["user_id"])
+    order = api.on(api.place(one(mug, quantity=2)), "customer", "PUT", user_id=jane["user_id"])
+    assert "Jane" in api.request("GET", f"/orders/{order['order_id']}/slip.html").text
     assert (order["total"], stock_of(mug)) == ("24.00", (10, 2))
     assert api.on(order, verb="PATCH", note="Gift wrap")["note"] == "Gift wrap"
     assert api.on(order, "items", "PUT", items=[one(mug, quantity=4)])["total"] == "48.00"

@@ -269,6 +269,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *(f"{method} /orders/{{order_id}}" for method in ("PATCH", "DELETE")),
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
         "PATCH /orders/{order_id}/payment",
+        "PUT /orders/{order_id}/customer",
         "PUT /orders/{order_id}/items",
         *CONSIGNMENT_STEPS,
     }
