@@ -12,17 +12,27 @@ const t = texts("orders");
 /** Return the presets with their first and last days. @returns {Record<string, string[]>} */
 function presets() {
   const now = today();
-  const endOfLastMonth = today(-Number(now.slice(8)));
+  const [year, month] = now.split("-").map(Number);
+  const firstMonthOfQuarter = month - ((month - 1) % 3);
   return {
     today: [now, now],
     yesterday: [today(-1), today(-1)],
     week: [today(-6), now],
     days30: [today(-29), now],
     month: [`${now.slice(0, 8)}01`, now],
-    last_month: [`${endOfLastMonth.slice(0, 8)}01`, endOfLastMonth],
-    year: [`${now.slice(0, 5)}01-01`, now],
+    last_month: wholeMonths(year, month - 1, 1),
+    quarter: [wholeMonths(year, firstMonthOfQuarter, 3)[0], now],
+    last_quarter: wholeMonths(year, firstMonthOfQuarter - 3, 3),
+    year: [`${year}-01-01`, now],
+    last_year: wholeMonths(year - 1, 1, 12),
   };
 }
+
+/** Return their first and last day. Month 0 is the December before. @param {number} year @param {number} first @param {number} count */
+const wholeMonths = (year, first, count) =>
+  [Date.UTC(year, first - 1, 1), Date.UTC(year, first - 1 + count, 0)].map((day) =>
+    new Date(day).toISOString().slice(0, 10),
+  );
 
 /** @param {string} name @returns {Period} */
 export function periodNamed(name) {
