@@ -234,6 +234,7 @@ function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
   return h(
     "div",
     { class: "stack edit-preview" },
+    preview.lostPromotions?.map((name) => h(Notice, { kind: "warn" }, label("promotion_lost", { name }))),
     kept > 0 && h(Notice, null, t("kept", { count: kept })),
     refused > 0 && h(Notice, { kind: "warn" }, describeRefused(refused, preview.refused)),
     count > 0 &&

@@ -63,7 +63,12 @@ export function ProductFields({ values, measured, isNew }) {
     ),
     columns(
       field("barcode", { maxLength: 200, onKeyDown: ignoreEnter }),
-      isNew && field("sku", { maxLength: 64, hint: t("sku_hint"), onKeyDown: ignoreEnter }),
+      field("sku", {
+        maxLength: 64,
+        required: !isNew,
+        hint: t(isNew ? "sku_hint" : "sku_change_hint"),
+        onKeyDown: ignoreEnter,
+      }),
       !isPack && taxClasses.length > 0 && field("tax_class", { kind: "select", options: taxClassOptions() }),
     ),
     columns(

@@ -9,6 +9,7 @@ import { parseUnits, unitsInput } from "../goods/units.js";
 
 const TEXTS = /** @type {const} */ ([
   "name",
+  "sku",
   "barcode",
   "category",
   "description",
