@@ -59,10 +59,10 @@ if TYPE_CHECKING:
 
 NAMESPACES = (
     products.ns,
-    products.categories_ns,
     stocks.ns,
     order_changes.ns,
     sales.ns,
+    products.categories_ns,
     copies.ns,
     batches.ns,
     spreadsheets.ns,

@@ -63,7 +63,7 @@ def test_leaving_a_promoted_category_gives_a_warning(api, run, request):
 
 def test_an_import_restores_only_for_a_caller_who_may_restore(app, api, monkeypatch):
     sled, roles = retired(api), app.extensions[EXTENSION].roles
-    limit_caller(monkeypatch, "main")
+    limit_caller(monkeypatch, "north")
     assert batch(api, sled)["lines"][0]["problem"]["code"] == "OPERATION_NOT_ALLOWED"
     monkeypatch.setitem(roles, "manager", roles["manager"] - {"restore_product"})
     lines = [{"sku": sled["sku"], "name": "Sled", "price": 9}]

@@ -17,6 +17,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from store_manager import clocks
+from store_manager.controllers.catalogue.product_fields import DETAILS
 from store_manager.controllers.catalogue.products import PRODUCT, PRODUCT_CHANGE, PRODUCT_NEW
 from store_manager.controllers.orders.orders import ORDER, ORDER_NEW
 from store_manager.controllers.stock.stocks import MOVEMENT, STOCK, STOCK_LINE
@@ -143,6 +144,8 @@ def test_a_product_is_answered_with_exact_money_and_utc_times_and_without_what_i
     assert answered["created_at"] == "2026-11-22T12:00:00.123Z"
     assert answered["category"] is None
     assert set(answered) == {
+        *DETAILS,
+        "photo_id",
         *("product_id", "sku", "barcode", "name", "price", "currency", "category", "low_stock_at"),
         *("description", "created_at", "updated_at", "updated_by", "tax_class"),
     }
@@ -188,6 +191,9 @@ def test_a_line_of_a_stock_report_joins_the_product_and_its_stock() -> None:
         "reserved": 1,
         "available": 4,
         "counted": True,
+        "unit": None,
+        "price_per": 1,
+        "tracked": True,
         "short": 0,
         "sold_ahead": 0,
         "low_stock_at": None,
@@ -306,7 +312,7 @@ def test_a_list_that_is_too_long_is_refused_as_such_without_looking_at_its_items
 
 
 def test_a_column_that_is_set_on_creation_only_cannot_be_changed() -> None:
-    assert list(faults(PRODUCT_CHANGE, {"sku": "B"})) == ["sku"]
+    assert list(faults(PRODUCT_CHANGE, {"unit": "g"})) == ["unit"]
 
 
 def test_a_change_names_at_least_one_field() -> None:

@@ -208,7 +208,7 @@ def test_a_wrong_order_is_refused(client: Any, body: Any, params: set[str]) -> N
         ("POST", "/users", {"name": "J", "email": "a@b.c", "user_id": ID}, {"user_id"}),
         ("PATCH", f"/users/{ID}", {"name": None}, {"name"}),
         ("PATCH", f"/users/{ID}", {}, {"body"}),
-        ("PATCH", f"/products/{ID}", {"sku": "B"}, {"sku"}),
+        ("PATCH", f"/products/{ID}", {"unit": "g"}, {"unit"}),
         ("PATCH", f"/products/{ID}", {"price": None}, {"price"}),
         ("POST", f"/orders/{ID}/payment", {"method": "", "x": 1}, {"method", "x"}),
     ],
