@@ -94,6 +94,9 @@ function describeChange(sheet, row) {
 /** Say how a row changes the values of something that exists. @param {Sheet} sheet @param {Row} row */
 export function describeValues(sheet, { from, to }) {
   const changes = Object.entries(from ?? {}).map(([name, before]) => {
+    if (name === "state") {
+      return t("restored_row");
+    }
     const own = name === "quantity" ? t("field_on_hand") : sheet.columns.find((one) => one.field === name)?.header;
     const field = own ?? (hasText("import", `field_${name}`) ? t(`field_${name}`) : name);
     return t("change", { field, before: brief(name, before), after: brief(name, to?.[name]) });
