@@ -150,6 +150,8 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
     begin = NOW.replace(hour=5)
     find_page.assert_called_once_with(
         search="jane",
+        reference=None,
+        receipt=None,
         user_id=ID,
         placed=(begin, begin + timedelta(days=1)),
         status="PAID",
