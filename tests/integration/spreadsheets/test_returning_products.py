@@ -61,8 +61,8 @@ def test_leaving_a_promoted_category_gives_a_warning(api, run, request):
     assert lost == [[], [], ["Tea week"], []]
 
 
-def test_an_import_restores_only_for_a_caller_who_may_restore(app, api, monkeypatch):
-    sled, roles = retired(api), app.extensions[EXTENSION].roles
+def test_an_import_restores_only_for_a_caller_who_may_restore(api, monkeypatch):
+    sled, roles = retired(api), api.app.extensions[EXTENSION].roles
     limit_caller(monkeypatch, "north")
     assert batch(api, sled)["lines"][0]["problem"]["code"] == "OPERATION_NOT_ALLOWED"
     monkeypatch.setitem(roles, "manager", roles["manager"] - {"restore_product"})
