@@ -409,7 +409,7 @@ class Settings:
     smtp_username: str = _declare("", "User of the mail server; empty without authentication", TEXT)
     smtp_password: str = _declare("", "Password of that user", TEXT, secret=True)
     smtp_from: str = _declare("", "Address of the sender, which also gets replies and bounces", _MAILBOX)
-    smtp_alarms_to: str = _declare("", "Address that gets the alarms of a shop of `setup`; empty: the sender", _MAILBOX)
+    smtp_alarms_to: str = _declare("", "Address that gets a managed installation's alarms; empty: the sender", _MAILBOX)
     smtp_daily_limit: int = _declare(
         500, "Mails that each person or access key may request in 24 hours", between(1, 10_000, int)
     )
