@@ -178,6 +178,71 @@ def return_to_gift_card(shop):
     return Call("/returns", till(shop) | units(shop.product(9, cost=1)) | {"gift_card": gift_card(shop, 5)["code"]})
 
 
+# Shortages
+
+ANYWAY = {"allow_short": True}
+
+
+def promised(shop):
+    """Return a product whose 3 units are all reserved."""
+    shop.order(product_id := shop.product(3, cost=1))
+    return product_id
+
+
+@case("make_sale-shortage")
+def sell_anyway(shop):
+    return Call("/sales", units(shop.product(1, cost=1)) | {"payments": [CARD]} | ANYWAY)
+
+
+@case("place_order-shortage")
+def order_what_is_sold_out(shop):
+    return Call("/orders", units(shop.product(1, cost=1)) | ANYWAY)
+
+
+@case("change_items-shortage")
+def order_more_than_is_there(shop):
+    url = shop.order(product_id := shop.product(3, cost=1))
+    return Call(f"{url}/items", units(product_id, quantity=5) | ANYWAY)
+
+
+@case("exchange_items-shortage")
+def exchange_anyway(shop):
+    url, body = sales.plain_call("exchange_items", shop, shop.product(3, cost=1))
+    return Special(url, body | ANYWAY, keeps_key=True)
+
+
+@case("fulfil_order-shortage")
+def hand_over_anyway(shop, *, is_whole=False):
+    url = shop.order(product_id := shop.product(1, cost=1), steps=sales.PAID, **ANYWAY)
+    return Call(f"{url}/fulfilment", ANYWAY | ({} if is_whole else units(product_id)))
+
+
+case("fulfil_order-whole_shortage")(partial(hand_over_anyway, is_whole=True))
+case("count_stock-shortage")(lambda shop: Call(f"/stocks/{promised(shop)}", {"quantity": 1} | ANYWAY))
+
+
+@case("adjust_stock-shortage")
+def break_a_promised_unit(shop):
+    return Call(f"/stocks/{promised(shop)}/adjustments", {"delta": -1, "reason": "DAMAGED"} | ANYWAY)
+
+
+@case("take_back_batch-shortage")
+def undo_a_delivery_that_settled_a_shortage(shop):
+    sell(shop, product_id := shop.product(0, cost=1), **ANYWAY)
+    line = {"product_id": product_id, "delta": 3, "reason": "RECEIVED", "unit_cost": 5}
+    return Call("/batches/" + shop.send("POST", "/batches/adjustments", {"lines": [line]})["batch_id"])
+
+
+@case("correct_arrival-shortage")
+def correct_an_arrival_that_settled_a_shortage(shop):
+    sell(shop, product_id := shop.product(0, cost=1), **ANYWAY)
+    body = consignments.items(product_id, quantity=2, unit_cost=5) | {"supplier_id": supplier(shop)}
+    url = "/purchase-orders/" + shop.send("POST", "/purchase-orders", body)["purchase_order_id"]
+    shop.send("POST", f"{url}/dispatch")
+    shop.send("POST", f"{url}/arrivals", units(product_id))
+    return Call(f"{url}/corrections", units(product_id))
+
+
 # Cards, accounts and tills
 
 
