@@ -66,6 +66,24 @@ def sale_before_its_delivery(shop, is_late):
         shop.buy(10, 7)
 
 
+def handover_before_its_delivery(shop, is_late):
+    order = shop.place(shop.units(3), allow_short=True)
+    shop.on(order, "payment", method="CARD")
+    if not is_late:
+        shop.buy(10, 7)
+    shop.on(order, "fulfilment", allow_short=True)
+    if is_late:
+        shop.buy(10, 7)
+
+
+def shortage_that_a_wrong_arrival_settled(shop, is_mistaken):
+    shop.buy(1, 4)
+    shop.sell(shop.units(4), allow_short=True)
+    if is_mistaken:
+        shop.buy(5, 400).post("corrections", shop.units(5))
+    shop.buy(10, 7)
+
+
 def pack(shop, is_packed):
     shop.buy(20, "4.03")
     six = shops.new_product(price=Decimal(60), name=shop.name, pack_of=UUID(shop.product_id), pack_units=6)
@@ -79,6 +97,8 @@ def test_other_trade_between_a_fact_and_its_correction_changes_nothing(app, stor
     assert compare(app, story, seed) == {}
 
 
-@pytest.mark.parametrize("story", [sale_before_its_delivery, pack])
+@pytest.mark.parametrize(
+    "story", [sale_before_its_delivery, handover_before_its_delivery, shortage_that_a_wrong_arrival_settled, pack]
+)
 def test_two_ways_to_sell_leave_the_same_books(app, story):
     assert compare(app, story) == {}

@@ -126,6 +126,9 @@ class Keeper:
     def sell_offline(self):
         return self.sell(self.pick(2, 25), sold_at=note_moment())
 
+    def sell_anyway(self):
+        return self.sell(self.on_hand() + 2, allow_short=True)
+
     def sell_before_a_count(self):
         self.adjust(3, "RECEIVED", unit_cost="4.00")
         before, sold_at, units = self.judge(), note_moment(), self.on_hand()
@@ -207,7 +210,7 @@ class Keeper:
     LAST_ACTIONS = (count, write_off, correct, revalue, take_back, transfer, undo)
     ACTIONS = (
         *LAST_ACTIONS,
-        *(count_by_mistake, find, sell, sell_offline, sell_before_a_count, take_back_without_receipt),
+        *(count_by_mistake, find, sell, sell_anyway, sell_offline, sell_before_a_count, take_back_without_receipt),
         *(buy, deliver_in_a_batch, import_a_purchase, undo_after_a_sale),
     )
 

@@ -516,6 +516,16 @@ class Clerk:
         )
 
     @scheme()
+    def take_more_than_is_in_stock(self):
+        basket = {"items": self.items(self.cheap, 9000), "allow_short": True}
+        self.alone("make_sale", basket | {"payments": [{"method": "CARD", "amount": "0.01"}]})
+        order_id = self.alone("place_order", basket)["order_id"]
+        self.alone("fulfil_order", {"allow_short": True}, order_id=order_id)
+        self.alone("pay_order", {"method": "CARD"}, order_id=order_id)
+        assert self.alone("fulfil_order", {"allow_short": True}, order_id=order_id)
+        self.approved("return_items", {"items": basket["items"]}, order_id=order_id)
+
+    @scheme()
     def return_at_a_dearer_shop(self):
         self.as_owner("PATCH", f"/products/{self.dear}", {"prices": {"north": "80.00"}})
         order_id = self.alone("make_sale", {"items": self.items(self.dear, 2), "payments": [{"method": "CARD"}]})[
@@ -537,7 +547,7 @@ class Clerk:
 
     def read_lots(self, goods):
         stocks = self.as_owner("GET", f"/stocks/{goods}/locations")["stocks"]
-        return [Lot(stock["quantity"], cents(stock["value"] or 0)) for stock in stocks]
+        return [Lot(stock["quantity"] - stock["sold_ahead"], cents(stock["value"] or 0)) for stock in stocks]
 
     @scheme()
     def let_a_transfer_vanish_or_grow(self):

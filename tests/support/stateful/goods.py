@@ -109,15 +109,25 @@ class Stock(Lot):
             self.recounts.clear()
         return moved + value + surplus
 
+    def find_for(self, units):
+        """Let units leave although some are not on hand. These are sold ahead."""
+        if (lacking := units - self.units) > 0:
+            self.change(lacking)
+            self.sold_ahead += lacking
+            self.confirm_recounts()
+
+    def settle(self):
+        """Take the units that were sold ahead off those on hand."""
+        if sold := min(self.sold_ahead, self.units):
+            self.sold_ahead -= sold
+            self.take(sold)
+            self.is_value_predicted = False
+
     def deliver(self, units, value):
         """Add a delivery, less its units that were sold ahead."""
         self.add(units, value)
         self.recounts.clear()
-        if sold := min(self.sold_ahead, units):
-            self.sold_ahead -= sold
-            share = rounded(Fraction(value * sold, units))
-            self.take(sold, share if share <= self.value else None)
-            self.is_value_predicted = False
+        self.settle()
         return value
 
 
@@ -178,6 +188,7 @@ class Purchase(Document):
     came: dict = field(default_factory=dict)  # by product, for each arrival: what came, what stays, and the freight
     counts: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
     moves: dict = field(default_factory=dict)  # by product, those of its stock at its first arrival
+    settled: Counter = field(default_factory=Counter)  # of a shortage, by product and the counts of its stock
     SHOWN = ("arrived", "returned")
 
     def receive(self, shop, body):
@@ -192,6 +203,7 @@ class Purchase(Document):
             arrived.add(units, value + freight)
             self.came.setdefault(product_id, []).append((Lot(units, value), Lot(units, value), freight))
             stock = shop.stock(product_id, self.location)
+            self.settled[product_id, stock.counts] += min(units, shop.short(product_id, self.location))
             stock.deliver(units, value + freight)
             self.moves.setdefault(product_id, stock.moves)
             self.counts[product_id] = stock.counts
@@ -234,7 +246,10 @@ class Purchase(Document):
             stock = shop.stock(key, self.location)
             return stock.missing.units if stock.counts > self.counts[key] else 0
 
-        for key, units in self.leaving(shop, body, written_off):
+        def returnable(key):
+            return written_off(key) + self.settled[key, shop.stock(key, self.location).counts]
+
+        for key, units in self.leaving(shop, body, returnable):
             left, value, kept = units, 0, self.kept(key)
             for came, lot, freight in reversed(self.came[key]):
                 if taken := min(left, lot.units):
@@ -242,9 +257,12 @@ class Purchase(Document):
                     lot.add(-taken, -part)
                     left, value = left - taken, value + part + (0 if lot.units else freight)
             self.lot("arrived", key).add(-units, -(kept.value if units == kept.units else min(value, kept.value)))
-            shop.stock(key, self.location).correct(min(units, written_off(key)))
-            shop.send_away(key, self.location, units)
-            shop.stock(key, self.location).is_value_predicted = False
+            stock, short = shop.stock(key, self.location), shop.short(key, self.location)
+            stock.correct(min(units, written_off(key)))
+            stock.find_for(units)
+            stock.take(units)
+            stock.is_value_predicted = False
+            self.settled[key, stock.counts] -= shop.short(key, self.location) - short
         self.reopen()
 
     def add_freight(self, shop, body):

@@ -332,10 +332,18 @@ class StoreMachine(RuleBasedStateMachine):
             product = model.products[product_id]
             stocks = self.get(f"/stocks/{product_id}/locations")["stocks"]
             assert {
-                one["location"]: (one["reserved"], self.compared(product_id, one["quantity"], cents(one["value"])))
+                one["location"]: (
+                    one["available"],
+                    one["short"],
+                    self.compared(product_id, one["quantity"], cents(one["value"])),
+                )
                 for one in stocks
             } == {
-                location: (model.reserved(product_id, location), self.compared(product_id, stock.units, stock.value))
+                location: (
+                    model.available(product_id, location),
+                    model.short(product_id, location),
+                    self.compared(product_id, stock.units, stock.value),
+                )
                 for location, stock in product.stocks.items()
             }
             if not self.is_quick:
@@ -358,7 +366,11 @@ class StoreMachine(RuleBasedStateMachine):
         if self.judged.get(product_id) != state:
             self.judged[product_id] = state
             books.judge(
-                self.get, product_id, sku=None if any(one["reserved"] for one in stocks) else self.skus[product_id]
+                self.get,
+                product_id,
+                sku=None
+                if any(one["reserved"] or one["short"] > one["sold_ahead"] for one in stocks)
+                else self.skus[product_id],
             )
 
     def read_accounts(self):
@@ -429,6 +441,9 @@ class StoreMachine(RuleBasedStateMachine):
         asks = {"apply_promotions": True}
         return self.pick({}, asks, asks | {"promotion_codes": [CODE]})
 
+    def some_insistence(self):
+        return {"allow_short": True} if self.one_in(3) else {}
+
     def some_till(self):
         return {} if self.one_in(4) else {"till": self.till}
 
@@ -487,6 +502,7 @@ class StoreMachine(RuleBasedStateMachine):
     def sell(self):
         loads = self.pick({}, {"gift_cards": [{"code": self.card["code"], "amount": "5.00"}]})
         rest = {"payments": [*self.pick([], [self.partial_payment()]), self.last_payment()]} | self.some_place()
+        rest |= self.some_insistence()
         interrupt = self.interrupt_sale if self.one_in(3) else None
         if sale := self.quote_and_send("/sales", self.some_basket() | loads, rest, Shop.sell, interrupt=interrupt):
             assert sale["receipt_number"] == (len(self.model.receipts) if "till" in rest else None)
@@ -507,12 +523,13 @@ class StoreMachine(RuleBasedStateMachine):
 
     @action(3)
     def place(self):
-        self.quote_and_send("/orders", self.some_basket(), self.pick({}, {}, {"location": NORTH}), Shop.place)
+        rest = self.pick({}, {}, {"location": NORTH}) | self.some_insistence()
+        self.quote_and_send("/orders", self.some_basket(), rest, Shop.place)
 
     @order_action(3, lambda order: order.status == "CONFIRMED" and not order.paid)
     def change_items(self, number):
         body = {"items": self.items_of(dict.fromkeys(self.some_for_sale()))}
-        self.send_for_order(number, "PUT", "/items", body, Shop.change_items)
+        self.send_for_order(number, "PUT", "/items", body | self.some_insistence(), Shop.change_items)
 
     @order_action(7, lambda order: order.status == "CONFIRMED")
     def pay(self, number):
@@ -522,7 +539,7 @@ class StoreMachine(RuleBasedStateMachine):
     @order_action(4, lambda order: order.status == "PAID")
     def hand_over(self, number):
         body = {} if self.one_in(4) else {"items": [self.some_units(number)]}
-        self.send_for_order(number, "POST", "/fulfilment", body, Shop.hand_over)
+        self.send_for_order(number, "POST", "/fulfilment", body | self.some_insistence(), Shop.hand_over)
 
     @order_action(3, lambda order: order.status == "PAID")
     def give_up(self, number):

@@ -8,9 +8,10 @@ from collections import Counter
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
+from itertools import takewhile
 
 from tests.support.stateful.amounts import cents, require, rounded, spread
-from tests.support.stateful.goods import LOCATIONS, MAIN, Lot, Purchase, Stock, Transfer, units_of
+from tests.support.stateful.goods import MAIN, Lot, Purchase, Stock, Transfer, units_of
 from tests.support.stateful.promotions import find_savings
 
 INVALID, CONFLICT, NO_BALANCE = "REQUEST_INVALID", "ORDER_STATE_CONFLICT", "INSUFFICIENT_BALANCE"
@@ -32,6 +33,8 @@ class Change:
     value: int = 0  # of the units that it moved
     delta: int = 0
     turned_up: int = 0
+    settled: int = 0  # of a shortage
+    replaced: int = 0  # the units that were sold ahead before a count
     moves: int = 0  # of its stock, once it was made
     found: Lot = field(default_factory=Lot)  # what it has added to the surplus
 
@@ -181,9 +184,7 @@ class Shop:
         return self.products[product_id].stocks[location]
 
     def reserved(self, product_id, location=MAIN):
-        orders = (order for order in self.orders if order.status != "CANCELLED" and order.location == location)
-        waiting = (self.unpack(line.product_id, line.waiting) for order in orders for line in order.lines)
-        return sum(units for key, units in waiting if key == product_id)
+        return self.waiting_in(*(order for order in self.orders if order.location == location))[product_id]
 
     @property
     def stocked(self):
@@ -200,10 +201,20 @@ class Shop:
         return sum((Counter(dict([self.unpack(item["product_id"], item["quantity"])])) for item in items), Counter())
 
     def available(self, product_id, location=MAIN):
-        return self.stock(product_id, location).units - self.reserved(product_id, location)
+        return max(self.stock(product_id, location).units - self.reserved(product_id, location), 0)
 
-    def require_stock(self):
-        require(all(self.available(key, place) >= 0 for key in self.stocked for place in LOCATIONS), "STOCK_SHORT")
+    def short(self, product_id, location=MAIN):
+        stock = self.stock(product_id, location)
+        return stock.sold_ahead + max(self.reserved(product_id, location) - stock.units, 0)
+
+    def waiting_in(self, *orders):
+        lines = (line for order in orders if order.status != "CANCELLED" for line in order.lines if line.product_id)
+        return self.stock_units_of({"product_id": line.product_id, "quantity": line.waiting} for line in lines)
+
+    def require_stock(self, order, body, held=()):
+        """Refuse an order that has reserved more than it `held` of a stock that is now short, unless it insists."""
+        is_short = any(self.short(key, order.location) for key in self.waiting_in(order) - Counter(held))
+        require(not is_short or "allow_short" in body or "sold_at" in body, "STOCK_SHORT")
 
     def change(self, kind, line, location=MAIN):
         product_id = line["product_id"]
@@ -214,9 +225,10 @@ class Shop:
                 kind, product_id, before, product.price, "unchanged" if before == product.price else "changed"
             )
         before, after = stock.units, line["quantity"] if kind == "counts" else stock.units + line["delta"]
-        if after < self.reserved(product_id, location):
+        if before - after > self.available(product_id, location):
             return Change(kind, product_id, before, before, "refused")
         delta, missing, found = after - before, stock.missing.units, replace(stock.found)
+        short, replaced = self.short(product_id, location), stock.sold_ahead * (kind == "counts")
         if "unit_cost" in line:
             value = stock.deliver(delta, product.value_at(line["unit_cost"], delta))
         else:
@@ -227,11 +239,13 @@ class Shop:
                 stock.missing.take(sold)
                 stock.recounts.clear()
             stock.was_counted, stock.sold_ahead, stock.counts = True, 0, stock.counts + 1
-        outcome, turned_up = "changed" if delta else "unchanged", max(missing - stock.missing.units, 0)
+        stock.settle()
+        outcome, turned_up = "changed" if delta or replaced else "unchanged", max(missing - stock.missing.units, 0)
         stock.changes.append(
             Change(kind, product_id, before, stock.units, outcome, None, value, delta, turned_up, stock.moves)
         )
         stock.changes[-1].found = Lot(stock.found.units - found.units, stock.found.value - found.value)
+        stock.changes[-1].settled, stock.changes[-1].replaced = short - self.short(product_id, location), replaced
         return stock.changes[-1]
 
     def change_stock(self, kind, line, location):
@@ -271,7 +285,7 @@ class Shop:
         else:
             stock = product.stocks[MAIN]
             later, added = stock.changes[stock.changes.index(change) + 1 :], change.delta
-            if any(one.kind == "counts" for one in later) or added > self.available(change.product_id):
+            if any(one.kind == "counts" for one in later) or added > self.available(change.product_id) + change.settled:
                 return "refused"
             stock.found.add(-min(change.found.units, stock.found.units), -change.found.value)
             if added < 0:
@@ -280,7 +294,10 @@ class Shop:
                 )
             elif change.turned_up or stock.moves > change.moves or change.after - change.before != added:
                 stock.is_value_predicted = False
+            stock.find_for(added)
             stock.change(-added, change.value)
+            stock.sold_ahead += change.replaced
+            stock.settle()
             stock.changes.remove(change)
             stock.recounts.clear()
         return "changed"
@@ -349,10 +366,11 @@ class Shop:
 
     def place(self, body):
         self.orders.append(self.quote(body))
-        self.require_stock()
+        self.require_stock(self.orders[-1], body)
 
     def change_items(self, order, body):
         require(order.status == "CONFIRMED" and not order.paid, CONFLICT)
+        held = self.waiting_in(order)
         missing = Counter({item["product_id"]: item["quantity"] for item in body["items"]})
         for line in order.lines:
             line.quantity = min(line.quantity, missing[line.product_id])
@@ -368,7 +386,7 @@ class Shop:
                 order.lines.append(Line(product_id, quantity, price))
         order.discounts = [one for one in order.discounts if "line" not in one or order.lines[one["line"]].quantity]
         self._price(order, is_new=False)
-        self.require_stock()
+        self.require_stock(order, body, held)
 
     def hand_over(self, order, body):
         require(order.status == "PAID", CONFLICT)
@@ -376,9 +394,13 @@ class Shop:
         for line, units in _choose_units(order, body.get("items"), lambda line: line.waiting):
             line.handed_over += units
             left.update(dict([self.unpack(line.product_id, units)]))
+        earlier = takewhile(lambda one: one is not order, self.orders)
+        served_first = self.waiting_in(*(one for one in earlier if one.location == order.location))
         for product_id in left.keys() - {None}:
-            units = left[product_id]
-            lots.setdefault(product_id, Lot()).add(units, self.stock(product_id, order.location).take(units))
+            units, stock = left[product_id], self.stock(product_id, order.location)
+            require("allow_short" in body or units <= stock.units - served_first[product_id], "STOCK_SHORT")
+            stock.find_for(units)
+            lots.setdefault(product_id, Lot()).add(units, stock.take(units))
         if not any(line.waiting for line in order.lines):
             order.status = "FULFILLED"
 
@@ -470,17 +492,13 @@ class Shop:
             money.append(self._take(order, tender))
         require(order.status == "PAID", INVALID)
         self.orders.append(order)
-        if "sold_at" in body:  # an offline sale finds the units that it lacks, or that a later count has taken off
+        if "sold_at" in body:  # an offline sale finds the units that a later count has taken off
             for product_id, sold in self.stock_units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
                 if stock.was_counted:
                     stock.correct(sold)
-                elif (lacking := -self.available(product_id, order.location)) > 0:
-                    stock.change(lacking)
-                    stock.sold_ahead += lacking
-                    stock.confirm_recounts()
-        self.require_stock()
-        self.hand_over(order, {})
+        self.require_stock(order, body)
+        self.hand_over(order, {"allow_short": True})
         self.print_receipt(body, money)
 
     # Refunds
@@ -591,6 +609,7 @@ class Shop:
         value = kept.take(quantity)
         if item["restock"]:
             self.stock(product_id, location).add(quantity, value)
+            self.stock(product_id, location).settle()
         return amount
 
     def take_back(self, order, body):
@@ -606,6 +625,7 @@ class Shop:
                 self.stock_units_of(body["items"])
             )  # each line is rounded
             stock.change(units)
+            stock.settle()
         for line in order.lines:
             self._book_return(line, line.payable, line.taxes)
         order.payments.append(Payment("payments:CARD", order.total))  # stands for the sale that the store never saw
