@@ -70,7 +70,7 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
   const [day, setDay] = useState(draft?.expected_on ?? "");
   const [isScanning, setScanning] = useState(false);
   const content = JSON.stringify([lines, note, day]);
-  const state = useRef({ first: content, content, version: draft?.version, isSaving: false }).current;
+  const state = useRef({ first: content, content, version: draft?.version ?? null, isSaving: false }).current;
   state.content = content;
   useLeaveQuestion(content !== state.first);
 

@@ -69,7 +69,7 @@ function loadName(user_id) {
     loadingNames.get(user_id) ??
     call("GET", "/users/{user_id}", { path: { user_id }, quiet: true })
       .then(
-        (user) => user.name,
+        (user) => user.name ?? t("erased_customer"),
         (error) => t(error.code === "USER_NOT_FOUND" ? "erased_customer" : "customer"),
       )
       .finally(() => loadingNames.delete(user_id));

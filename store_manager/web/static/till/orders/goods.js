@@ -131,7 +131,7 @@ export function Exchange({ till, order, onEnd }) {
     // The customer's tax exemption applies. Without it, the store refuses the total that the page expects.
     if (order.user_id) {
       call("GET", "/users/{user_id}", { path: { user_id: order.user_id } }).then(
-        (user) => cart.setCustomer(user),
+        (user) => cart.setCustomer({ ...user, name: user.name ?? "" }),
         () => {},
       );
     }
