@@ -95,7 +95,9 @@ def sell(shop, product_id, **more):
 
 # Orders and sales
 
-case("place_order")(lambda shop: Call("/orders", units(*two_products(shop)) | {"user_id": shop.user()}))
+case("place_order")(
+    lambda shop: Call("/orders", units(*two_products(shop)) | {"user_id": shop.user(), "reference": "WEB-7"})
+)
 case("cancel_order")(lambda shop: Call(shop.order(shop.product(9), steps=sales.PAID)))
 case("repeat_order")(lambda shop: Call(shop.order(shop.product(9)) + "/repeat"))
 case("fulfil_order-whole")(lambda shop: Call(shop.order(*two_products(shop), steps=sales.PAID) + "/fulfilment"))
@@ -111,6 +113,23 @@ def order_too_much(shop):
 def change_items(shop):
     first, second = two_products(shop)
     return Call(f"{shop.order(first)}/items", units(first, second))
+
+
+@case("change_items-note_after_deposit")
+def add_a_part_after_a_deposit(shop):
+    first, second = two_products(shop)
+    shop.send("POST", f"{(url := shop.order(first))}/payment", CARD | {"amount": 1})
+    return Call(f"{url}/items", {"items": [one | {"note": "Frame 7"} for one in units(first, second)["items"]]})
+
+
+@case("set_customer-paid")
+def set_the_customer_of_a_sale(shop):
+    code = shop.enter_context(configured_shop(loyalty=LoyaltyRule(points=5, per=Decimal(1))))
+    return Call(f"{sell(shop, shop.product(9), till=code)}/customer", {"user_id": shop.user()})
+
+
+case("pay_order-reference")(lambda shop: Call(f"{shop.order(shop.product(9))}/payment", CARD | {"reference": "ch_7"}))
+case("change_order-reference")(lambda shop: Call(shop.order(shop.product(9)), {"reference": "WEB-7"}))
 
 
 @case("pay_order-gift_card")

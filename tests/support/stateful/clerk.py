@@ -39,7 +39,7 @@ MOVES_NOTHING = {
 ON_ORDERS = {
     *REFUNDS,
     *("place_order", "make_sale", "repeat_order", "change_items", "change_order", "pay_order", "fulfil_order"),
-    *("clear_flags", "correct_payment", "return_without_order"),
+    *("clear_flags", "correct_payment", "return_without_order", "set_customer"),
 }
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
 SCHEMES = []
@@ -489,6 +489,24 @@ class Clerk:
         self.alone("change_order", {"note": "Paid"}, order_id=order["order_id"])
         self.alone("change_items", self.cheaper(self.some_items()), order_id=order["order_id"])
         self.take_away(self.alone("repeat_order", order_id=order["order_id"]))
+
+    @scheme()
+    def collect_the_points_of_a_stranger(self):
+        me, friend = ({"user_id": key} for key in self.customers)
+        order_id = self.alone("make_sale", {"items": self.items(self.dear, 2), "payments": [CARD]})["order_id"]
+        self.approved("set_customer", me, order_id=order_id)
+        self.approved("set_customer", friend, order_id=order_id)
+        self.approved("return_items", {"items": self.items(self.dear, 2)}, order_id=order_id)
+
+    @scheme()
+    def get_a_deposit_back(self):
+        order = self.alone("place_order", {"items": self.items(self.dear, 2)})
+        ids = {"order_id": order["order_id"]}
+        self.alone("pay_order", CARD | {"amount": "60.00"}, **ids)
+        self.alone("cancel_order", **ids)
+        assert not self.alone("change_items", {"items": self.items(self.dear, 1)}, **ids), "a deposit exceeds the total"
+        self.alone("change_items", {"items": [self.items(self.dear, 3)[0] | {"note": "Paid"}]}, **ids)
+        self.take_away(order)
 
     @scheme()
     def make_up_a_card_or_a_customer(self):

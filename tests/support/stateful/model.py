@@ -369,7 +369,7 @@ class Shop:
         self.require_stock(self.orders[-1], body)
 
     def change_items(self, order, body):
-        require(order.status == "CONFIRMED" and not order.paid, CONFLICT)
+        require(order.status == "CONFIRMED", CONFLICT)
         held = self.waiting_in(order)
         missing = Counter({item["product_id"]: item["quantity"] for item in body["items"]})
         for line in order.lines:
@@ -386,6 +386,7 @@ class Shop:
                 order.lines.append(Line(product_id, quantity, price))
         order.discounts = [one for one in order.discounts if "line" not in one or order.lines[one["line"]].quantity]
         self._price(order, is_new=False)
+        require(not order.paid or order.total > order.paid, CONFLICT)
         self.require_stock(order, body, held)
 
     def hand_over(self, order, body):
