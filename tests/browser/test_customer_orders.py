@@ -4,7 +4,7 @@ from selenium.webdriver import Keys
 
 from tests.support.browser.order_pages import printed
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import booked, choose_more, open_counter, open_line, pay, scan, total_is
+from tests.support.browser.till_driver import booked, choose_more, items, open_counter, open_line, pay, scan, total_is
 
 NOTE = "Note or serial number"
 
@@ -33,7 +33,9 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.see("Still to pay: $84.98", "Give $20.00 in change.", "Waiting for: 1")
     page.click("Print the receipt")
     paper = printed(page)
-    assert [text for text in (bike["name"], zoe["name"], "Call first", "30.00", "84.98") if text not in paper] == []
+    assert [
+        text for text in (bike["name"], zoe["name"], "Call first", "50.00", "20.00", "84.98") if text not in paper
+    ] == []
 
     page.driver.refresh()
     page.click("Change the items")
@@ -110,6 +112,17 @@ def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(p
     page.click("Save the return")
     page.see("The return is recorded.")
     assert [line["returned"] for line in booked(site, bike)["lines"]] == [0, 0, 1, 0]
+
+
+def test_the_serial_number_that_is_chosen_is_handed_over(page, site, seller):
+    bike = site.product()
+    order = seller.place(bike, 2, {"method": "CARD"}, items=[*items(bike, note="A-1"), *items(bike, note="B-2")])
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.click("Hand over")
+    page.click(f"One less: {bike['name']} · A-1")
+    page.click("Confirm the hand-over")
+    page.see("The rest stays reserved.")
+    assert [line["handed_over"] for line in seller.read(order)["lines"]] == [0, 1]
 
 
 def test_another_size_is_swapped_evenly_after_the_sale_price_has_ended(page, site, seller):

@@ -75,19 +75,20 @@ RESTOCK = FlagField(
     description="True puts the units back into the stock, which is the default; false writes them off", example=True
 )
 
+_UNITS = {
+    "product_id": given_field(OrderRow.column("product_id")),
+    "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
+    "unit": DETAILS["unit"],
+}
 ITEM = Input(
     "OrderItem",
-    {
-        "product_id": given_field(OrderRow.column("product_id")),
-        "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
-        "unit": DETAILS["unit"],
-    },
+    {**_UNITS, "line": WholeField(description="The line that gives the units, if the product has several", example=0)},
     example=ITEM_EXAMPLE,
 )
 NEW_ITEM = Input(
     "NewOrderItem",
     {
-        **ITEM.model,
+        **_UNITS,
         "product_id": given_field(OrderRow.column("product_id"), required=False, nullable=False),
         "sku": TextField(
             description="The product's SKU, in place of `product_id`",
@@ -103,7 +104,6 @@ SOLD_ITEM = Input(
     "SoldItem",
     {
         **ITEM.model,
-        "line": WholeField(description="The line that gives the units, if the product has several", example=0),
         "unit_price": _amount_field("The price at which the units were sold", attribute="price"),
     },
     example=ITEM_EXAMPLE,

@@ -75,6 +75,7 @@ from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import methods
 from store_manager.services.orders import baskets, corrections, fulfilments, lifecycle, placing, queries, waiting
 from store_manager.services.orders.placing import Item
+from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
@@ -447,7 +448,7 @@ class Fulfilment(StoreResource):
         require_own_order(order_id)
         allow_short = check_allow_short(body)
         if "items" in body:
-            items = [Item(**item) for item in body["items"]]
+            items = [ReturnedItem(**item) for item in body["items"]]
             return answer(ORDER, fulfilments.hand_over(order_id, items, version, key, allow_short=allow_short))
         if key is not None and not allow_short:  # the first call may have gone to version 0.1.0, which took no body
             key.set_body_digest(requests.digest_of(None))

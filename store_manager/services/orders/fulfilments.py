@@ -43,7 +43,7 @@ MAX_HANDOVERS = 100
 
 def hand_over(
     order_id: UUID,
-    items: list[Item],
+    items: Sequence[Item | ReturnedItem],
     version: int | None = None,
     key: IdempotencyKey | None = None,
     *,
@@ -57,7 +57,10 @@ def hand_over(
 
     def step(order: Order) -> Order | None:
         lifecycle.check_allowed(order, FULFILLED)
-        wanted = [ReturnedItem(item.product_id, item.quantity, unit=item.unit) for item in items]
+        wanted = [
+            item if isinstance(item, ReturnedItem) else ReturnedItem(item.product_id, item.quantity, unit=item.unit)
+            for item in items
+        ]
         chosen = refunds.choose(order, wanted, HANDED_OVER)
         if not allow_short:
             units = Counter["UUID"]()

@@ -79,6 +79,12 @@ def unit_of_sold_items(operation, shop):
 
 
 @case("fulfil_order")
+def line_of_a_hand_over(shop):
+    url = shop.order(first := shop.product(9), shop.product(9), steps=["payment"])
+    return Call(f"{url}/fulfilment", one_unit(first), {"items.line": Refused(1, "REFERENCE_INVALID")})
+
+
+@case("fulfil_order")
 def unit_of_a_hand_over(shop):
     url = shop.order(product_id := shop.product(9), steps=["payment"])
     return Call(f"{url}/fulfilment", one_unit(product_id), {"items.unit": Refused("g", "REQUEST_INVALID")})

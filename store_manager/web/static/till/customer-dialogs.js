@@ -176,7 +176,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
       { title: `${t("keep_for_pickup")} · ${money(total)}`, onClose },
       h(
         "div",
-        { class: "stack" },
+        { class: "stack customer-order" },
         shortages.length > 0 &&
           h(Notice, { kind: "warn" }, [...describeShortages(till, shortages), t("order_anyway_text")].join(" ")),
         choice.chooser,

@@ -125,10 +125,12 @@ function OneStock({ till, id }) {
                   { class: "big" },
                   h("strong", { id: "available", class: "number" }, units(stock?.available ?? 0)),
                   ` ${t("available")} `,
-                  h("span", { class: "soft small" }, counts),
+                  stock?.short
+                    ? h("span", { class: "mark bad" }, texts("stock")("units_short", { units: units(stock.short) }))
+                    : h("span", { class: "soft small" }, counts),
                 ),
-                shortageNotice(stock, units),
                 till.may("adjust_stock") && h(Booking, { till, product, stock, reload: all.reload }),
+                shortageNotice(stock, units),
                 otherLocations(till).length > 0 && h(StockElsewhere, { till, product }),
               ],
         ),

@@ -226,11 +226,12 @@ function LineControls({ till, cart, line, onDiscount }) {
           onNote,
           onLeave: (note) => cart.setNote(line.id, note),
         })
-      : h(
-          "button",
-          { type: "button", class: "quiet", "aria-label": t("note_on", { name }), onClick: () => setNoting(true) },
-          line.note ?? t("line_note"),
-        ),
+      : !keypadField &&
+          h(
+            "button",
+            { type: "button", class: "quiet", "aria-label": t("note_on", { name }), onClick: () => setNoting(true) },
+            line.note ?? t("line_note"),
+          ),
     h(
       "div",
       { class: "line-actions" },

@@ -111,7 +111,9 @@ export function HandOver({ order, finish, onCancel }) {
     }
     const isAll =
       sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
-    const items = chosen.map(({ line, quantity }) => ({ product_id: line.product_id, quantity, unit: line.unit }));
+    // Only notes tell the units of a product apart, and a server of 1.3.0 refuses `line`.
+    const hasNotes = order.lines.some((line) => line.note);
+    const items = chosen.map((units) => ({ ...namedLine(units), line: hasNotes ? units.line.line : undefined }));
     const send = (flag = {}) =>
       callOnce("POST", "/orders/{order_id}/fulfilment", {
         ...targetOf(order),
