@@ -5,7 +5,7 @@ job_tests() {
     archive_classes
     run_tests quick --cassandra=embedded
     run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
-        tests/drills/drill_clients.py::test_a_generated_typescript_client_sells
+        tests/drills/drill_clients.py::test_the_steps_work_in_typescript
 }
 
 job_drills() {

@@ -145,7 +145,7 @@ def test_a_payment_ends_a_change_that_sleeps_and_what_that_asks_for_later_has_no
     order_id = place((mouse, 1))
     change, late = reservations.change, []
 
-    def sleep(order: Order, *options: object) -> None:
+    def sleep(order: Order, *options: object, **_: object) -> None:
         late.append((order, *options))
         raise OutcomeUnknown("planted")
 

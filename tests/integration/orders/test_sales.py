@@ -123,7 +123,7 @@ def test_an_offline_sale_is_booked_on_its_day_as_it_was_charged(api, monkeypatch
         sale = api.sell({**item, "unit_price": "10.00"}, payments=[{"method": method}], discounts=discounts, sold_at=at)
     assert pick(sale, "status total created_at") == ("FULFILLED", "27.00", at)
     assert flags_of(sale) == [("PRICE", "12.00", "10.00"), ("DISCOUNT", None, "3.00"), ("STOCK", "1", "3")]
-    assert stock_of(item) == (1, 1), "the other order keeps its unit"
+    assert stock_of(item) == (0, 1), "the shelf is empty, and the other order waits"
     takings = api.call("GET", f"/orders/reports/takings?day={at[:10]}")
     assert [row["paid"] for row in takings["methods"] if row["method"] == method] == ["27.00"]
 

@@ -165,6 +165,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/changes",
         "/stocks",
         "/orders",
+        "/orders/{order_id}/waiting",
+        "/categories",
         "/stocks/{product_id}/movements",
         "/sales/flagged",
         "/shop/presets",
