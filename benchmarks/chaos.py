@@ -391,7 +391,11 @@ class Report:
         for moves in list_moves(goods).values():
             reasons = {move.reason for move in moves}
             counts["sales that put units back"] += "RELEASED" in reasons
+            counts["sales of units that were not there"] += "FOUND" in reasons
             counts["sales taken back elsewhere"] += "RETURNED" in reasons and len({one.location for one in moves}) > 1
+        counts["handovers of units that were not there"] = sum(
+            row.reason == "FOUND" for ledger in self.history.final.ledgers.values() for row in ledger
+        )
         for document in goods.documents.values():
             counts["transfers" if "transfer_id" in document else "purchase orders"] += 1
             counts["transfers with losses"] += any(line.get("lost") for line in document["items"])

@@ -79,7 +79,7 @@ class Checkout:
         return client.set_limit(self.account["user_id"], random.choice(LIMITS))
 
     def sell_scarce_goods(self, client: Client, random: Random) -> None:
-        """Sell the scarce product, or all units of an imported product to two customers at once.
+        """Sell the scarce product, or all units of an imported product to two customers at once. One may insist.
 
         A sale that finds its second line short only after it has taken the first one must put that back.
         """
@@ -90,10 +90,12 @@ class Checkout:
             till, more = random.choice(list(self.tills)), (self.stockroom.scarce_id, random.randint(1, 3))
             self.sell(client, till, 2, BANK_CARD, more=more, retry=retry)
             return
+
+        def sell(units: int, insists: bool) -> None:  # noqa: FBT001
+            self.sell(client, main_till, units, CASH, more=last_units, retry=retry, allow_short=insists)
+
         with ThreadPoolExecutor(2) as pool:
-            list(
-                pool.map(lambda units: self.sell(client, main_till, units, CASH, more=last_units, retry=retry), (1, 2))
-            )
+            list(pool.map(sell, (1, 2), (False, random.choice((False, True)))))
 
     def sell(
         self,
@@ -105,6 +107,7 @@ class Checkout:
         card_id: str | None = None,
         more: tuple[str, int] | None = None,
         retry: bool = True,
+        allow_short: bool = False,
     ) -> Attempt:
         """Sell units, and `more` of another product. The gift card or account, if any, pays a part, `rest` the rest."""
         customer = {"user_id": self.account["user_id"]} if card_id == self.account["card_id"] else {}
@@ -112,7 +115,8 @@ class Checkout:
         payments = [source | {"amount": CARD_PAYMENT}, rest] if card_id else [rest]
         items = [{"product_id": self.product_id, "quantity": quantity}]
         items += [{"product_id": more[0], "quantity": more[1]}] if more else []
-        sale = client.sell({"items": items, "payments": payments, "till": till, **customer}, card_id, retry=retry)
+        body = {"items": items, "payments": payments, "till": till, **customer}
+        sale = client.sell(body | ({"allow_short": True} if allow_short else {}), card_id, retry=retry)
         if sale.outcome is Outcome.OK:
             self.recent_sales.append(sale.response["order_id"])
         return sale

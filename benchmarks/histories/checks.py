@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
+from itertools import zip_longest
 from typing import TYPE_CHECKING
 
 from benchmarks.histories.goods_checks import GoodsRule, check_goods
@@ -21,15 +22,16 @@ from benchmarks.histories.histories import (
     Operation,
     OperationKind,
     Outcome,
+    StockState,
 )
-from benchmarks.histories.indexes import RELEASED, RESERVED, TAKEN, VOIDED, Balance, build_index
+from benchmarks.histories.indexes import FOUND, RELEASED, RESERVED, SETTLING, TAKEN, VOIDED, build_index
 from benchmarks.histories.money_checks import MoneyRule, check_money
 from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
 
-    from benchmarks.histories.indexes import HistoryIndex, Ledger, OrderHistory
+    from benchmarks.histories.indexes import Balance, HistoryIndex, Ledger, OrderHistory
     from benchmarks.histories.invoicers import InvoiceRule
 
 MISSING = ""
@@ -85,7 +87,7 @@ class Rule(StrEnum):
 
     ANSWERS = "no answer shows an error of the store itself"
     VERSIONS = "each version of a stock is made exactly once"
-    BALANCE = "on_hand >= reserved >= 0 after every movement"
+    BALANCE = "only a request with `allow_short` gets units that are not there, and a short stock offers nothing"
     HEAD = "the movements of a stock add up to its balance"
     ASKED = "every movement was requested by a client"
     ONCE = "an acknowledged change is in the ledger exactly once, as it was acknowledged"
@@ -119,6 +121,8 @@ def check(history: History) -> list[Breach]:
         *(breach for ledger in index.ledgers.values() for breach in _check_ledger(ledger, history, requested_ids)),
         *(breach for operation, rows in index.stock_changes for breach in _check_stock_change(operation, rows, index)),
         *(breach for order in index.orders.values() for breach in _check_order(order)),
+        *_check_balances(index),
+        *(breach for order in index.orders.values() for breach in _check_handover(order, index)),
         *_check_order_of_changes(index),
         *_check_stock_reads(history.operations, index),
         *_check_refusals([one for one in history.operations if one.kind not in CASHIER_KINDS + CLERK_KINDS], index),
@@ -149,16 +153,45 @@ def _check_ledger(ledger: Ledger, history: History, requested_ids: set[str]) -> 
             detail = f"version {expected} is missing, or {row.version} exists twice"
             yield Breach(Rule.VERSIONS, ledger.product_id, detail)
             break
-    for version, balance in enumerate(ledger.balances):
-        if not balance.on_hand >= balance.reserved >= 0:
-            yield Breach(Rule.BALANCE, ledger.product_id, f"version {version}: {balance}")
-    for row in ledger.movements:
-        if row.movement_id not in requested_ids:
+    for row, following in zip_longest(ledger.movements, ledger.movements[1:]):
+        is_for_handover = row.reason == FOUND and following and following.reason == TAKEN
+        if not (row.movement_id in requested_ids or is_for_handover or row.reason in SETTLING):
             yield Breach(Rule.ASKED, ledger.product_id, f"no client requested {row}")
     head = history.final.stocks[ledger.product_id]
     last = ledger.balances[-1]
-    if (head.quantity, head.reserved, head.version) != (last.on_hand, last.reserved, len(ledger.movements)):
+    if head != StockState(
+        quantity=last.on_hand, reserved=last.reserved, short=last.short, version=len(ledger.movements)
+    ):
         yield Breach(Rule.HEAD, ledger.product_id, f"{head}, but {len(ledger.movements)} movements add up to {last}")
+
+
+def _check_balances(index: HistoryIndex) -> Iterator[Breach]:
+    """Check that only requests with the flag add to a shortage, and that units which come settle it first."""
+    of_orders = ((order.placing, rows) for order in index.orders.values() for rows in order.movements.values())
+    allowed = {row.movement_id for one, rows in (*of_orders, *index.stock_changes) if one.allows_short for row in rows}
+    for product_id, ledger in index.ledgers.items():
+        for position, (row, following) in enumerate(zip_longest(ledger.movements, ledger.movements[1:])):
+            before, after = ledger.balances[position : position + 2]
+            is_batch_over = row.reason != FOUND and not (following and following.reason in SETTLING)
+            if (
+                min(after.on_hand, after.promised, after.sold_ahead) < 0
+                or (after.short > before.short and row.movement_id not in allowed)
+                or (is_batch_over and after.sold_ahead and after.on_hand)
+            ):
+                yield Breach(Rule.BALANCE, product_id, f"{row} has turned {before} into {after}")
+
+
+def _check_handover(order: OrderHistory, index: HistoryIndex) -> Iterator[Breach]:
+    """Check that a handover without the flag had its units on hand at some time. They may break before they leave."""
+    steps = [one for one in order.steps if one.kind is OperationKind.FULFIL]
+    if not steps or any(one.allows_short for one in steps):
+        return
+    for product_id, rows in order.movements.items():
+        first = index.timelines[product_id].newest_observed(min(one.started_s for one in steps))
+        for row in (row for row in rows if row.reason == TAKEN):
+            balances = index.ledgers[product_id].balances[first : row.version]
+            if balances and all(one.on_hand - one.sold_ahead < -row.delta for one in balances):
+                yield Breach(Rule.BALANCE, order.order_id, f"was handed over without the units of {product_id}")
 
 
 def _check_stock_change(operation: Operation, movements: Sequence[Movement], index: HistoryIndex) -> Iterator[Breach]:
@@ -186,8 +219,8 @@ def _check_count(operation: Operation, ledger: Ledger, subject: str) -> Iterator
     request, response = operation.request, operation.result.response
     if request["if_match"] is not None and response["version"] != request["if_match"] + 1:
         yield Breach(Rule.ONCE, subject, f"was applied to another version than {request['if_match']}: {response}")
-    counted, actual = Balance(request["quantity"], response["reserved"]), ledger.balance_at(response["version"])
-    if actual != counted:
+    actual = ledger.balance_at(response["version"])
+    if not actual or (actual.on_hand, actual.reserved) != (request["quantity"], response["reserved"]):
         yield Breach(Rule.ONCE, subject, f"was answered {response}, but the ledger has {actual}")
 
 
@@ -300,10 +333,8 @@ def _check_stock_reads(operations: Iterable[Operation], index: HistoryIndex) -> 
         if operation.kind is OperationKind.READ_STOCK and operation.outcome is Outcome.OK:
             product_id, response = operation.request["product_id"], operation.result.response
             version, balance = response["version"], index.ledgers[product_id].balance_at(response["version"])
-            if (
-                balance != Balance(response["quantity"], response["reserved"])
-                or balance.available != response["available"]
-            ):
+            shown = response["quantity"], response["reserved"], response["available"], response.get("short", 0)
+            if not balance or shown != (balance.on_hand, balance.reserved, balance.available, balance.short):
                 yield Breach(Rule.READS, product_id, f"returned {response}, but the ledger has {balance}")
             observed = index.timelines[product_id].newest_observed(operation.started_s)
             if version < observed:
@@ -313,6 +344,10 @@ def _check_stock_reads(operations: Iterable[Operation], index: HistoryIndex) -> 
 def _check_refusals(operations: Iterable[Operation], index: HistoryIndex) -> Iterator[Breach]:
     for operation in operations:
         match operation.result.code:
+            case "STOCK_SHORT" if operation.allows_short:
+                yield from _check_refusal_despite_flag(operation, index)
+            case "STOCK_SHORT" if operation.kind is OperationKind.FULFIL:
+                yield from _check_waiting(operation, index)
             case "STOCK_SHORT":
                 yield from _check_shortages(operation, index)
             case "COUNT_BELOW_RESERVED":
@@ -321,6 +356,25 @@ def _check_refusals(operations: Iterable[Operation], index: HistoryIndex) -> Ite
                 yield from _check_stale_count(operation, index)
             case "ORDER_STATE_CONFLICT":
                 yield from _check_refused_step(operation, index.orders[operation.request["order_id"]])
+
+
+def _check_refusal_despite_flag(operation: Operation, index: HistoryIndex) -> Iterator[Breach]:
+    """Check that the request was an adjustment which would have left less than nothing."""
+    request = operation.request
+    if operation.kind is not OperationKind.ADJUST or all(
+        one.on_hand + request["delta"] >= 0 for one in _possible_balances(operation, request["product_id"], index)
+    ):
+        yield Breach(Rule.REASON, operation.attempts[0].operation, f"{operation.kind} refused despite `allow_short`")
+
+
+def _check_waiting(operation: Operation, index: HistoryIndex) -> Iterator[Breach]:
+    for line in operation.result.response["lines"]:
+        if not any(one.short for one in _possible_balances(operation, line["product_id"], index)):
+            yield Breach(Rule.REASON, operation.request["order_id"], f"waited for {line}, which was not short")
+
+
+def _possible_balances(operation: Operation, product_id: str, index: HistoryIndex) -> list[Balance]:
+    return [index.ledgers[product_id].balances[one] for one in _possible_versions(operation, product_id, index)]
 
 
 def _check_shortages(operation: Operation, index: HistoryIndex) -> Iterator[Breach]:
@@ -405,7 +459,7 @@ def _check_bounds(history: History, index: HistoryIndex) -> Iterator[Breach]:
             minimum[product_id] -= quantity * possibly_sold
             maximum[product_id] -= quantity * certainly_sold
     for product_id, stock in history.final.stocks.items():
-        available = stock.quantity - stock.reserved
+        available = stock.quantity - stock.reserved - stock.short
         if not minimum[product_id] <= available <= maximum[product_id]:
             detail = f"{available} are available, but it must be {minimum[product_id]} to {maximum[product_id]}"
             yield Breach(Rule.BOUNDS, product_id, detail)
@@ -418,4 +472,4 @@ def _delta_of(operation: Operation, index: HistoryIndex) -> int:
         return int(request["delta"])
     version = operation.result.response.get("version", (request["if_match"] or 0) + 1)
     before = index.ledgers[request["product_id"]].balance_at(version - 1)
-    return int(request["quantity"]) - (before.on_hand if before else 0)
+    return int(request["quantity"]) - (before.on_hand - before.sold_ahead if before else 0)

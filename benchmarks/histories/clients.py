@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 from collections import deque
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Protocol
 from uuid import UUID
@@ -121,6 +121,10 @@ class _Request:
     keyed: bool = False
     headers: dict[str, str] = field(default_factory=dict)
 
+    def insisting(self) -> _Request:
+        flag = {"allow_short": True}
+        return replace(self, recorded=self.recorded | flag, body=(self.body or {}) | flag)
+
 
 class Client:
     """One client; it retries until it knows the outcome of a request, for `retry_timeout_s` at most."""
@@ -133,14 +137,18 @@ class Client:
         self._random = random
         self._retry_timeout_s = retry_timeout_s
 
-    def place(self, user_id: str, items: list[tuple[str, int]], *, retry: bool = True) -> Attempt:
+    def place(
+        self, user_id: str, items: list[tuple[str, int]], *, retry: bool = True, allow_short: bool = False
+    ) -> Attempt:
         """Place an order of these products and quantities."""
         operation = self._new_id()
         recorded = {"order_id": order_id_of(operation), "user_id": user_id, "items": items}
         lines = [{"product_id": product_id, "quantity": quantity} for product_id, quantity in items]
         body = {"user_id": user_id, "items": lines}
         request = _Request(OperationKind.PLACE, "POST", "/orders", recorded, body, keyed=True)
-        return self._send(request, operation, self._retry_timeout_s if retry else 0.0)
+        return self._send(
+            request.insisting() if allow_short else request, operation, self._retry_timeout_s if retry else 0.0
+        )
 
     def pay(self, order_id: str) -> Attempt:
         """Report the payment of an order."""
@@ -148,25 +156,25 @@ class Client:
         request = _Request(OperationKind.PAY, "POST", path, recorded, keyed=True)
         return self._send(request, self._new_id(), self._retry_timeout_s)
 
-    def fulfil(self, order_id: str) -> Attempt:
+    def fulfil(self, order_id: str, *, allow_short: bool = False) -> Attempt:
         """Fulfil an order."""
         path, recorded = f"/orders/{order_id}/fulfilment", {"order_id": order_id}
         request = _Request(OperationKind.FULFIL, "POST", path, recorded, keyed=True)
-        return self._send(request, self._new_id(), self._retry_timeout_s)
+        return self._send(request.insisting() if allow_short else request, self._new_id(), self._retry_timeout_s)
 
     def cancel(self, order_id: str) -> Attempt:
         """Cancel an order."""
         request = _Request(OperationKind.CANCEL, "DELETE", f"/orders/{order_id}", {"order_id": order_id})
         return self._send(request, self._new_id(), self._retry_timeout_s)
 
-    def adjust(self, product_id: str, delta: int, reason: str) -> Attempt:
+    def adjust(self, product_id: str, delta: int, reason: str, *, allow_short: bool = False) -> Attempt:
         """Adjust a stock; the movement's note is the operation's id."""
         operation = self._new_id()
         body = {"delta": delta, "reason": reason, "note": operation}
         recorded = {"product_id": product_id, "delta": delta, "note": operation}
         path = f"/stocks/{product_id}/adjustments"
         request = _Request(OperationKind.ADJUST, "POST", path, recorded, body, keyed=True)
-        return self._send(request, operation, self._retry_timeout_s)
+        return self._send(request.insisting() if allow_short else request, operation, self._retry_timeout_s)
 
     def count(self, product_id: str, quantity: int, version: int | None) -> Attempt:
         """Set the quantity of a stock, if it still has this version; None: any version. Sent once, as it has no key."""
@@ -317,7 +325,9 @@ def _recorded_response(kind: OperationKind, reply: Reply) -> dict[str, Any]:  # 
         case OperationKind.ADJUST:
             return {name: body[name] for name in ("version", "movement_id", "delta", "reserved_delta")}
         case OperationKind.COUNT | OperationKind.READ_STOCK:
-            return {name: body[name] for name in ("version", "quantity", "reserved", "available")}
+            return {
+                name: body[name] for name in ("version", "quantity", "reserved", "available", "short") if name in body
+            }
         case OperationKind.SELL | OperationKind.REFUND:
             return {name: body.get(name) for name in ("order_id", "entries", "receipt_number")}
         case OperationKind.CLOSE | OperationKind.SET_LIMIT:

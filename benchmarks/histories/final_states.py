@@ -36,7 +36,7 @@ def read_final_state(
     def read_stock(product_id: str) -> tuple[str, StockState, list[Movement]]:
         server = next(next_server)
         body = get_until_answered(server, f"/stocks/{product_id}").body
-        stock = StockState(quantity=body["quantity"], reserved=body["reserved"], version=body["version"])
+        stock = StockState(**{name: body[name] for name in StockState.__slots__})
         ledger = [_parse_movement(row) for row in list_all(server, f"/stocks/{product_id}/movements", "movements")]
         on_read()
         return product_id, stock, ledger

@@ -42,6 +42,8 @@ Found = tuple[GoodsRule, str, str]
 """A broken rule, its subject, and a detail."""
 
 ALLOWED_TIMES = {Outcome.OK: (1,), Outcome.FAIL: (0,), Outcome.UNKNOWN: (0, 1)}
+SOLD_AHEAD = ("FOUND", "SETTLED")
+"""The reasons of the movements that add to a shortage and settle it."""
 OUTFLOWS = ("DISPATCH", "RETURN")
 REFUSALS_OF_STEPS = ("STOCK_SHORT", "TOO_MANY_UNITS", "CONSIGNMENT_STATE_CONFLICT", "IDEMPOTENCY_KEY_SPENT")
 
@@ -161,6 +163,9 @@ def _check_ledger(stock: Json, goods: Goods) -> Iterator[Found]:
     if [row["version"] for row in rows] != list(range(1, stock["version"] + 1)):
         yield GoodsRule.LEDGER, subject, f"its {len(rows)} movements are not the versions up to {stock['version']}"
     yield from _compare(GoodsRule.LEDGER, subject, (_lot(stock), stock["reserved"]), (held, 0))
+    lacking = -sum(row["delta"] for row in rows if row["reason"] not in SOLD_AHEAD)
+    shown = stock["available"], stock.get("short", 0)
+    yield from _compare(GoodsRule.LEDGER, subject, shown, (max(-lacking, 0), max(lacking, 0)))
 
 
 def _list_imported_lines(operations: Iterable[Operation]) -> Iterator[tuple[Json, list[Json]]]:
@@ -186,7 +191,9 @@ def _check_imports(goods: Goods, operations: Iterable[Operation]) -> Iterator[Fo
             )
         for product_id in product_ids:
             rows = stocks[product_id]["movements"] if product_id in stocks else []
-            counts = [_lot(row, "delta", "value_delta") for row in rows if not row["order_id"]]
+            counts = [
+                _lot(row, "delta", "value_delta") for row in rows if not row["order_id"] and row["reason"] != "SETTLED"
+            ]
             yield from _compare(GoodsRule.IMPORTED, sku, counts, [_first_count(line["initial_quantity"], line["cost"])])
 
 
@@ -203,6 +210,8 @@ def _check_sale(
     for number, item in enumerate(selling.request.get("items", ())):
         product_id = item["product_id"]
         own = [move for move in moves if move.product_id == product_id and move.reason != "RETURNED"]
+        if selling.allows_short and own and own[0].reason == "FOUND":
+            del own[0]
         taken = Lot(item["quantity"], -own[0].lot.cents if own else 0)
         expected = [Move(product_id, location, "FULFILLED", -taken)]
         if not is_sold:
@@ -322,6 +331,9 @@ def _check_chain(history: History, moves: dict[str | None, list[Move]]) -> Itera
         expected[product["product_id"]] = _first_count(line["initial_quantity"], line["cost"])
     for stock in goods.stocks:
         found[stock["product_id"]] += _lot(stock) - _sum(map(_correction, stock["movements"]))
+        found[stock["product_id"]] -= _sum(
+            _lot(row, "delta", "value_delta") for row in stock["movements"] if row["reason"] in SOLD_AHEAD
+        )
         if first_count := goods.first_counts.get(stock["product_id"]):
             expected[stock["product_id"]] += _first_count(*first_count)
     for document in goods.documents.values():
@@ -333,6 +345,6 @@ def _check_chain(history: History, moves: dict[str | None, list[Move]]) -> Itera
                 expected[line["product_id"]] += lots["arrived"] - lots["returned"]
     for order_id, sale in history.final.books.sales.items():
         for move in moves[order_id] if sale["status"] != "REJECTED" else ():
-            expected[move.product_id] += move.lot
+            expected[move.product_id] += Lot() if move.reason in SOLD_AHEAD else move.lot
     for product_id in found | expected:
         yield from _compare(GoodsRule.CHAIN, product_id, found[product_id], expected[product_id])

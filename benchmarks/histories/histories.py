@@ -58,8 +58,8 @@ CONCLUSIVE_REFUSALS = frozenset(
 )
 """Refusals that also tell the outcome of earlier attempts without an answer: those did nothing, and never will.
 
-Not so for an adjustment or a step of a document. Its refusal leaves nothing that an attempt could find which arrives
-later, as from the buffers of a server that was frozen: that one is decided anew.
+Not so for an adjustment, a step of a document, or a handover that lacks its goods. Its refusal leaves nothing that an
+attempt could find which arrives later, as from the buffers of a server that was frozen: that one is decided anew.
 """
 
 
@@ -98,6 +98,11 @@ class Operation:
         return self.attempts[0].request
 
     @property
+    def allows_short(self) -> bool:
+        """Whether the client has asked for units even if they are not there."""
+        return bool(self.request.get("allow_short"))
+
+    @property
     def started_s(self) -> float:
         """When the first attempt was sent: the operation can't have taken effect before."""
         return self.attempts[0].started_s
@@ -114,6 +119,7 @@ class Operation:
             OperationKind.ADJUST,
             *CLERK_KINDS,
         )
+        is_conclusive &= (self.kind, self.result.code) != (OperationKind.FULFIL, "STOCK_SHORT")
         if self.result.outcome is Outcome.FAIL and self.was_unknown and not is_conclusive:
             return Outcome.UNKNOWN
         return self.result.outcome
@@ -131,6 +137,7 @@ class StockState:
     quantity: int
     reserved: int
     version: int
+    short: int = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

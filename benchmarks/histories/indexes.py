@@ -18,16 +18,30 @@ if TYPE_CHECKING:
 RESERVED, RELEASED, TAKEN, VOIDED, COUNTED = "RESERVED", "RELEASED", "FULFILLED", "VOID", "COUNTED"
 """The reasons of the movements that orders and counts make."""
 
+FOUND, SETTLING = "FOUND", ("ALREADY_SOLD", "SETTLED")
+"""The reasons by which units that are sold ahead come into a stock, and are taken off later ones."""
+
 MAX_VERSION = 2**63
 """More than any stock reaches."""
 
 
 @dataclass(frozen=True, slots=True)
 class Balance:
-    """The units of a product on hand, and how many of them are reserved."""
+    """The units of a product that are on hand, promised to orders, and sold although they were not there."""
 
     on_hand: int
-    reserved: int
+    promised: int
+    sold_ahead: int = 0
+
+    @property
+    def reserved(self) -> int:
+        """The promised units that are on hand."""
+        return min(self.promised, self.on_hand)
+
+    @property
+    def short(self) -> int:
+        """The units that were sold or promised, and are not there."""
+        return self.sold_ahead + self.promised - self.reserved
 
     @property
     def available(self) -> int:
@@ -70,7 +84,12 @@ class Ledger:
 
 
 def _add(balance: Balance, movement: Movement) -> Balance:
-    return Balance(balance.on_hand + movement.delta, balance.reserved + movement.reserved_delta)
+    sold_ahead = balance.sold_ahead + (movement.delta if movement.reason in (FOUND, *SETTLING) else 0)
+    return Balance(
+        balance.on_hand + movement.delta,
+        balance.promised + movement.reserved_delta,
+        0 if movement.reason == COUNTED else sold_ahead,
+    )
 
 
 @dataclass

@@ -1,7 +1,7 @@
 """The load of a history: buyers, cancellers, restockers, readers, cashiers, clerks and an importer, each a thread.
 
 They provoke what is hard to get right: some products are scarce, so that orders are refused; some orders are cancelled
-twice at once, or cancelled while they are fulfilled.
+twice at once, or cancelled while they are fulfilled. Some callers send `allow_short`, beside those who do not.
 """
 
 from __future__ import annotations
@@ -42,6 +42,12 @@ CANCELLED_WHILE_FULFILLED = 0.2
 
 WITHOUT_RETRY = 0.1
 """The part of the orders whose buyer does not retry when the outcome is unknown."""
+
+WITH_ALLOW_SHORT = 0.05
+"""The part of the orders and damages that may leave a stock short. More would leave the other buyers nothing."""
+
+HANDED_OVER_ANYWAY = 0.5
+"""The part of the waiting orders that are handed over with `allow_short`. The others are cancelled."""
 
 WITH_SCARCE_GOODS = 0.2
 """The part of the cashiers' actions that are sales which may be short."""
@@ -170,7 +176,9 @@ class Traffic:
 
     def _buy(self, client: Client, random: Random) -> None:
         user_id, items = random.choice(self.shop.user_ids), self._choose_items(random)
-        placed = client.place(user_id, items, retry=random.random() > WITHOUT_RETRY)
+        placed = client.place(
+            user_id, items, retry=random.random() > WITHOUT_RETRY, allow_short=random.random() < WITH_ALLOW_SHORT
+        )
         if placed.outcome is not Outcome.OK:
             return
         with self._lock:
@@ -188,7 +196,12 @@ class Traffic:
             self._to_cancel.put(order_id)
         if first_fulfilled <= draw < first_fulfilled + self.workload.fulfilled:
             client.pay(order_id)
-            client.fulfil(order_id)
+            if client.fulfil(order_id).code != "STOCK_SHORT":
+                return
+            if random.random() < HANDED_OVER_ANYWAY:
+                client.fulfil(order_id, allow_short=True)
+            else:
+                self._to_cancel.put(order_id)
 
     def _choose_items(self, random: Random) -> list[tuple[str, int]]:
         """Return the lines of an order; every other one has the hot product, and one product may have several lines."""
@@ -217,9 +230,14 @@ class Traffic:
         elif stock["reserved"] and random.random() < 0.2:  # noqa: PLR2004 - a count below what is reserved
             client.count(product_id, stock["reserved"] - 1, stock["version"])
         elif stock["available"] < PLENTIFUL_UNITS and random.random() < 0.8:  # noqa: PLR2004
-            client.adjust(product_id, random.randint(1, self.workload.max_received_units), "RECEIVED")
+            client.adjust(product_id, random.randint(1, self.workload.max_received_units + stock["short"]), "RECEIVED")
         else:
-            client.adjust(product_id, -random.randint(1, MAX_DAMAGED_UNITS), "DAMAGED")
+            client.adjust(
+                product_id,
+                -random.randint(1, MAX_DAMAGED_UNITS),
+                "DAMAGED",
+                allow_short=random.random() < WITH_ALLOW_SHORT,
+            )
 
     def _serve(self, checkout: Checkout, client: Client, random: Random) -> None:
         time.sleep(CASHIER_PAUSE_S)

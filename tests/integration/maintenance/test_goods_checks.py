@@ -25,8 +25,14 @@ def test_the_store_as_it_is_keeps_every_rule_for_goods(history):
     assert check(history) == []
     assert [one.result.code for one in history.operations if one.result.code] == ["TOO_MANY_UNITS", "STOCK_SHORT"]
     reasons = {move.reason for moves in list_moves(history.final.goods).values() for move in moves}
-    assert reasons == {"COUNTED", "SENT", "ARRIVED", "FULFILLED", "RETURNED", "RELEASED"}
+    assert reasons == {"COUNTED", "SENT", "ARRIVED", "FULFILLED", "RETURNED", "RELEASED", "FOUND"}
     assert {rule for _, rule in goods.BUGS} == {rule for _, rule in FAULTS} == set(GoodsRule)
+
+
+def test_a_sale_without_the_flag_that_got_missing_units_is_found(history):
+    spoiled = deepcopy(history)
+    del next(one for one in spoiled.operations if one.allows_short).request["allow_short"]
+    assert {breach.rule for breach in check(spoiled)} == {GoodsRule.SOLD}
 
 
 def movement(found, reason):
@@ -51,6 +57,7 @@ def add_a_cent(row, name):
 
 FAULTS = [
     (lambda found: add_a_cent(found.stocks[0], "value"), GoodsRule.LEDGER),
+    (lambda found: next(one for one in found.stocks if one["short"]).update(short=0), GoodsRule.LEDGER),
     (lambda found: found.stocks[0].update(reserved=1), GoodsRule.LEDGER),
     (lambda found: add_a_cent(movement(found, "FULFILLED"), "value_delta"), GoodsRule.AVERAGE),
     (lambda found: add_a_cent(corrected_movement(found), "value_delta"), GoodsRule.AVERAGE),

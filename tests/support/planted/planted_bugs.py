@@ -120,6 +120,22 @@ def act_by_script(app: Flask, shop: Shop, tell: Callable[[Attempt], None]) -> No
     patient.fulfil(placed[2])
 
 
+def act_short(app: Flask, shop: Shop, tell: Callable[[Attempt], None]) -> None:
+    """Order and hand over more than is there, each time first without the flag. Then deliver, and break a unit."""
+    client = Client([InProcess(app)], tell, random.Random(), retry_timeout_s=0.0)
+    scarce, user_id = shop.product_ids[1], shop.user_ids[0]
+    for allow_short in (False, True):
+        order_id = client.place(user_id, [(scarce, SCARCE_UNITS + 2)], allow_short=allow_short).request["order_id"]
+    client.pay(order_id)
+    if client.fulfil(order_id).code:
+        client.fulfil(order_id, allow_short=True)
+    client.read_stock(scarce)
+    client.adjust(scarce, 3, "RECEIVED")
+    client.place(user_id, [(scarce, 1)])
+    for allow_short in (False, True, True):
+        client.adjust(scarce, -1, "DAMAGED", allow_short=allow_short)
+
+
 def act_at_random(app: Flask, shop: Shop, tell: Callable[[Attempt], None], orders: int = ORDERS) -> None:
     """Let shoppers who know nothing of the bugs shop until enough orders are placed."""
     servers = [InProcess(app, lost_every=6)]

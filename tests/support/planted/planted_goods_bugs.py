@@ -53,7 +53,8 @@ def act_by_script(checkout, new_client):
     checkout.sell(client, main_till, 1, CASH, more=(stockroom.scarce_id, 1))
     make_step("returns", items=items(1))  # for more than the whole scarce stock is now worth
     stockroom.import_products(client, Random(1))
-    checkout.sell(client, main_till, 1, CASH, more=stockroom.imported.pop())
+    checkout.sell(client, main_till, 1, CASH, more=(last_units := stockroom.imported.pop()))
+    checkout.sell(client, main_till, 1, CASH, more=last_units, allow_short=True)
 
 
 def round_the_average_down(planted):
