@@ -236,7 +236,10 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     if original is None or not (delta or original.sold_ahead):
         return undo is not None
     locations.resolve(line.location)
-    _require_no_count(without_undone(list(takewhile(lambda one: one.movement_id != operation_id, movements))))
+    later = without_undone(list(takewhile(lambda one: one.movement_id != operation_id, movements)))
+    _require_no_count(later)
+    if original.reason == Action.COUNT:
+        _require_nothing_counted_off(original, later)
     own_ids = {_movement_id_of(batch, one) for one in batch.lines if one.product_id == line.product_id}
     settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
     came = sum(one.delta for one in without_undone(movements) if one.movement_id in own_ids)
@@ -271,6 +274,15 @@ def _require_no_count(movements: Sequence[MovementColumns]) -> None:
     for movement in movements:
         if movement.reason == Action.COUNT:
             raise Conflict(f"The stock was counted later, at {movement.dated_at:%F %R} UTC. That count stands.")
+
+
+def _require_nothing_counted_off(count: MovementColumns, later: Sequence[MovementColumns]) -> None:
+    """Refuse to undo a count that stands in for a late offline sale or a corrected arrival, which took no units."""
+    corrections = {one.operation_id for one in later if one.consignment_id}
+    for one in later:
+        is_late_sale = one.order_id and one.happened_at == count.dated_at
+        if one.reason == "FOUND" and not one.sold_ahead and (is_late_sale or one.operation_id in corrections):
+            raise Conflict("An offline sale or a corrected arrival relies on this count. Count this product again.")
 
 
 def _contended_error() -> Contended:

@@ -47,7 +47,6 @@ from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import key_spent_error
 from store_manager.services.shop import currencies, locations
 from store_manager.services.stock import consignment_moves
-from store_manager.services.stock.operations import Balance
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -315,7 +314,7 @@ def plan_outflow(
         key = head.place.product_id
         available[key] = head.available
         if came_at is not None and consignment_id:
-            written_off = Balance.of(head).count_written_off(came_at.get(key))
+            written_off = consignment_moves.count_written_off(head, came_at.get(key))
             available[key] += written_off or consignment_moves.find_settled(head, consignment_id, units[key]).units
     result = "sent" if came_at is None else "taken back. If only a cost was wrong, correct the order's costs"
     message = f"There is not enough stock at {location}; nothing was {result}."

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
-from itertools import islice
+from itertools import islice, takewhile
 from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
@@ -18,7 +18,7 @@ from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages, undoing
-from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
+from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of, without_undone
 from store_manager.services.stock.operations import Action, Balance, Operation
 from store_manager.services.system import upgrades
 
@@ -130,6 +130,18 @@ def find_settled(stock: Stock, consignment_id: UUID, units: int) -> shortages.Se
     return shortages.find_settled(stock, movements, own_ids)
 
 
+def count_written_off(stock: Stock, came_at: int | None) -> int:
+    """Do what `Balance.count_written_off` does, but ignore counts that were undone or are dated before the arrival."""
+    units = Balance.of(stock).count_written_off(came_at)
+    if came_at is None or not units:
+        return 0
+    movements = islice(balances.read_back(stock, since=None), replay_windows.MAX_MOVEMENTS)
+    *later, arrival = takewhile(lambda one: one.sequence >= came_at, movements)
+    counts = (one for one in without_undone(later) if one.reason == Action.COUNT)
+    is_counted = any(one.happened_at is None or one.happened_at >= arrival.created_at for one in counts)
+    return units if is_counted or arrival.sequence > came_at else 0
+
+
 def reverse(
     consignment_id: UUID,
     number: int,
@@ -153,12 +165,14 @@ def reverse(
     for key, stock in balances.find_many(units, location).items():
         settled = find_settled(stock, consignment_id, units[key])
         operations[key] = replace(operations[key], max_short=settled.units, settled=settled.sold_ahead)
+        if Balance.of(stock).count_written_off(came_at.get(key)) > count_written_off(stock, came_at.get(key)):
+            operations[key] = replace(operations[key], came_at=None)
     waiting = {} if _may_be_forgotten(since) or upgrades.TO_1_3.is_finished() else operations
     for _ in islice(conditional.attempts(), UNDO_ATTEMPTS):
         planned = {
             key: undoing.plan(stock, waiting[key])
             for key, stock in balances.find_many(waiting, location).items()
-            if not Balance.of(stock).count_written_off(came_at.get(key))
+            if not Balance.of(stock).count_written_off(waiting[key].came_at)
         }
         done = balances.run_together(balances.locate(planned, location))
         waiting = {key: waiting[key] for key, one in done.items() if one.decision.refusal}

@@ -186,11 +186,15 @@ class Replay:
                     rest = rest.plus(part.negated())
 
     def _run(self, window: Window) -> None:
-        """Units that left before the stock had them wait for the next delivery."""
+        """Units that left before the stock had them wait for the next delivery, unless their sale puts them back."""
         window.end, waiting, changes = window.start, deque[Booked](), _Changes(window)
         for one in window.movements:
             if flows.total(one.standing).units < 0:
                 waiting.append(one)
+            elif one.movement.reason == Action.RELEASE and (sale := _find_rejected(one, waiting)):
+                waiting.remove(sale)
+                for each in (sale, one):
+                    each.right, each.moved = each.standing, sale.movement.moved_value
             else:
                 self._apply(window, one, changes)
             while waiting and -flows.total(waiting[0].standing).units <= window.end.units:
@@ -267,6 +271,12 @@ class Replay:
         is_bought = flow is Flow.PURCHASES and (stock.value is None or one.parts[flow].value != movement.moved_value)
         may_lack_cost = flow in (Flow.PURCHASES, Flow.SURPLUSES) and not is_bought
         return None if may_lack_cost and stock.units and one.is_at_average else own
+
+
+def _find_rejected(release: Booked, sales: Sequence[Booked]) -> Booked | None:
+    """Return the sale that this movement cancels out, in units and in value."""
+    own = (one for one in sales if one.movement.order_id == release.movement.order_id)
+    return next((one for one in own if not flows.add_parts(one.standing, release.standing)), None)
 
 
 def _pool_of(flow: Flow) -> Flow:

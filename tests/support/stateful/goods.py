@@ -33,7 +33,6 @@ class Lot:
 class Stock(Lot):
     """The model replays no past. Once a value depends on one, it is not predicted, and only `books` judges it."""
 
-    was_counted: bool = False  # after its first count
     changes: list = field(default_factory=list)  # those that were not undone
     missing: Lot = field(default_factory=Lot)  # written off, and may turn up
     found: Lot = field(default_factory=Lot)  # a surplus that no count has confirmed
@@ -48,6 +47,14 @@ class Stock(Lot):
     def add(self, units, value):
         super().add(units, value)
         self.moves += 1
+
+    @property
+    def standing_counts(self):
+        """Those after its first count that were not undone."""
+        return [one for one in self.changes if one.kind == "counts"]
+
+    def was_counted_after(self, moves):
+        return any(one.moves > moves for one in self.standing_counts)
 
     def change(self, delta, value=None):
         """Add or remove units, and return the value that moved. Without a `value` they move at the average."""
@@ -186,9 +193,9 @@ class Purchase(Document):
     was_closed: bool = False  # by a person, not by its last unit
     was_given_up: bool = False  # as a draft
     came: dict = field(default_factory=dict)  # by product, for each arrival: what came, what stays, and the freight
-    counts: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
+    last_moves: dict = field(default_factory=dict)  # by product, those of its stock at its latest arrival
     moves: dict = field(default_factory=dict)  # by product, those of its stock at its first arrival
-    settled: Counter = field(default_factory=Counter)  # of a shortage, by product and the counts of its stock
+    settled: Counter = field(default_factory=Counter)  # of a shortage, by product and the moves of its stock
     SHOWN = ("arrived", "returned")
 
     def receive(self, shop, body):
@@ -203,10 +210,10 @@ class Purchase(Document):
             arrived.add(units, value + freight)
             self.came.setdefault(product_id, []).append((Lot(units, value), Lot(units, value), freight))
             stock = shop.stock(product_id, self.location)
-            self.settled[product_id, stock.counts] += min(units, shop.short(product_id, self.location))
+            self.settled[product_id, stock.moves] += min(units, shop.short(product_id, self.location))
             stock.deliver(units, value + freight)
             self.moves.setdefault(product_id, stock.moves)
-            self.counts[product_id] = stock.counts
+            self.last_moves[product_id] = stock.moves
         if not any(map(self.outstanding, self.ordered)):
             self.status = "CLOSED"
 
@@ -244,10 +251,12 @@ class Purchase(Document):
     def correct(self, shop, body):
         def written_off(key):
             stock = shop.stock(key, self.location)
-            return stock.missing.units if stock.counts > self.counts[key] else 0
+            return stock.missing.units if stock.was_counted_after(self.last_moves[key]) else 0
 
         def returnable(key):
-            return written_off(key) + self.settled[key, shop.stock(key, self.location).counts]
+            stock = shop.stock(key, self.location)
+            standing = (at for at in self.settled if at[0] == key and not stock.was_counted_after(at[1]))
+            return written_off(key) or max(sum(self.settled[at] for at in standing), 0)
 
         for key, units in self.leaving(shop, body, returnable):
             left, value, kept = units, 0, self.kept(key)
@@ -258,11 +267,13 @@ class Purchase(Document):
                     left, value = left - taken, value + part + (0 if lot.units else freight)
             self.lot("arrived", key).add(-units, -(kept.value if units == kept.units else min(value, kept.value)))
             stock, short = shop.stock(key, self.location), shop.short(key, self.location)
+            if written_off(key):
+                stock.standing_counts[-1].is_relied_on = True
             stock.correct(min(units, written_off(key)))
             stock.find_for(units)
             stock.take(units)
             stock.is_value_predicted = False
-            self.settled[key, stock.counts] -= shop.short(key, self.location) - short
+            self.settled[key, stock.moves] -= shop.short(key, self.location) - short
         self.reopen()
 
     def add_freight(self, shop, body):

@@ -33,9 +33,10 @@ class Change:
     value: int = 0  # of the units that it moved
     delta: int = 0
     turned_up: int = 0
+    moves: int = 0  # of its stock, once it was made
+    is_relied_on: bool = False  # a count that stands in for a late sale or a corrected arrival
     settled: int = 0  # of a shortage
     replaced: int = 0  # the units that were sold ahead before a count
-    moves: int = 0  # of its stock, once it was made
     found: Lot = field(default_factory=Lot)  # what it has added to the surplus
 
 
@@ -238,7 +239,7 @@ class Shop:
             if delta > 0 and (sold := min(stock.sold_ahead, stock.missing.units)):  # these had been missing
                 stock.missing.take(sold)
                 stock.recounts.clear()
-            stock.was_counted, stock.sold_ahead, stock.counts = True, 0, stock.counts + 1
+            stock.sold_ahead, stock.counts = 0, stock.counts + 1
         stock.settle()
         outcome, turned_up = "changed" if delta or replaced else "unchanged", max(missing - stock.missing.units, 0)
         stock.changes.append(
@@ -282,6 +283,8 @@ class Shop:
             if product.price != change.after:
                 return "unchanged" if product.price == change.before else "refused"
             product.price = change.before
+        elif change.is_relied_on:
+            return "refused"
         else:
             stock = product.stocks[MAIN]
             later, added = stock.changes[stock.changes.index(change) + 1 :], change.delta
@@ -496,8 +499,9 @@ class Shop:
         if "sold_at" in body:  # an offline sale finds the units that a later count has taken off
             for product_id, sold in self.stock_units_of(body["items"]).items():
                 stock = self.stock(product_id, order.location)
-                if stock.was_counted:
+                if stock.standing_counts:
                     stock.correct(sold)
+                    stock.standing_counts[0].is_relied_on = True
         self.require_stock(order, body)
         self.hand_over(order, {"allow_short": True})
         self.print_receipt(body, money)

@@ -241,9 +241,16 @@ class Staff:
         difference = shelf.units - shelf.booked
         shelf.unbooked = [Unbooked(difference, lambda: self.run_batch("counts", **line) or self.count(), "paper")]
 
-    def notice(self, units, undo):
+    def notice(self, units, undo, kind="other"):
         """Undo a booking of `units` too many, now or later. A late undo may be refused, and then somebody counts."""
-        self.shelf.unbooked.append(Unbooked(-units, lambda: undo() or self.count()))
+        earlier = list(self.shelf.unbooked)
+
+        def undo_late():
+            was_miscounted = any(one.kind == "miscount" and one not in earlier for one in self.shelf.unbooked)
+            if not undo() or (kind == "delivery" and was_miscounted):  # the store believes the later count
+                self.count()
+
+        self.shelf.unbooked.append(Unbooked(-units, undo_late, kind))
         if self.pick(0, 1):
             self.judge()
             self.shelf.unbooked.pop()
@@ -253,12 +260,14 @@ class Staff:
 
     def book_a_delivery_that_never_came(self):
         units = self.pick(1, 4, TYPO)
-        self.notice(units, self.pick(self.receive_in_a_batch, self.receive_a_purchase)(units))
+        self.notice(units, self.pick(self.receive_in_a_batch, self.receive_a_purchase)(units), "delivery")
 
     def mistype_a_count(self):
         self.book_everything("offline", "paper")
         if (typed := self.pick(0, 2, TYPO)) != self.shelf.booked:
-            self.notice(typed - self.shelf.booked, self.run_batch("counts", quantity=typed, allow_short=True))
+            self.notice(
+                typed - self.shelf.booked, self.run_batch("counts", quantity=typed, allow_short=True), "miscount"
+            )
 
     def break_a_unit(self):
         if self.shelf.units:
@@ -302,7 +311,10 @@ class Staff:
         if self.pick(0, 1):
             payments = [{"gift_card": self.post("/gift-cards")["code"], "amount": "1.00"}, CARD]
             assert self.send("POST", "/sales", **sale | {"payments": payments}).json["code"] == "INSUFFICIENT_BALANCE"
-            return
+        else:
+            self.interrupt(sale)
+
+    def interrupt(self, sale):
         with patch.object(orders, "complete_sale", side_effect=CrashError) as planted:
             assert self.send("POST", "/sales", **sale).status_code >= 500
         order_id = planted.call_args.args[0].head.order_id
