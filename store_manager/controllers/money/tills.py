@@ -75,6 +75,7 @@ TILL = Representation(
 )
 TILLS = Representation("Tills", {"tills": list_of(TILL, "The tills of the shop's settings", attribute="items")})
 SHIFT_PAGE = page_of("ShiftPage", "shifts", SHIFT)
+SHIFT_PAGE.last_columns = ("first_counted", "opening_corrected")
 RECEIPT_PAGE = page_of(
     "TillReceiptPage", "receipts", Representation("TillReceipt", shown_fields(Posting, leave=("note",)))
 )

@@ -66,6 +66,10 @@ EXCHANGE = Representation(
     },
 )
 FLAGGED_PAGE = page_of("FlaggedSalePage", "orders", ORDER)
+FLAGGED_PAGE.last_columns = (
+    *("paid", "due", "paid_back", "entries", "points", "points_rule", "received_at", "flags", "reviews"),
+    "reference",
+)
 
 NOTE = given_field(OrderRow.column("note"), required=False)
 SALE_NEW = Input(

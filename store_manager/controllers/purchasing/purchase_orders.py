@@ -81,6 +81,7 @@ PURCHASE_ORDER = shared.represent(
     },
 )
 PAGE = page_of("PurchaseOrderPage", "purchase_orders", PURCHASE_ORDER, lines="items")
+PAGE.last_columns = ("items.lacking",)
 
 _UNITS = {
     **shared.PRODUCT,
