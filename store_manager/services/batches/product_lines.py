@@ -70,6 +70,8 @@ class ProductKind(ResourceKind[Product]):
             line.given = {"tracked": False} | line.given | base
         line.given = rules.complete(line.given, is_new=row is None)
         values = {name: value for name, value in line.given.items() if name not in self.foreign}
+        if row is not None:
+            del values["sku"]  # it only names the product, maybe in another spelling
         product = (row or Product()).replace(**values)
         rules.check(product.replace(pack_units=None) if _lacks_base(line) else product, row)
         if line.given.keys() & STOCK_FIELDS:

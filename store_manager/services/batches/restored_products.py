@@ -1,4 +1,4 @@
-"""A line that would create a product restores the retired one with its SKU instead, so that no stock is stranded.
+"""A line with a name and an unknown SKU restores the retired product with that SKU, so that no stock is stranded.
 
 Only a product that has units, or has had an order, comes back. An undone import leaves neither, so the corrected file
 creates its products anew, without the values of the wrong one.
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 def find(lines: Iterable[dict[str, Any]]) -> dict[str, Product]:
     """Return the products that lines with unknown SKUs restore, by the given SKU. The last retired one wins."""
-    wanted = {normalize_code(one["sku"]): one for one in lines if one.get("name") and one.get("price") is not None}
+    wanted = {normalize_code(one["sku"]): one for one in lines if one.get("name")}
     found = products.PRODUCTS.rows.find_many(product_lookups.find(product_lookups.RETIRED_SKU, wanted))
     retired = [one for one in found.values() if one.state == RETIRED and normalize_code(one.sku) in wanted]
     used = _find_used([one.product_id for one in retired]) if retired else set()

@@ -90,6 +90,7 @@ def test_a_new_sku_and_a_restoration_by_import_wait_for_the_upgrade(api):
     sled = create(api)
     assert api.call("PATCH", url(sled), 409, sku=code())["code"] == "UPGRADE_UNFINISHED"
     assert api.call("PATCH", url(sled), sku=sled["sku"], name="Luge")["name"] == "Luge"
+    assert batch(api, sled, sku=sled["sku"].lower())["lines"][0]["outcome"] == "changed"
     assert batch(api, retired(api))["lines"][0]["problem"]["code"] == "UPGRADE_UNFINISHED"
 
 

@@ -30,6 +30,14 @@ def test_an_import_offers_to_restore_a_retired_product_with_its_pack_and_can_be_
     assert api.call("POST", f"{url(sled)}/restoration")["price"] == "9.00"
 
 
+def test_a_row_without_a_price_restores_a_product_with_its_former_price(api, run):
+    sled = retired(api)
+    Path("winter.csv").write_text(f"SKU,Product name,Retail price\n{sled['sku']},Sled,\n{code()},Skis,80.00")
+    assert run("import", "winter.csv", "--yes").exit_code == 0
+    restored = api.get(url(sled))
+    assert (restored["price"], restored["open_price"]) == ("9.00", False)
+
+
 def test_a_sold_out_product_comes_back_with_a_count_and_a_barcode_in_place_of_a_taken_one(api):
     sled = create(api, 1, barcode=code())
     api.sell(item(sled))

@@ -301,7 +301,8 @@ class ProductReader(StockReader):
         """Let the till ask for the price of a new product without one. A price that the store has stays."""
         if not _lacks_price(row) or "price" in row.values or "name" not in row.values or self.layout.may_hide_price:
             return
-        known = self.target.find_product(row.values["sku"])
+        sku = row.values["sku"]
+        known = self.target.find_product(sku) or self.target.find_restored([row.values]).get(sku)
         # The second case keeps the lines the same after their import, so that the file finds them again.
         if row.values.get("open_price", True) and (known is None or (known.open_price and not known.price)):
             row.values |= {"price": "0", "open_price": True}
