@@ -59,7 +59,7 @@ def test_an_invoice_books_once_in_any_format_and_another_seller_has_its_own_numb
     book(invoice.pdf())
     assert "imported before" in book(invoice.ubl())
     assert "imported before" in book(replace(invoice, seller="ACME & CO ").cii())
-    assert "was recorded as" in book(invoice.cii(), "--case-size", "1=6", status=1)
+    assert "was booked as" in book(invoice.cii(), "--case-size", "1=6", status=1)
     assert held(mug.product_id) == (10, "30.00")
     book(replace(invoice_of(shops.new_product(0)), seller="Coil", number=invoice.number).ubl())
     assert "Are these the same goods?" in book(replace(invoice, seller="Acme and Co Ltd").ubl(), status=1)
@@ -88,7 +88,7 @@ def test_an_invoice_after_its_delivery_note_only_corrects_the_costs(api, book, m
     said = book(invoice.ubl(), "--goods", "arrived")
     assert ("bills 12 units, but 10 have arrived" in said, "no delivery of it" in said) == (True, True)
     assert (before, held(mug.product_id)) == ((12, "24.00"), (12, "36.00"))  # 13 units cost 39.00, and one is sold
-    assert "was recorded as" in book(invoice.pdf(), status=1)
+    assert "was booked as" in book(invoice.pdf(), status=1)
 
     batch_id = api.call("GET", "/batches?limit=1")["batches"][0]["batch_id"]
     assert api.call("GET", f"/batches/{batch_id}")["lines"][0]["from"] == {"cost": "2.00", "value": "20.00"}
@@ -165,7 +165,7 @@ def test_an_invoice_that_a_colleague_books_during_the_preview_is_not_booked_agai
     invoice = invoice_of(mug).ubl()
     (tmp_path / "mine").write_bytes(invoice)
     monkeypatch.setattr(click, "confirm", lambda *_, **__: book(invoice))
-    assert "was recorded as" in command("import", "--case-size", "1=6", str(tmp_path / "mine"), status=1)
+    assert "was booked as" in command("import", "--case-size", "1=6", str(tmp_path / "mine"), status=1)
     assert held(mug.product_id) == (10, "25.00")
 
 
@@ -205,7 +205,7 @@ def test_a_delivery_that_was_booked_before_the_upgrade_is_not_booked_again(book,
         before.setattr(type(TO_1_3), "is_finished", lambda upgrade: upgrade is not TO_1_3)
         book(note_of(mug), "--reference", reference)
     assert "imported before" in book(note_of(mug), "--reference", reference)
-    assert "was recorded as" in book(note_of(mug, 3), "--reference", reference, status=1)
+    assert "was booked as" in book(note_of(mug, 3), "--reference", reference, status=1)
     assert held(mug.product_id) == (10, "20.00")
 
 
