@@ -91,25 +91,34 @@ def _read_beginning(oldest_first: Iterator[Movement]) -> _Beginning:
         elif count and (one.delta or one.reason == Action.COUNT):
             break
         elif _is_delivery(one) or (one.consignment_id and one.delta):
-            _add_sold_ahead(beginning, one.delta, oldest_first)
-            break
+            if not _follow_delivery(beginning, one, oldest_first):
+                break
         elif one.delta:
             changed_at = None
     return beginning
 
 
-def _add_sold_ahead(beginning: _Beginning, delivered: int, later: Iterator[Movement]) -> None:
-    """Follow an uncounted stock while it has sold more than was delivered. What a delivery covers was not initial."""
+def _follow_delivery(beginning: _Beginning, first: Movement, later: Iterator[Movement]) -> bool:
+    """Follow an uncounted stock while it has sold more than was delivered. What a delivery covers was not initial.
+
+    Return True if the first delivery is undone meanwhile, so that the first count may still come.
+    """
+    delivered, undo_id = first.delta, flows.undo_id_of(first.movement_id)
     for one in later:
-        if one.reason == ALREADY_SOLD:
+        if one.movement_id == undo_id:
+            return True
+        if one.reason == ALREADY_SOLD or one.operation_id == undo_id:
             beginning.add(one)
             delivered += one.delta
+        elif one.reason == Action.RECOST:
+            continue
         elif delivered or beginning.units <= 0 or one.reason == Action.COUNT:
-            return
+            break
         elif one.reason in ("FOUND", *flows.SETTLING):
             beginning.add(one)
         elif _is_delivery(one):
             delivered = one.delta
+    return False
 
 
 def _is_delivery(movement: Movement) -> bool:

@@ -74,6 +74,8 @@ STORIES = {
     "cost 400, count 10, revalue 4": {"initial_stock": 40},
     "cost 4, import 100, wait 2, undo_first, wait 8, count 10": {"initial_stock": 40},
     "cost 4, import 10, buy 20 7, sell 3, undo_first": {},
+    "cost 4, deliver 10 4, undo_first, count 10": {"initial_stock": 40},
+    "cost 4, sell 3, deliver 10 400, undo_first, count 7": {"initial_stock": 40},
     # What comes later
     "cost 4, count 10, wait 8, count 9": {"initial_stock": 40, "losses": -4},
     "cost 4, count 10, break 1, revalue 3": {"initial_stock": 40, "losses": -4, "revaluations": -9},
