@@ -175,7 +175,7 @@ def _read_change(line: Line, operation_id: UUID) -> Operation:
     later = without_undone([one for one in dated_later if not clock_resets.is_left_behind(one.created_at)])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
     quantity = given["quantity"] + sum(one.delta - sold_ahead_of(one).units for one in moved)
-    if stock is not None and quantity != stock.on_hand:
+    if stock is not None and quantity != stock.on_hand - stock.units_sold_ahead:
         _require_no_count([one for one in later if one.dated_at > counted_at])
     if quantity < 0:
         raise Conflict("More units have left since the count than were counted. Count this product again.")

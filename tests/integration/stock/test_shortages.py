@@ -165,6 +165,15 @@ def test_a_count_of_an_earlier_time_lacks_what_was_sold_ahead_since(shop):
     assert shop.state() == (12, 0, 12, 0)
 
 
+def test_a_count_of_an_earlier_time_leaves_the_shortage_after_a_later_count(shop):
+    counted_at = note_moment()
+    shop.count(0)
+    shop.sell_anyway(1)
+    [line] = shop.batch("counts", quantity=1, counted_at=counted_at)["lines"]
+    assert "That count stands" in line["problem"]["detail"]
+    assert shop.state() == (0, 0, 0, 1)
+
+
 @pytest.mark.parametrize("sold_ahead", [30, 6])
 @pytest.mark.parametrize("has_purchase_order", [False, True])
 def test_undoing_a_delivery_brings_back_the_shortage(shop, sold_ahead, has_purchase_order):
