@@ -23,7 +23,7 @@ class SoldAhead:
     """Adds up what was sold ahead since a stock's last count. The movements come newest first."""
 
     def __init__(self) -> None:
-        self._units = 0
+        self._units = self._other_found = 0
         self._is_counted = self._has_for_sale = False
         self._first_at: datetime | None = None
         self._next_operation_id: UUID | None = None
@@ -34,15 +34,19 @@ class SoldAhead:
         if self._is_counted:
             return
         units = movement.sold_ahead[0] if movement.sold_ahead else 0
-        self._units += units
-        if units or movement.reason in ("FOUND", flows.ALREADY_SOLD):
+        self._units += (movement.delta or 0) if movement.reason == flows.ALREADY_SOLD else units
+        if movement.reason == "FOUND":
             self._first_at = movement.created_at
+            self._other_found += (movement.delta or 0) - units
         is_adjustment = movement.order_id is None and movement.operation_id != self._next_operation_id
         self._has_for_sale |= units > 0 and movement.reason == "FOUND" and is_adjustment
         self._next_operation_id = movement.operation_id
 
     def judge(self, sold_ahead: int, available: int) -> str | None:
-        """Return what is wrong with these figures of the stock. A debt from before the upgrade to 1.4 is excused."""
+        """Return what is wrong with these figures of the stock.
+
+        A debt from before the upgrade to 1.4 is excused. Older servers did not record which found units it has.
+        """
         if sold_ahead != self._units:
             problem = (
                 f"has sold {sold_ahead} units ahead, but its movements since the last count add up to {self._units}"
@@ -52,4 +56,4 @@ class SoldAhead:
         else:
             return None
         is_older = self._first_at and upgrades.TO_1_4.was_unfinished_at(self._first_at - clocks.USUAL_SKEW)
-        return None if is_older else problem
+        return None if is_older and 0 <= sold_ahead - self._units <= self._other_found else problem

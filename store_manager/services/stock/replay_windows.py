@@ -68,11 +68,14 @@ def reaches_its_sales(
     """Tell whether the units of an `ALREADY_SOLD` were sold within the product's last `MAX_MOVEMENTS` before it.
 
     The movements of its `own` stock, and of each other one, are newest first. Later ones never change the result.
+    A `SETTLED` in between hides the sales too: a replay would take their cost from their own returns.
     """
     here = ((one.created_at, one) for one in own if one.sequence <= taken_off.sequence)
     there = [((one.created_at, None) for one in some if one.created_at < taken_off.created_at) for some in elsewhere]
     units = 0
     for _, one in islice(merge(here, *there, key=lambda each: each[0], reverse=True), MAX_MOVEMENTS):
+        if one and one.reason == flows.SETTLED:
+            return False
         if one and one.reason in (ALREADY_SOLD, "FOUND"):
             units += flows.split(one).get(Flow.SURPLUSES, Lot()).units
             if units >= 0:

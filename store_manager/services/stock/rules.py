@@ -65,11 +65,11 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
     if not decision.changes:
         return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
     if decision.after.on_hand < 0:
-        decision = _with_sold_ahead(balance, decision)
+        decision = _with_lacking_found(balance, decision)
     return _with_settled(with_value(decision.reserving.after if decision.reserving else balance, decision))
 
 
-def _with_sold_ahead(before: Balance, decision: Decision) -> Decision:
+def _with_lacking_found(before: Balance, decision: Decision) -> Decision:
     """Let a handover or an undo first find the units that it takes beyond those on hand."""
     operation, units = decision.operation, -decision.after.on_hand
     costs = (operation.settled, Lot(-decision.delta, operation.value))

@@ -113,6 +113,12 @@ def test_a_return_settles_the_shortage_first(shop):
     assert shop.books("surpluses closing") == ("0.00", "8.00")
 
 
+def test_a_delivery_keeps_its_cost_after_a_return_has_settled_part_of_the_shortage(shop):
+    shop.on(shop.sell_anyway(30), "returns", items=[shop.units(22)])
+    shop.change(10, unit_cost=7)
+    assert pick(shop.stock(shop.units(1)), "quantity value") == (7, "49.00")
+
+
 def test_an_exchange_is_refused_before_its_return_if_that_would_only_settle_the_shortage(shop):
     sale = shop.sell_anyway(6)
     refused = shop.on(sale, "exchanges", returned=[shop.units(1)], items=[shop.units(1)], status=409)
@@ -249,14 +255,30 @@ def test_beside_older_servers_all_reserved_units_stay_on_hand(app, monkeypatch):
     assert (shop.state(), shop.audit()) == ((0, 0, 0, 0), [])
 
 
-def test_the_audit_finds_a_shortage_that_the_movements_do_not_explain(shop, database, settings):
-    shop.sell_anyway(8)
-    head = f"product_id = {shop.product_id} AND kind = 0 AND sequence = 0 AND operation_id = {UUID(int=0)}"
-    database.raw.execute(
-        f"UPDATE {settings.cassandra_keyspace}.stocks SET sold_ahead = (2, 8.00) WHERE {head} IF EXISTS"
-    )
-    assert shop.audit() == [Code.SHORTAGE_WRONG]
+@pytest.fixture
+def plant_sold_ahead(shop, database, settings):
+    def plant(units):
+        head = f"product_id = {shop.product_id} AND kind = 0 AND sequence = 0 AND operation_id = {UUID(int=0)}"
+        table = f"{settings.cassandra_keyspace}.stocks"
+        database.raw.execute(f"UPDATE {table} SET sold_ahead = ({units}, {4 * units}.00) WHERE {head} IF EXISTS")
+
+    yield plant
     shop.count(0)
+
+
+def test_the_audit_finds_a_shortage_that_the_movements_do_not_explain(shop, plant_sold_ahead):
+    shop.sell_anyway(8)
+    plant_sold_ahead(2)
+    assert shop.audit() == [Code.SHORTAGE_WRONG]
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_4")
+def test_the_audit_excuses_an_older_debt_only_up_to_the_units_that_were_found(shop, plant_sold_ahead):
+    shop.change(3, "FOUND")
+    plant_sold_ahead(3)
+    assert shop.audit() == []
+    plant_sold_ahead(4)
+    assert shop.audit() == [Code.SHORTAGE_WRONG]
 
 
 def test_the_audit_finds_a_short_stock_that_offers_units(shop, monkeypatch):
