@@ -24,7 +24,8 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert text.index(sold_out["name"]) < text.index(tenth["name"]) < text.index(half["name"])
     assert "Sold out" in page.row(sold_out["name"])
     assert enough["name"] not in text
-    assert f"{text.count('Sold out') + text.count(' Low ')} products are running low" in text
+    rows = text.partition("Reserved Minimum")[2]
+    assert f"{rows.count('Sold out') + rows.count(' Low ')} products are running low" in text
 
 
 def test_a_scanned_pack_adds_the_units_of_its_base_product(page, site):
