@@ -106,9 +106,9 @@ def may(operation: str) -> bool:
     )
 
 
-def require_operation(name: str) -> None:
-    """Raise unless the caller may also use this operation."""
-    _require(name, f"lacks {name}")
+def require_operation(name: str, action: str | None = None) -> None:
+    """Raise unless the caller may also use this operation. `action` tells the caller what needs it."""
+    _require(name, f"lacks {name}, so it can't {action}" if action else f"lacks {name}")
 
 
 def _require(operation: str, reason: str) -> None:

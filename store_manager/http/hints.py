@@ -25,6 +25,7 @@ _BY_RESOURCE = {
     ("items", "variants", "articles"): "Products and their variants are at /products.",
     ("sales",): "POST /sales makes a sale. It is then an order, which GET /orders lists.",
     ("payments", "refunds"): "Payments and refunds belong to an order: see /orders/{order_id}.",
+    ("tills", "registers"): "GET /tills lists the tills. To add or change one, send all `tills` with PATCH /shop.",
 }
 
 NO_COUNT = "A list has no count. Read all its pages and count their entries"
@@ -42,6 +43,11 @@ _BY_PARAMETER = {
     ("fields", "select"): "The header X-Fields chooses the fields",
 }
 """The names are in small letters and without separators, so `sortby` is also `sort_by` and `sortBy`."""
+
+_BY_ORDER_FILTER: dict[tuple[str, ...], str] = {
+    ("product", "productid", "sku", "barcode"): "GET /stocks/{product_id}/movements names a tracked product's orders",
+    ("waiting",): "List the orders with the `status` CONFIRMED or PAID, and read `waiting` in each",
+}
 
 
 def explain_path() -> str:
@@ -73,6 +79,8 @@ def explain_id(name: str, text: str) -> str:
         return f". {NO_COUNT}"
     if name == "order_id" and read_number(text) is not None:
         return "; a number such as 7KQ4-M2XD is found by GET /orders?search="
+    if name == "order_id":
+        return "; another system's number is found by GET /orders?reference="
     return "; a SKU is found by GET /products?sku=" if name == "product_id" else ""
 
 
@@ -81,7 +89,8 @@ def explain_field(error: FieldError, responses: Iterable[Representation]) -> Fie
     if not error.message.startswith(UNKNOWN_FIELD):
         return error
     if error.param in request.args:
-        hint = _look_up(_BY_PARAMETER, re.sub(r"[^a-z]", "", error.param.lower()))
+        hints = _BY_PARAMETER | _BY_ORDER_FILTER if request.path == "/orders" else _BY_PARAMETER
+        hint = _look_up(hints, re.sub(r"[^a-z]", "", error.param.lower()))
         return FieldError(error.param, f"{error.message}. {hint}") if hint and request.method == "GET" else error
     if any(error.param in response.model for response in responses):
         return FieldError(error.param, error.message.replace(UNKNOWN_FIELD, "is read-only here; you can send"))

@@ -313,7 +313,8 @@ class OneOrder(StoreResource):
         require_own_order(order_id)
         if may("cancel_order"):
             return answer(ORDER, lifecycle.cancel(order_id, version))
-        return answer(ORDER, lifecycle.cancel_own(order_id, version, partial(require_operation, "cancel_order")))
+        require_right = partial(require_operation, "cancel_order", "cancel another's order, or one with a payment")
+        return answer(ORDER, lifecycle.cancel_own(order_id, version, require_right))
 
 
 @ns.route("/<order_id>/waiting")

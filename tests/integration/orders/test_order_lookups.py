@@ -101,6 +101,7 @@ def test_a_clerk_cancels_only_her_own_order_without_a_payment(app, monkeypatch):
         ada.post(f"{paid}/payment", json=CARD | {"amount": "1.00"})
         assert ada.delete(own, headers={"If-Match": '"1"'}).status_code == 412
         assert [ada.delete(url).status_code for url in (own, own, paid, foreign)] == [200, 200, 403, 403]
+        assert ada.delete(paid).json["detail"].endswith("or one with a payment.")
         cancel = lifecycle.cancel
 
         def pay_first(order_id, version):
