@@ -20,7 +20,7 @@ from store_manager.models.orders import FLAGGED, OPEN_STATUSES, PENDING, REJECTE
 from store_manager.models.stocks import StockPlace
 from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
 from store_manager.services.indexes import change_log, order_listings, sales_sums
-from store_manager.services.money import bookings, gift_cards
+from store_manager.services.money import gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, cost_adjustments, flows, reservations
@@ -60,7 +60,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         remarks = _move_units(order, restored_at, is_repeat=is_repeat)
     remarks |= _move_cards(order)
     printed = {one.entry: one for one in record.postings}
-    for booking in (*bookings.of_order(order), *bookings.of_late_points(order)):
+    for booking in (one.booking for one in effects.books_of(order)):
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
     sales_sums.note_change(head.created_at)
     sold = {line.row.product_id for line in order.present_lines if line.row.sku != GIFT_CARD}
