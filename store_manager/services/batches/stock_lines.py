@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     from datetime import datetime
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import MovementColumns
+    from store_manager.models.stocks import LedgerMovement, MovementColumns, StockMovement
     from store_manager.services.batches.lines import Line
 
 OTHER_STOCKS = "other_stocks"
@@ -276,7 +276,7 @@ def _require_no_count(movements: Sequence[MovementColumns]) -> None:
             raise Conflict(f"The stock was counted later, at {movement.dated_at:%F %R} UTC. That count stands.")
 
 
-def _require_nothing_counted_off(count: MovementColumns, later: Sequence[MovementColumns]) -> None:
+def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMovement | LedgerMovement]) -> None:
     """Refuse to undo a count that stands in for a late offline sale or a corrected arrival, which took no units."""
     corrections = {one.operation_id for one in later if one.consignment_id}
     for one in later:
