@@ -65,13 +65,16 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
     if not decision.changes:
         return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
     if decision.after.on_hand < 0:
-        decision = _with_lacking_found(balance, decision)
+        decision = _with_lacking_found(balance, decision, -decision.after.on_hand)
+    elif operation.action is Action.ADJUST and operation.finds and balance.reserved > balance.on_hand:
+        # Units `for_sale` must become available, but the waiting orders would get them.
+        decision = _with_lacking_found(balance, decision, balance.reserved - balance.on_hand)
     return _with_settled(with_value(decision.reserving.after if decision.reserving else balance, decision))
 
 
-def _with_lacking_found(before: Balance, decision: Decision) -> Decision:
-    """Let a handover or an undo first find the units that it takes beyond those on hand."""
-    operation, units = decision.operation, -decision.after.on_hand
+def _with_lacking_found(before: Balance, decision: Decision, units: int) -> Decision:
+    """Let an operation, such as a handover or an undo, first find units that are not on hand. They are sold ahead."""
+    operation = decision.operation
     costs = (operation.settled, Lot(-decision.delta, operation.value))
     finding = Operation(
         Action.RESERVE,

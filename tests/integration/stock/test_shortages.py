@@ -134,6 +134,14 @@ def test_units_found_for_a_sale_stay_available_and_their_correction_ends_the_deb
     assert shop.books("losses surpluses closing") == ("0.00", "0.00", "60.00")
 
 
+def test_units_found_for_a_sale_are_available_although_an_order_waits(shop):
+    shop.place(shop.units(7), allow_short=True)
+    assert shop.change(1, "FOUND", for_sale=True)["delta"] == 1
+    shop.sell(shop.units(1))
+    shop.change(10, unit_cost=4)
+    assert shop.state() == (14, 7, 7, 0)
+
+
 def test_an_offline_sale_takes_a_promised_unit_and_a_cancellation_offers_none(shop):
     order = shop.place(shop.units(5))
     sale = shop.sell(shop.units(5), sold_at=note_moment())
