@@ -9,8 +9,10 @@ from uuid import UUID
 
 import pytest
 
+from store_manager.dao import stocks
 from store_manager.models import OrderRow, Product
 from store_manager.models.orders import CONFIRMED, Order
+from store_manager.services.orders import queries
 
 ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
 
@@ -47,3 +49,9 @@ def serve(monkeypatch: pytest.MonkeyPatch, service: ModuleType, name: str, retur
     function: Mock = create_autospec(getattr(service, name), return_value=returned)
     monkeypatch.setattr(service, name, function)
     return function
+
+
+def serve_orders(monkeypatch: pytest.MonkeyPatch, page: Any) -> Mock:
+    """Let the list of orders be this page. None of them waits for its goods."""
+    serve(monkeypatch, stocks, "find_many", {})
+    return serve(monkeypatch, queries, "find_page", page)

@@ -19,7 +19,7 @@ from store_manager.errors import OrderNotFound, ProductNotFound, StockNotFound
 from store_manager.services.catalogue import products
 from store_manager.services.orders import lifecycle
 from store_manager.services.reports import sales
-from store_manager.services.stock import balances, stock_lists
+from store_manager.services.stock import stock_lists
 from store_manager.settings import Settings
 
 ID = UUID(int=7)
@@ -50,7 +50,7 @@ class Asked:
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> Asked:
     asked = Asked()
-    for service, error in ((products, ProductNotFound), (balances, StockNotFound), (lifecycle, OrderNotFound)):
+    for service, error in ((products, ProductNotFound), (stock_lists, StockNotFound), (lifecycle, OrderNotFound)):
         monkeypatch.setattr(service, "get", asked.find(error))
     monkeypatch.setattr(stock_lists, "overview", asked.find(StockNotFound))
     monkeypatch.setattr(sales, "find_best_sellers", asked.find(StockNotFound), raising=False)

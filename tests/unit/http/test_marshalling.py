@@ -25,9 +25,9 @@ from store_manager.http import fields, marshalling, masks, origins
 from store_manager.http.column_types import MapField, UserTypeField
 from store_manager.http.representations import Representation
 from store_manager.services.catalogue import products
-from store_manager.services.orders import lifecycle, queries
+from store_manager.services.orders import lifecycle
 from store_manager.services.requests.paging import Page
-from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve
+from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve, serve_orders
 from tests.support.spreadsheets import CSV, rows_of
 
 # Inputs are strict. Every other model of a namespace is a response, or a part of one.
@@ -142,7 +142,7 @@ def test_a_masked_page_keeps_its_cursor_and_a_masked_table_has_all_pages(client,
 
 
 def test_a_table_of_orders_without_their_lines_has_one_row_for_each_order(client, monkeypatch):
-    serve(monkeypatch, queries, "find_page", Page([type(ORDER)((ROW, ROW))], None))
+    serve_orders(monkeypatch, Page([type(ORDER)((ROW, ROW))], None))
     assert rows_of(client.get("/orders", headers=CSV | {"X-Fields": "orders{total}"})) == [{"total": "59.98"}]
 
 

@@ -17,7 +17,7 @@ from store_manager.models.handovers import RETURNED, Handover, HandoverItem
 from store_manager.models.orders import FULFILLED, Order
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
-from store_manager.services.orders import fulfilments, lifecycle, placing, queries
+from store_manager.services.orders import fulfilments, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.fulfilments import ReturnedItem
 from store_manager.services.orders.placing import Item
@@ -27,7 +27,7 @@ from store_manager.services.requests.idempotency_keys import derive_id
 from store_manager.services.requests.optimistic_locking import EXISTING
 from store_manager.services.requests.paging import Page
 from store_manager.services.stock import balances
-from tests.support.mocked_services import ID, NOW, ORDER, PRODUCT, ROW, serve
+from tests.support.mocked_services import ID, NOW, ORDER, PRODUCT, ROW, serve, serve_orders
 
 if TYPE_CHECKING:
     from types import ModuleType
@@ -143,7 +143,7 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
     context: StoreContext = store_app.extensions[EXTENSION]
     in_toronto = replace(context, settings=replace(context.settings, store_timezone="America/Toronto"))
     monkeypatch.setitem(store_app.extensions, EXTENSION, in_toronto)
-    find_page = serve(monkeypatch, queries, "find_page", Page([ORDER], None))
+    find_page = serve_orders(monkeypatch, Page([ORDER], None))
 
     filters = f"search=jane&user_id={ID}&day=2026-11-22&status=PAID&sort=oldest"
     assert client.get(f"/orders?{filters}").status_code == 200
@@ -201,7 +201,7 @@ def test_some_units_are_handed_over_or_all_by_the_key_that_older_versions_knew(
 
     some = {"items": [{"product_id": str(ID), "quantity": 1}]}
     assert client.post(f"/orders/{ID}/fulfilment", json=some, headers={"If-Match": '"2"'}).status_code == 200
-    hand_over.assert_called_once_with(ID, [Item(ID, 1)], 2, None, allow_short=False)
+    hand_over.assert_called_once_with(ID, [ReturnedItem(ID, 1)], 2, None, allow_short=False)
     assert client.post(f"/orders/{ID}/fulfilment", headers={"Idempotency-Key": "a"}).status_code == 200
     assert fulfil.call_args.args[2].digest == hashlib.sha256(b"null").hexdigest()
 
@@ -240,7 +240,7 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
             "items": [{"product_id": str(ID), "quantity": 1, "restock": True, "line": 0, "refund": "29.99"}],
         }
     ]
-    serve(monkeypatch, queries, "find_page", Page([Order((head,))], None))
+    serve_orders(monkeypatch, Page([Order((head,))], None))
     table = client.get("/orders?limit=1", headers={"Accept": "text/csv"}).text
     assert f"2026-11-22T12:00:00.000Z Marie 29.99 Too small {ID} 1 True" in table
 

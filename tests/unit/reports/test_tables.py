@@ -13,11 +13,11 @@ from store_manager.http import csv as tables
 from store_manager.models import Product
 from store_manager.models.orders import Order, OrderRow
 from store_manager.services.catalogue import products
-from store_manager.services.orders import lifecycle, queries
+from store_manager.services.orders import lifecycle
 from store_manager.services.reports import sales as reports
 from store_manager.services.reports.sales import DaySales
 from store_manager.services.requests.paging import Page
-from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve
+from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve, serve_orders
 from tests.support.spreadsheets import CSV, rows_of
 
 
@@ -70,7 +70,7 @@ def test_a_table_has_the_entries_of_all_pages_unless_a_number_is_asked_for(
 
 def test_a_table_that_is_too_long_says_where_the_rest_is(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tables, "MAX_PAGES", 2)
-    find_page = serve(monkeypatch, queries, "find_page", None)
+    find_page = serve_orders(monkeypatch, None)
     find_page.side_effect = [Page([ORDER], "a"), Page([ORDER], "b")]
     response = client.get("/orders?status=PAID", headers=CSV)
     assert len(rows_of(response)) == 2
@@ -87,7 +87,7 @@ def test_an_empty_page_has_a_header_and_no_next_one(client: Any, monkeypatch: py
 
 def test_an_order_has_a_row_for_each_line(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     second = OrderRow(**vars(ROW) | {"line": 1, "sku": "K", "total": Decimal(-5)})
-    serve(monkeypatch, queries, "find_page", Page([Order((ROW, second))], None))
+    serve_orders(monkeypatch, Page([Order((ROW, second))], None))
     found = rows_of(client.get("/orders", headers=CSV))
     assert [(row["order_id"], row["total"], row["lines.sku"], row["lines.total"]) for row in found] == [
         (str(ROW.order_id), "59.98", "A", "59.98"),
