@@ -23,6 +23,9 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.see("The order will wait for these goods.")
     page.type(zoe["name"])
     page.click(zoe["name"])
+    page.field("Pick-up time").send_keys("05")
+    page.click("Save the order")
+    page.see("Enter both a valid date and a time.")
     page.fill("Pick-up time", "2031-05-04T10:30")
     page.fill("Note", "Call first")
     page.fill("Deposit", " 30,00")
@@ -52,6 +55,17 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.click("Print the order")
     assert bell["name"] in printed(page)
     assert seller.read(booked(site, bike))["due"] == "96.47"
+
+    page.click("Note and pick-up")
+    page.fill("Pick-up", "")
+    page.field("Pick-up").send_keys("05")
+    page.click("Save")
+    page.see("Enter both a valid date and a time.")
+    page.click("Orders")
+    page.see("$96.47 to pay")
+    page.click("Stock")
+    scan(page, bell["barcode"])
+    page.see("Reservation changed")
 
 
 def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_the_customer(page, site, seller):

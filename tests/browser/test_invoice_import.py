@@ -79,7 +79,7 @@ def test_an_invoice_shows_its_heading_and_lines_and_unknown_items_are_suggested_
         page.click("Create the product")
         for label, text in {"Price / kg": "39", "SKU": word, "Tax class": "zero (No tax)"}.items():
             page.fill(label, text)
-        page.click("Create and take it")
+        page.click("Save the product")
         page.click("Choose the product: row 3")
         page.click("Leave out")
         page.click("Import the invoice")

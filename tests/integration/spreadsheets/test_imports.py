@@ -206,6 +206,12 @@ def test_a_catalogue_replaces_a_count_only_on_request(run):
     assert "counted later" in done.stdout
 
 
+def test_a_header_that_is_padded_to_the_width_of_its_column_is_read(run):
+    sku = f"X{shops.new_key()}"
+    bring(run, f"SKU,Name,Price,{'Description':500}¶{sku},Mug,1,Holds tea")
+    assert find_product(sku).description == "Holds tea"
+
+
 def test_refused_rows_come_back_as_a_file_that_keeps_the_assigned_columns(run):
     header, good, wrong, nameless = (f"X{shops.new_key()}" for _ in range(4))
     content = f"{header},Name,Price¶{good},Mug,1¶{wrong},=Cup,ask¶{nameless},,3"

@@ -127,9 +127,8 @@ def _find_in(table: Table, hints: Hints, faults: list[Fault]) -> HeaderRow | Non
         faults.append(fault)
     named, found = {fold_name(header): name for header, name in hints.named.items()}, []
     for index, (number, row) in enumerate(rows[:MAX_HEADER_ROW]):
-        names = [
-            " ".join(cell.split()) if isinstance(cell, str) and len(cell) <= MAX_NAME_LENGTH else "" for cell in row
-        ]
+        texts = (cell.strip() if isinstance(cell, str) else "" for cell in row)
+        names = [" ".join(text.split()) if len(text) <= MAX_NAME_LENGTH else "" for text in texts]
         filled = [name for name in names if name][:MAX_SCORED_COLUMNS]
         if len(filled) > 1:
             known = {named.get(fold_name(name)) or read_header(name).field for name in filled} - {""}

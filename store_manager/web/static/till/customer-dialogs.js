@@ -5,12 +5,12 @@ import { CustomerForm } from "../shared/customer-form.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
-import { readField, SearchField } from "../ui/form.js";
+import { incompleteDates, readField, SearchField } from "../ui/form.js";
 import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../ui/formats.js";
 import { loaded, useDebounced, useLoad } from "../ui/loading.js";
 import { isChain, locationName } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
-import { h, useState } from "../ui/preact.js";
+import { h, useRef, useState } from "../ui/preact.js";
 import { go } from "../ui/routes.js";
 import { texts } from "../ui/texts.js";
 import { AccountLine } from "./account.js";
@@ -148,6 +148,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
   const { customer, pickupAt } = cart.basket;
   const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
   const [typedDeposit, setDeposit] = useState("");
+  const fields = useRef(/** @type {HTMLDivElement | null} */ (null));
   const location = elsewhere ?? till.location;
   const timezone = timezoneOf(location);
   const { total } = basketAt(till, location);
@@ -155,6 +156,10 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
 
   async function save() {
     choice.requireChoice();
+    const [dateError] = Object.values(incompleteDates(fields.current));
+    if (dateError) {
+      throw new Mistake(dateError);
+    }
     const deposit = readDeposit(till, typedDeposit, total);
     cart.agreedShortages = shortages;
     const saleId = await keepForPickUp(till, elsewhere);
@@ -176,7 +181,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
       { title: `${t("keep_for_pickup")} · ${money(total)}`, onClose },
       h(
         "div",
-        { class: "stack customer-order" },
+        { ref: fields, class: "stack customer-order" },
         shortages.length > 0 &&
           h(Notice, { kind: "warn" }, [...describeShortages(till, shortages), t("order_anyway_text")].join(" ")),
         choice.chooser,
@@ -193,7 +198,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
       h(
         "div",
         { class: "buttons" },
-        h(Action, { key: `${choice.text} ${typedDeposit}`, run: save }, action),
+        h(Action, { key: `${choice.text} ${pickupAt} ${typedDeposit}`, run: save }, action),
         h("button", { type: "button", class: "quiet", onClick: onClose }, t("back")),
       ),
     )

@@ -87,6 +87,14 @@ export function readField({ kind, required, places = 2, min = 0, max }, typed) {
   return Number(value) > Number(max) ? { error: t("too_large", { max: decimalInput(max) }) } : { value };
 }
 
+/** Return an error for each date that is half typed, by its name. Browsers give it as empty. @param {Element | null} parent */
+export const incompleteDates = (parent) =>
+  Object.fromEntries(
+    [...(parent?.querySelectorAll("input") ?? [])]
+      .filter(({ type, validity }) => type.startsWith("date") && validity.badInput)
+      .map(({ name, type }) => [name, t(type === "date" ? "not_date" : "not_date_and_time")]),
+  );
+
 /**
  * A form with its buttons. `onSubmit` gets the parsed values; what it throws is shown.
  * @param {object} props
@@ -123,6 +131,7 @@ export function Form({ form, submit, onSubmit, onCancel, keypad, summary, conten
     }
     const read = [...form.fields].map(([name, field]) => ({ name, ...readField(field, form.values[name]) }));
     const errors = Object.fromEntries(read.flatMap(({ name, error }) => (error ? [[name, error]] : [])));
+    Object.assign(errors, incompleteDates(ref.current));
     form.setErrors(errors);
     let failure = "";
     try {

@@ -45,13 +45,19 @@ export function OrderList({ label, query, keep, isByPickup, linkTo, empty }) {
     columns: [
       { title: t("order"), cell: (order) => describe(order, linkTo(order.order_id), !query.location) },
       { title: t("placed"), isWide: true, cell: (order) => h("span", { class: "number" }, dateTime(order.created_at)) },
-      { title: t("total"), isNumber: true, cell: (order) => [h("div", null, totalOf(order)), statusMark(order)] },
+      { title: t("total"), isNumber: true, cell: (order) => [h("div", null, totalOf(order)), markOf(order)] },
     ],
   });
 }
 
 /** @param {Schema<"OrderSummary">} one @param {Schema<"OrderSummary">} other */
 const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
+
+/** After a deposit, less than the total is to be paid. @param {Schema<"OrderSummary">} order */
+const markOf = (order) =>
+  order.status === "CONFIRMED" && Number(order.paid) > 0 && order.due
+    ? h("span", { class: "mark warn" }, t("rest_due", { due: money(order.due, order.currency) }))
+    : statusMark(order);
 
 /** A return without an order has only a refund. @param {Schema<"OrderSummary">} order */
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
@@ -67,7 +73,7 @@ function describe({ number, user_id, lines, pickup_at, status, created_at, locat
     h(
       "span",
       null,
-      h("a", { href }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
+      h("a", { href, class: "order-link" }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
       " ",
       showsLocation && locationMark({ location }),
       isOpen({ status }) && [" ", readinessMark(waiting)],
