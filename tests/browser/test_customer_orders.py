@@ -61,6 +61,7 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.field("Pick-up").send_keys("05")
     page.click("Save")
     page.see("Enter both a valid date and a time.")
+    page.click("Cancel")
     page.click("Orders")
     page.see("$96.47 to pay")
     page.click("Stock")

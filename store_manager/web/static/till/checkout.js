@@ -266,7 +266,9 @@ export async function saveOrder(till, order, expected_total = till.cart.total) {
       });
       return isAccepted ? saveOrder(till, order, total) : undefined;
     }
-    throw error;
+    throw error.code === "ORDER_STATE_CONFLICT" && error.problem.order_status !== "CONFIRMED"
+      ? new Mistake(t("order_not_open"))
+      : error;
   }
 }
 
