@@ -201,14 +201,17 @@ def change_terms(order: Order, terms: Terms) -> Order | None:
     return _advance(order, {"terms": terms.encode()}, {})
 
 
-def change(order: Order, values: dict[str, Any], edit_id: UUID) -> Order | None:
+def change(order: Order, values: dict[str, Any], edit_id: UUID, *, clear_line_notes: bool = False) -> Order | None:
     """Change what callers can change of an order, if it still has the version that was read.
 
     Returns the new order, else None.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values | {"edit_id": edit_id}))
+    cleared = [_replace_line(row.replace(line_note=None)) for row in order.lines if clear_line_notes and row.line_note]
+    if cleared:
+        order = Order(tuple(row.replace(line_note=None) for row in order.lines))
+    return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values | {"edit_id": edit_id}, others=cleared))
 
 
 def set_customer(order: Order, user_id: UUID, terms: Terms, edit_id: UUID, *, at: datetime) -> Order | None:

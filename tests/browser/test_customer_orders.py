@@ -1,5 +1,6 @@
 """Customer orders with a deposit, notes on lines, and the slips that are corrected afterwards."""
 
+import pytest
 from selenium.webdriver import Keys
 
 from tests.support.browser.order_pages import printed
@@ -77,10 +78,9 @@ def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_th
     page.fill("Customer\u2019s name", zoe["name"])
     page.click(zoe["name"])
     page.fill("Note", "No nuts")
-    for typed, refusal in (("12", "a deposit of at most $11.50"), ("5.02", "a multiple of $0.05")):
-        page.fill("Deposit", typed)
-        page.click("Take the deposit")
-        page.see(refusal)
+    page.fill("Deposit", "12")
+    page.click("Take the deposit")
+    page.see("a deposit of at most $11.50")
     page.fill("Deposit", "5")
     site.line.is_cut_by = "/orders"
     page.click("Take the deposit")
@@ -90,6 +90,20 @@ def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_th
     page.click("Print the slip")
     assert zoe["name"] in printed(page)
     assert seller.read(booked(site, cake))["paid"] == "0.00"
+
+
+@pytest.mark.parametrize(("method", "due"), [("Card", "6.48"), ("Cash", "6.50")])
+def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, seller, method, due):
+    cake, zoe = site.product(price="10.00"), new_customer(site)
+    open_counter(page)
+    scan(page, cake["barcode"])
+    choose_more(page, "Customer order")
+    page.fill("Customer\u2019s name", zoe["name"])
+    page.click(zoe["name"])
+    page.fill("Deposit", "5.02")
+    page.click("Take the deposit")
+    page.click(method)
+    page.see(f"The deposit is recorded. Still to pay: ${due}")
 
 
 def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(page, site):

@@ -275,6 +275,27 @@ def test_a_manager_approves_a_return_at_the_clerks_till(page, site, seller, requ
     page.driver.get("about:blank")
 
 
+def test_a_clerk_needs_a_manager_to_cancel_anothers_unpaid_order_but_not_her_own(page, site, request):
+    body = {"items": [{"product_id": site.product()["product_id"], "quantity": 1}]}
+    request.addfinalizer(lambda: reopen(site.app))
+    team = Team(site.app, "Marie")
+    till = team.till_of(team.add("Ada"))
+    for name in ("store_device", "store_session"):
+        cookie = {"name": name, "value": till.get_cookie(name).value, "url": site.address}
+        page.driver.execute_cdp_cmd("Network.setCookie", cookie)
+    for placer in (till, team.owner):
+        open_order(page, placer.post("/orders", json=body).json)
+        page.click("Cancel the order")
+        page.click("Yes, cancel the order")
+        if placer is team.owner:
+            page.see("Ada wants to cancel")
+            page.click("Marie")
+            page.field("PIN of Marie")
+            page.type(PIN, Keys.ENTER)
+        page.see("The order is cancelled.")
+        page.driver.get("about:blank")
+
+
 BROKEN_WORDS = """
 const broken = [];
 const texts = document.createTreeWalker(document.querySelector("table"), NodeFilter.SHOW_TEXT);

@@ -150,6 +150,18 @@ test("a sale that a server of 1.0.0 does not understand waits unchanged, and hol
   assert.deepEqual(await states(table), ["booked", "booked"]);
 });
 
+test("a sale keeps its line's note until a newer server than 1.3.0 books it", async () => {
+  const table = memory();
+  const body = { items: [{ note: "WTU-1" }] };
+  const errors = [{ param: "items[0].note", message: "is unknown; known are product_id, quantity" }];
+  const outbox = tab(table, { refusal: { status: 400, code: "REQUEST_INVALID", problem: { errors } } }, BOOKED);
+  await outbox.keep({ ...sale("1"), body });
+  await outbox.send();
+  assert.deepEqual(await states(table), ["waiting"]);
+  await outbox.send();
+  assert.deepEqual([await states(table), outbox.sent.at(-1).body], [["booked"], body]);
+});
+
 test("during the upgrade, an offline order is sent without the flag that lets it wait", async () => {
   const table = memory();
   const outbox = tab(table, { refusal: new Refused(409, { code: "UPGRADE_UNFINISHED" }) }, SILENCE, BOOKED);

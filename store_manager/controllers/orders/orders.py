@@ -49,6 +49,7 @@ from store_manager.http.access import may, require_operation
 from store_manager.http.contexts import store
 from store_manager.http.fields import (
     DayField,
+    FlagField,
     TextField,
     WholeField,
 )
@@ -69,7 +70,7 @@ from store_manager.http.representations import (
     given_field,
 )
 from store_manager.models import OrderRow
-from store_manager.models.exposure import EXAMPLE_USER_ID
+from store_manager.models.exposure import EXAMPLE_USER_ID, RARELY_SET
 from store_manager.models.orders import CONFIRMED, STATUSES
 from store_manager.services.access.roles import CLERK, MANAGER
 from store_manager.services.money import methods
@@ -115,7 +116,8 @@ QUOTE_NEW = Input(
     },
     example=BASKET_EXAMPLE,
 )
-ORDER_CHANGE = Input("OrderChange", fields_on_change(OrderRow), min_fields=1)
+CLEAR_LINE_NOTES = FlagField(description="True removes the notes of all lines", example=False, limits=RARELY_SET)
+ORDER_CHANGE = Input("OrderChange", {**fields_on_change(OrderRow), "clear_line_notes": CLEAR_LINE_NOTES}, min_fields=1)
 PAYMENT = Input("Payment", {**TENDER.model, "till": TILL}, example={"method": "CARD"})
 CORRECTION = Input(
     "PaymentCorrection",
@@ -287,10 +289,12 @@ class OneOrder(StoreResource):
     def patch(self, order_id: UUID, body: dict[str, Any], version: int | None) -> Response:
         """Change the note, the pick-up time or the reference of an order that is not handed over yet.
 
-        Fields that are left out do not change; null clears one. The note can be cleared in any status.
+        Fields that are left out do not change; null clears one.
+        The note and the notes of the lines can be cleared in any status.
         """
         require_own_order(order_id)
-        return answer(ORDER, lifecycle.change(order_id, body, version))
+        clear_line_notes = bool(body.pop("clear_line_notes", False))
+        return answer(ORDER, lifecycle.change(order_id, body, version, clear_line_notes=clear_line_notes))
 
     @operation(
         ns,

@@ -88,6 +88,14 @@ def add_search_terms(order: Order) -> None:
             INDEXED.add(order, order_search.TABLE)
 
 
+def remove_search_terms(before: Order, after: Order) -> None:
+    """Remove the terms that a change took from an order. Those that an outage leaves behind find nothing."""
+    kept = set(order_search.rows_of(after))
+    with suppress(DatabaseUnavailable, OutcomeUnknown):
+        for rows in filter(None, indexes.split([row for row in order_search.rows_of(before) if row not in kept])):
+            indexes.remove(rows)
+
+
 def add_interrupted(order: Order) -> None:
     """List an order that a crash interrupted and recovery has rejected, wherever the crash was. Idempotent."""
     INDEXED.add(order)

@@ -82,8 +82,10 @@ def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
     return order if version in (None, order.head.version) else None
 
 
-def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -> Order:
-    """Change the details of an open order. A note may hold personal data, so it can always be cleared.
+def change(
+    order_id: UUID, values: dict[str, Any], version: int | None = None, *, clear_line_notes: bool = False
+) -> Order:
+    """Change the details of an open order. Notes may hold personal data, so they can always be cleared.
 
     Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `UpgradeUnfinished`.
     """
@@ -91,18 +93,24 @@ def change(order_id: UUID, values: dict[str, Any], version: int | None = None) -
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
-        clears_note = values == {"note": None} and order.head.status != PENDING
+        clears_note = values in ({}, {"note": None}) and order.head.status != PENDING
         if order.head.status not in OPEN_STATUSES and not clears_note:
             present = order.head.status
             message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
             raise OrderStateConflict(message, order_status=present)
-        names, at = "; ".join(name for name in values if values[name] != getattr(order.head, name)), clocks.now()
+        fields = [name for name in values if values[name] != getattr(order.head, name)]
+        if clear_line_notes and "note" not in fields and any(row.line_note for row in order.lines):
+            fields.append("note")
+        names, at = "; ".join(fields), clocks.now()
         listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=names) if names else None
         with changing(settling.ensure_settled(order), at):
             if values.get("reference"):
                 order_listings.add_search_terms(order.replace(**values))
-            changed = change_plans.make_edit(listed, order.head.edit_id, partial(orders.change, order, values))
+            write = partial(orders.change, order, values, clear_line_notes=clear_line_notes)
+            changed = change_plans.make_edit(listed, order.head.edit_id, write)
         if changed is not None:
+            if clear_line_notes:
+                order_listings.remove_search_terms(order, changed)
             return changed
     raise Contended("Other requests keep changing this order; nothing was changed.")
 

@@ -5,6 +5,7 @@ from decimal import Decimal
 import pytest
 
 from store_manager.controllers.mail.bodies import convert
+from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.system import upgrades
 from tests.support import audits
@@ -47,6 +48,24 @@ def test_a_note_is_printed_as_text_and_found_by_its_words(counter):
     for typed in ("wtu-123456", "WTU123456", "123456", "VELO wtu"):
         assert numbers(counter, f"search={typed}") == [sale["number"]], typed
     assert numbers(counter, "search=abc-123456") == []
+
+
+def test_the_notes_of_a_sales_lines_are_cleared_with_their_search_rows(api):
+    item = new_item()
+    sale = api.sell(item | {"note": "Ludivine"}, item | {"note": "Gaspard"}, reference="KEPT1")
+    api.on(sale, verb="PATCH", clear_line_notes=True, note="Other", status=409)
+    assert api.on(sale, verb="PATCH", note=None)["lines"] == sale["lines"]
+    rows = OrderSearchTerm.objects.count()
+    cleared = api.on(sale, verb="PATCH", clear_line_notes=True)
+    assert cleared["lines"] == api.on(sale, verb="GET")["lines"] == [line | {"note": None} for line in sale["lines"]]
+    assert OrderSearchTerm.objects.count() == rows - 2
+    assert (numbers(api, "search=Ludivine"), numbers(api, "search=KEPT1")) == ([], [sale["number"]])
+
+
+def test_the_receipt_of_a_cash_deposit_shows_what_is_paid_and_due(counter):
+    order = counter.place(new_item("100.00", tax_class="zero"))
+    counter.on(order, "payment", method="CASH", amount="30.00", tendered="50.00", till=counter.till)
+    assert "Already paid | 30.00 Balance due | 70.00" in paper(counter, order, "receipt.html")
 
 
 def test_notes_have_limits_and_are_never_required(api):

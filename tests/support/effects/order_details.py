@@ -19,6 +19,12 @@ def reference(shop):
     return Call(shop.order(shop.product(9)), {"reference": "WEB-7"}, {"reference": "WEB-8"})
 
 
+@case("change_order")
+def cleared_line_notes(shop):
+    url = shop.order(items=[{"product_id": shop.product(9), "quantity": 1, "note": "For Zoé"}])
+    return Call(url, {"note": None}, {"clear_line_notes": True}, read=url)
+
+
 @case("list_orders")
 def lookups(shop):
     open_till(shop)

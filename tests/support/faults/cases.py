@@ -132,6 +132,12 @@ case("pay_order-reference")(lambda shop: Call(f"{shop.order(shop.product(9))}/pa
 case("change_order-reference")(lambda shop: Call(shop.order(shop.product(9)), {"reference": "WEB-7"}))
 
 
+@case("change_order-line_notes")
+def clear_line_notes(shop):
+    items = [{"product_id": shop.product(9), "quantity": 1, "note": "For Zoé"}]
+    return Call(shop.order(items=items, steps=["payment"]), {"clear_line_notes": True})
+
+
 @case("pay_order-gift_card")
 def pay_by_gift_card(shop):
     body = till(shop) | {"gift_card": gift_card(shop, 50)["code"]}

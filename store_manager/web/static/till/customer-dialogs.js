@@ -1,6 +1,5 @@
 // The customer of a basket, and the one step that makes a basket a customer order.
 
-import { toUnits } from "../shared/amounts.js";
 import { CustomerForm } from "../shared/customer-form.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
@@ -132,14 +131,10 @@ function readDeposit(till, typed, total) {
   if (!Number(value)) {
     return null;
   }
-  const [deposit, step] = [String(value), till.shop.cash_step];
-  if (step && Number(deposit) < Number(total) && toUnits(deposit, till.places) % toUnits(step, till.places)) {
-    throw new Mistake(t("deposit_in_coins", { step: money(step) }));
-  }
   if (!till.isOnline || (!till.code && till.choices.length > 0)) {
     throw new Mistake(t(till.isOnline ? "choose_till" : "no_deposit_offline"));
   }
-  return deposit;
+  return String(value);
 }
 
 /** The order is saved before any money is taken. Its page then takes the deposit. @param {Props & {location?: string}} props */

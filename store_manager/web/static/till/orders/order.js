@@ -17,6 +17,7 @@ import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describeBalances } from "../balances.js";
+import { paymentOf } from "../basket/tenders.js";
 import { focusField } from "../input-guards.js";
 import { useScanField } from "../scan/scan-field.js";
 import { OrderCards } from "./cards.js";
@@ -130,6 +131,10 @@ export function OrderPage({ till, id, deposit }) {
     const onCancel = () => end(null);
     if (step === "pay" || step === "deposit") {
       const creditOwner = order.user_id ?? undefined;
+      // Only an order's last payment can have a rounding, so a deposit is the cash that was really taken.
+      const isPart = step === "deposit" && Number(deposit) < Number(order.due);
+      const asTaken = (/** @type {Paid} */ one) =>
+        paymentOf({ ...one, amount: one.amount + one.rounding }, till.places);
       return h(
         "div",
         { class: "card order-step" },
@@ -139,7 +144,7 @@ export function OrderPage({ till, id, deposit }) {
           total: step === "deposit" ? deposit : order.due,
           creditOwner,
           allowsPart: true,
-          onPay: (payments, _change, paid) => pay(order, payments, paid),
+          onPay: (payments, _change, paid) => pay(order, isPart ? paid.map(asTaken) : payments, paid),
           onCancel,
         }),
       );

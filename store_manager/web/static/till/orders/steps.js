@@ -206,7 +206,11 @@ export function Cancellation({ order, till, finish, onCancel }) {
     }
     const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
     const summary = summaryOf(order, chosen, payback.sentences);
-    const request = callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body, summary });
+    // DELETE needs no approval for one's own order without a payment.
+    const request =
+      order.entries.length === 0 && isWhole && !may("give_up_items")
+        ? call("DELETE", "/orders/{order_id}", { ...targetOf(order), summary })
+        : callOnce("POST", "/orders/{order_id}/cancellations", { ...targetOf(order), body, summary });
     return finish(request, t(isWhole ? "cancelled" : "cancelled_partly"));
   }
   // The focus starts on the text, so that a scanner's Enter cancels nothing.
