@@ -29,7 +29,10 @@ _HEADS = Shift.objects.filter(till=param(), section=HEAD, position="")
 _FIND = prepare(_HEADS.filter(shift=param()))
 _FIND_MANY = prepare(_HEADS.filter(shift__in=param("shifts")))
 _CREATE = prepare(Shift.objects.if_not_exists().insert())
-_CHANGE = prepare(_HEADS.filter(shift=param()).iff(version=param()).update(**params(*_CHANGEABLE)))
+_UNCHANGED = _HEADS.filter(shift=param()).iff(version=param())
+_CHANGE = prepare(_UNCHANGED.update(**params(*_CHANGEABLE)))
+# Setting a map writes a tombstone, so other postings leave it out.
+_CHANGE_WITH_RECOUNTS = prepare(_UNCHANGED.update(**params(*_CHANGEABLE, "recounts")))
 
 _POSTINGS = Posting.objects.filter(**params("till", "shift", "section"))
 _FIND_POSTING = prepare(_POSTINGS.filter(position=param()))
@@ -87,7 +90,8 @@ def commit(after: Shift, posting: Posting | None = None) -> bool:
 
     Consistency: LWT on `version`, and on the absence of the posting. Safe to send again. Partition: (till, shift).
     """
-    parts = [_CHANGE.part(after, if_version=after.version - 1), *([_ADD_POSTING.part(posting)] if posting else [])]
+    change = _CHANGE_WITH_RECOUNTS if posting and posting.recount else _CHANGE
+    parts = [change.part(after, if_version=after.version - 1), *([_ADD_POSTING.part(posting)] if posting else [])]
 
     def was_written() -> bool:  # neither a posting nor a closed shift ever changes
         key = after.till, after.shift

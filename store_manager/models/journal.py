@@ -50,12 +50,6 @@ class Figure(StrEnum):
     DIFFERENCE = auto()
     # By the number of an earlier shift: late cash that belongs to it, and not to the previous shift.
     LATE_CASH_OF = auto()
-    # By the number of an earlier shift: the recounts of its closing, and what they add to its amounts.
-    RECOUNTS = auto()
-    COUNT_CORRECTED = auto()
-    LEFT_CORRECTED = auto()
-    # What recounts add to the expected cash of an earlier shift, or without a number to that of their own.
-    EXPECTED_CORRECTED = auto()
     # By kind of card: what was added to the balances without an order or a payout. A void is negative.
     BALANCES_OPENED = auto()
     BALANCES_VOIDED = auto()

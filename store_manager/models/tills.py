@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cassandra.cqlengine import columns
+from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
@@ -15,6 +16,16 @@ RECOUNT = "RECOUNT"
 
 MAX_POSTINGS = 10_000
 """A shift with this many postings closes without a count."""
+
+
+class Recount(UserType):
+    """What a correction adds to the count of `closed_shift`, and to the cash that it left in the drawer."""
+
+    closed_shift = columns.Integer()
+    more_counted = columns.Decimal()
+    more_left = columns.Decimal()
+    next_counted_shift = columns.Integer()
+    """The shift whose expected cash changes by `more_left`. Null for the shift that has the correction."""
 
 
 class Shift(StoreModel):
@@ -51,6 +62,8 @@ class Shift(StoreModel):
     """The highest number of a receipt that a restore has lost. New receipts continue above it."""
     skipped_numbers = hidden(columns.BigInt())
     """How many more numbers than receipts the shift has. Null while each receipt has taken the next number."""
+    recounts = hidden(columns.Map(columns.Text, columns.UserDefinedType(Recount)))
+    """A copy of each `recount` of its postings, by position, so that reports read no postings."""
 
 
 class Posting(StoreModel):
@@ -85,3 +98,4 @@ class Posting(StoreModel):
     counted = hidden(columns.Decimal())
     left_in_drawer = hidden(columns.Decimal())
     """With `counted`, the right values of the closing that a recount corrects."""
+    recount = hidden(columns.UserDefinedType(Recount))

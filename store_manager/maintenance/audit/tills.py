@@ -68,7 +68,8 @@ def _judge_sums(shift: Shift, where: str) -> Iterator[Finding]:
     sums = Figures()
     for posting in (*receipts, *movements):
         sums.add_all(Figures.decode(posting.figures))
-    if sums != Figures.decode(shift.figures):
+    recounts = {one.position: one.recount for one in movements if one.recount}
+    if sums != Figures.decode(shift.figures) or recounts != shift.recounts:
         yield Finding(Code.SHIFT_SUM_WRONG, "The stored sums differ from the sums of its postings", where)
     previous = shift_rows.find(shift.till, shift.shift - 1)
     cash, before = (previous.left_in_drawer, previous.last_number) if previous else (0, 0)

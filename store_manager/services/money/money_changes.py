@@ -32,7 +32,6 @@ from store_manager.models.gift_cards import (
     CardOperation,
     CustomerAccount,
 )
-from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import CORRECTION, Entry
 from store_manager.models.tills import RECOUNT
 from store_manager.services.indexes import change_log
@@ -72,17 +71,12 @@ def describe_movement(moved: Posting) -> Change:
     return change_log.describe(TILL, moved.change_id, moved.at, moved.kind, amount=moved.amount, **values)
 
 
-def _describe_recount(recount: Posting) -> Change:
-    added = Figures.decode(recount.figures)
-    (closed,) = added.names(Figure.RECOUNTS)
-    more = {
-        "counted": added.of(Figure.COUNT_CORRECTED, closed),
-        "left_in_drawer": added.of(Figure.LEFT_CORRECTED, closed),
-    }
-    changed = {name: f"{recount[name] - amount} → {recount[name]}" for name, amount in more.items() if amount}
-    details = _describe(shift=closed, **changed, note=recount.note)
-    values = {"made_by": recount.made_by, "label": recount.till, "details": details}
-    return change_log.describe(TILL, recount.change_id, recount.at, RECOUNT, amount=more["counted"], **values)
+def _describe_recount(posting: Posting) -> Change:
+    more = {"counted": posting.recount.more_counted, "left_in_drawer": posting.recount.more_left}
+    changed = {name: f"{posting[name] - amount} → {posting[name]}" for name, amount in more.items() if amount}
+    details = _describe(shift=posting.recount.closed_shift, **changed, note=posting.note)
+    values = {"made_by": posting.made_by, "label": posting.till, "details": details}
+    return change_log.describe(TILL, posting.change_id, posting.at, RECOUNT, amount=more["counted"], **values)
 
 
 def describe_closing(shift: Shift, expected: Decimal) -> Change:

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.errors import Conflict, field_error
-from store_manager.models.journal import Figure, Figures
-from store_manager.models.tills import CASH_MOVEMENT, RECOUNT, Posting, Shift
+from store_manager.models.journal import Figures
+from store_manager.models.tills import CASH_MOVEMENT, RECOUNT, Posting, Recount, Shift
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import shifts
@@ -52,24 +52,23 @@ def correct(till: str, number: int, *, counted: Decimal, note: str, left_in_draw
         if (counted, left) == (before.counted, before.left_in_drawer):
             _finish_earlier(later)
             return closed
-        figures = _plan_figures(number, counted - before.counted, left - before.left_in_drawer, later)
+        recount = Recount(
+            closed_shift=number,
+            more_counted=counted - before.counted,
+            more_left=left - before.left_in_drawer,
+            # A wrong float shows as a difference in the next count. Until then, the open shift expects wrong cash.
+            next_counted_shift=next((one.shift for one in later if one.counted is not None), None),
+        )
         # A correction that is made again after a restore gets the position of the lost one, which then stays out.
-        position = f"recount-{number}-{sum_for(closed, Figure.RECOUNTS, later) + 1:.0f}"
-        posting = Posting(section=CASH_MOVEMENT, position=position, kind=RECOUNT, note=note)
-        posting.counted, posting.left_in_drawer, posting.amount = counted, left, figures.of(Figure.EXPECTED_CORRECTED)
+        position = f"recount-{number}-{len(list_for(closed, later)) + 1}"
+        posting = Posting(section=CASH_MOVEMENT, position=position, kind=RECOUNT, note=note, recount=recount)
+        posting.counted, posting.left_in_drawer = counted, left
+        posting.amount = ZERO if recount.next_counted_shift else recount.more_left
         posting.at, posting.made_by = clocks.now(), callers.caller_name()
-        if shifts.add_posting(later[-1], posting, figures):
+        if shifts.add_posting(later[-1], posting, Figures()):
             till_notes.add(posting)
             return closed
     raise shifts.contended_error(till)
-
-
-def _plan_figures(number: int, more_counted: Decimal, more_left: Decimal, later: Sequence[Shift]) -> Figures:
-    # A wrong float shows as a difference in the next count. Until there is one, the open shift expects wrong cash.
-    next_counted = next((str(one.shift) for one in later if one.counted is not None), "")
-    figures = Figures().add(Figure.RECOUNTS, 1, str(number))
-    figures.add(Figure.COUNT_CORRECTED, more_counted, str(number)).add(Figure.LEFT_CORRECTED, more_left, str(number))
-    return figures.add(Figure.EXPECTED_CORRECTED, more_left, next_counted)
 
 
 def _finish_earlier(later: Iterable[Shift]) -> None:
@@ -80,16 +79,23 @@ def _finish_earlier(later: Iterable[Shift]) -> None:
             till_notes.add(posting)
 
 
-def sum_for(shift: Shift, kind: Figure, later: Iterable[Shift]) -> Decimal:
-    """Return what the recounts of later shifts add to a figure of this shift."""
-    return sum((Figures.decode(one.figures).of(kind, str(shift.shift)) for one in later), ZERO)
+def list_for(shift: Shift, later: Iterable[Shift]) -> list[Recount]:
+    """Return the recounts of this shift's closing."""
+    return [one for other in later for one in other.recounts.values() if one.closed_shift == shift.shift]
+
+
+def opening_corrected_later(shift: Shift, later: Iterable[Shift]) -> Decimal:
+    """Return what the recounts in later shifts add to the expected cash of this shift."""
+    recounts = (one for other in later for one in other.recounts.values())
+    return sum((one.more_left for one in recounts if one.next_counted_shift == shift.shift), ZERO)
 
 
 def apply(shift: Shift, later: Sequence[Shift]) -> Shift:
     """Return a shift with its corrected count. Nothing is written."""
     if shift.counted is None:
         return shift
+    recounts = list_for(shift, later)
     return shift.replace(
-        counted=shift.counted + sum_for(shift, Figure.COUNT_CORRECTED, later),
-        left_in_drawer=shift.left_in_drawer + sum_for(shift, Figure.LEFT_CORRECTED, later),
+        counted=shift.counted + sum((one.more_counted for one in recounts), ZERO),
+        left_in_drawer=shift.left_in_drawer + sum((one.more_left for one in recounts), ZERO),
     )

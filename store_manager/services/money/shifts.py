@@ -175,7 +175,12 @@ def walk_from(till: str, number: int) -> Iterator[Shift]:
 def expected_cash(shift: Shift) -> Decimal:
     """Return the cash that should be in the drawer."""
     opening: Decimal = shift.opening_cash
-    return opening + summaries.cash_added(Figures.decode(shift.figures))
+    return opening + opening_corrected(shift) + summaries.cash_added(Figures.decode(shift.figures))
+
+
+def opening_corrected(shift: Shift) -> Decimal:
+    """Return what the recounts in a shift add to its own expected cash."""
+    return sum((one.more_left for one in shift.recounts.values() if one.next_counted_shift is None), ZERO)
 
 
 def began_at(till: str, number: int) -> datetime:
@@ -219,7 +224,7 @@ def closing_document(closed: Shift) -> tuple[Position, Figures]:
 
 def list_recounts(shift: Shift) -> list[Posting]:
     """Return the postings of a shift that correct earlier closings. A shift without any costs no read."""
-    if not Figures.decode(shift.figures).names(Figure.RECOUNTS):
+    if not shift.recounts:
         return []
     return [one for one in shifts.list_postings(shift.till, shift.shift, CASH_MOVEMENT) if one.kind == RECOUNT]
 
@@ -229,12 +234,10 @@ def list_recount_documents(shift: Shift) -> list[tuple[Position, Figures]]:
     return [_recount_document(shift, one) for one in list_recounts(shift)]
 
 
-def _recount_document(shift: Shift, recount: Posting) -> tuple[Position, Figures]:
-    added = Figures.decode(recount.figures)
-    (closed,) = added.names(Figure.RECOUNTS)
-    taken_out = added.of(Figure.COUNT_CORRECTED, closed) - added.of(Figure.LEFT_CORRECTED, closed)
-    figures = Figures().add(Figure.CASH_OUT, taken_out).add(Figure.DIFFERENCE, taken_out + recount.amount)
-    return Position(recount.at, TILL, shift.till, f"{shift.shift}-{recount.position}"), figures.mark(shift.location)
+def _recount_document(shift: Shift, posting: Posting) -> tuple[Position, Figures]:
+    taken_out = posting.recount.more_counted - posting.recount.more_left
+    figures = Figures().add(Figure.CASH_OUT, taken_out).add(Figure.DIFFERENCE, taken_out + posting.amount)
+    return Position(posting.at, TILL, shift.till, f"{shift.shift}-{posting.position}"), figures.mark(shift.location)
 
 
 def add_recounts_to_journal(shift: Shift) -> None:
@@ -326,6 +329,8 @@ def add_posting(shift: Shift, posting: Posting, figures: Figures) -> bool:
     after = next_version(shift, figures=sums.encode(), last_number=max(posting.number or 0, shift.last_number))
     if posting.number not in (None, shift.last_number + 1):
         after.skipped_numbers = (shift.skipped_numbers or 0) + after.last_number - shift.last_number - 1
+    if posting.recount:
+        after.recounts = {**shift.recounts, posting.position: posting.recount}
     if shift.version >= MAX_POSTINGS:
         after.closed_at, after.left_in_drawer = clocks.now(), expected_cash(after)
     posting.till, posting.shift = shift.till, shift.shift

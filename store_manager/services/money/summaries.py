@@ -73,9 +73,8 @@ def cash_moved(figures: Figures) -> Decimal:
 
 
 def cash_added(figures: Figures) -> Decimal:
-    """Return what postings add to the cash that the drawer should hold."""
-    corrected = figures.of(Figure.DIFFERENCE) + figures.of(Figure.EXPECTED_CORRECTED)
-    return cash_taken(figures) + cash_moved(figures) + corrected
+    """Return what the figures of postings add to the cash that the drawer should hold."""
+    return cash_taken(figures) + cash_moved(figures) + figures.of(Figure.DIFFERENCE)
 
 
 class Summary:

@@ -39,7 +39,7 @@ class ShiftReport(summaries.Summary):
         figures = Figures.decode(shift.figures)
         super().__init__(figures)
         self.row = recounts.apply(shift, later)
-        self.first_counted = shift.counted if recounts.sum_for(shift, Figure.RECOUNTS, later) else None
+        self.first_counted = shift.counted if recounts.list_for(shift, later) else None
         self.version = shift.version + sum(one.version for one in later)
         self.receipts = shift.last_number - shift.receipts_before
         self.first_receipt = shift.receipts_before + 1 if self.receipts else None
@@ -51,8 +51,8 @@ class ShiftReport(summaries.Summary):
         self.cash_taken = summaries.cash_taken(figures)
         self.cash_in = figures.of(Figure.CASH_IN)
         self.cash_out = figures.of(Figure.CASH_OUT)
-        corrected_later = recounts.sum_for(shift, Figure.EXPECTED_CORRECTED, later)
-        self.opening_corrected = figures.of(Figure.EXPECTED_CORRECTED) + corrected_later
+        corrected_later = recounts.opening_corrected_later(shift, later)
+        self.opening_corrected = shifts.opening_corrected(shift) + corrected_later
         self.expected = shifts.expected_cash(shift) + corrected_later
         self.difference = None if shift.counted is None else self.row.counted - self.expected
         self.late_cash = figures.of(Figure.LATE_CASH)

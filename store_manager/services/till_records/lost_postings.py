@@ -112,7 +112,7 @@ def close(closed: Shift, record: Record) -> set[str]:
 
 def _sum_cash_since(shift: Shift, since: datetime) -> Decimal:
     """Return the cash of a shift that changed hands after a time, and that earlier shifts have left of such cash."""
-    figures = Figures()
+    figures, corrected = Figures(), ZERO
     for number in range(shift.shift, 0, -1):
         one = shifts.get(shift.till, number)
         later = [
@@ -123,6 +123,7 @@ def _sum_cash_since(shift: Shift, since: datetime) -> Decimal:
         ]
         for posting in later:
             figures.add_all(Figures.decode(posting.figures))
+            corrected += posting.amount if posting.recount else ZERO
         if not (one.reserved_until or later):
             break
-    return summaries.cash_added(figures)
+    return summaries.cash_added(figures) + corrected

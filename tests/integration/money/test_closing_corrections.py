@@ -8,6 +8,7 @@ from unittest.mock import patch
 import pytest
 
 from store_manager import clocks
+from store_manager.dao import shifts as shift_rows
 from store_manager.services.money import journal, recounts
 from tests.support import audits
 from tests.support.races import follow_once
@@ -88,6 +89,14 @@ def test_the_audit_brings_a_correction_into_the_journal(counter):
     assert finding.code == "JOURNAL_MISSING"
     finding.repair()
     assert "cash_differences" not in debits(counter)
+
+
+def test_the_audit_finds_a_shift_that_lacks_the_recount_of_its_posting(counter):
+    close(counter, 1250)
+    correct(counter, 125)
+    find = shift_rows.find
+    with patch.object(shift_rows, "find", lambda *key, **how: (one := find(*key, **how)) and one.replace(recounts={})):
+        assert "SHIFT_SUM_WRONG" in {one.code for one in audits.find_wrong()}
 
 
 def test_only_a_recent_count_can_be_corrected(counter, travel):

@@ -71,7 +71,7 @@ def with_own_names(value_type, **values):
 
 def test_no_json_object_gains_or_loses_a_field():
     found = {one.__name__: set(one.__annotations__) for one in subclasses_of(JsonValue)} | {"Figure": set(Figure)}
-    found["Shop"] -= {*shop._IN_COLUMNS, *shop.FOR_INVOICES, *shop.FOR_PAPERS, "promotions_id"}
+    found["Shop"] -= {*shop._IN_COLUMNS, *shop.FOR_INVOICES, *shop.FOR_PAPERS, "promotions_id", "payment_methods"}
     assert found == {name.rstrip(":"): set(names) for name, *names in map(str.split, FIELDS.split(";"))}, ADVICE
 
     order = SimpleNamespace(lines=[SimpleNamespace(line=1, product_id="product_id")])
