@@ -33,8 +33,8 @@ from tests.support.increments import SECRET, Chain
 from tests.support.stateful import books
 from tests.support.waiting import until
 
-RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178", "0146a8d1")
-CLOSED_GATES = {"ee3c0178": upgrades.UPGRADES[1:], "0146a8d1": upgrades.UPGRADES[2:]}
+RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178", "0146a8d1", "a6b444c3")
+CLOSED_GATES = {"ee3c0178": upgrades.UPGRADES[1:], "0146a8d1": upgrades.UPGRADES[2:], "a6b444c3": upgrades.UPGRADES[3:]}
 NETWORK = "127.0.66"
 ROOT = Path(__file__).parents[2]
 COMMAND = "from store_manager.cli import main; main()"
