@@ -56,7 +56,7 @@ READY_TIMEOUT_S = 90.0
 SYNC_TIMEOUT_S = 600.0
 POLL_S = 0.1
 
-NEXT_COLUMN = '    created_at = shown(columns.DateTime(), "When it was created, UTC")\n'
+NEXT_COLUMN = '    created_at = shown(columns.DateTime(), "When it was created, UTC", nullable=False)\n'
 NEW_COLUMN = '    net_weight_g = writable(columns.Integer(), "Weight in grams", example=85, minimum=0)\n'
 NEW_TABLE = '''
 

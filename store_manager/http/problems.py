@@ -274,6 +274,7 @@ PROBLEM = Representation(
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
+        "order_status": TextField(description="With `ORDER_STATE_CONFLICT`: the present status", example="PAID"),
         "balance": TextField(description="With `INSUFFICIENT_BALANCE`: what is left", example="7.52"),
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(

@@ -99,6 +99,7 @@ def test_cancelling_asks_first_and_says_what_to_pay_back_by_which_method(page, s
     page.see_no("To refund")
     assert seller.read(order)["status"] == "PAID"
 
+    page.type(Keys.SHIFT)  # the next button is where the last one was, so a key must end the double tap
     page.click("Cancel the order")
     page.click("Yes, cancel the order")
     page.see("The order is cancelled.", "Give back $14.50 in cash.", "Refund $20.00 (Card).")

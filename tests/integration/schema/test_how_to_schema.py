@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).parents[3]
 PAGE = ROOT / "docs" / "how-to" / "deploy-a-schema-change.md"
-ABOVE = '    created_at = shown(columns.DateTime(), "When it was created, UTC")\n'
+ABOVE = '    created_at = shown(columns.DateTime(), "When it was created, UTC", nullable=False)\n'
 MODELS = "MODELS: tuple[type[StoreModel], ...] = (\n"
 PRODUCTS = 5
 

@@ -44,7 +44,7 @@ const section = (title, rows) =>
   h(
     "section",
     null,
-    h("h3", null, title),
+    h("h2", null, title),
     h(
       "dl",
       null,

@@ -135,7 +135,7 @@ function Stocks({ days, figure }) {
   return h(
     "section",
     { class: "stack", ref },
-    h("h3", null, title),
+    h("h2", null, title),
     useLongLoad(load, [days.from, days.to], (rows) =>
       rows.length === 0
         ? h(Empty, { title: t("empty") })
