@@ -314,7 +314,7 @@ def test_the_keypad_has_the_comma_in_french_and_shares_its_field_with_a_scanner(
     finger.key_in("1,55")
     finger.tap("Effacer un chiffre")
     scan(page, tea["barcode"])
-    page.see("4,00 $", "1 item")
+    page.see("4,00 $", "1 article")
     assert page.field("Longueur").get_property("value") == "1,5"
     finger.tap("Ajouter", ".keypad button", scroll=True)
     finger.tap(f"1 {tea['name']}")

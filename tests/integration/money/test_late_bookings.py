@@ -10,6 +10,7 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable
+from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.tills import ShiftCheck
 from store_manager.services.money import shifts
 from store_manager.services.orders import offline
@@ -55,7 +56,7 @@ def shifts_of(api, till, names):
     for shift in listed:
         assert api.call("GET", f"/tills/{till}/shifts/{shift['shift']}") == shift
         assert api.call("GET", f"/tills/{till}/shifts?limit=1")["shifts"] == listed[-1:]
-        assert ShiftCheck.inspect(None, (till, shift["shift"])) == []
+        assert ShiftCheck(GracePeriod(timedelta(0))).inspect((till, shift["shift"])) == []
     return [pick(shift, names) for shift in listed]
 
 

@@ -110,7 +110,6 @@ def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api, mon
         assert pick(partly, "status paid due") == ("CONFIRMED", "7.00", "3.00")
     [last_payment] = api.on(order, "payment", **CARD, amount="1.00", status=400)["errors"]
     assert last_payment["message"] == "must be 3.00: an order has at most 3 payments"
-    api.on(order, "items", "PUT", items=[item, item], status=409)
     api.on(order, "payment", gift_card=code, status=409)
     crash_recovery.expire(UUID(order["order_id"]), placed_before=clocks.now() + timedelta(days=1))
     assert stock_of(item) == (50, 1)

@@ -95,9 +95,7 @@ def test_whoever_follows_the_page_adds_a_column_moves_its_rows_and_drops_it(read
         elif text == model:
             reader.products.write_text(reader.products.read_text(encoding="utf-8") + "\n\n" + model, encoding="utf-8")
             models = reader.checkout / "store_manager" / "models" / "__init__.py"
-            reader.edit(
-                models, "    ProductListingDirectory,\n)\n", "    ProductListingDirectory,\n    ProductWeight,\n)\n"
-            )
+            reader.edit(models, "    ProductLookup,\n)\n", "    ProductLookup,\n    ProductWeight,\n)\n")
             reader.edit(models, MODELS, f"{MODELS}    ProductWeight,\n")
             weigh(cluster, reader.settings)
         elif text == migration:
