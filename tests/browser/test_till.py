@@ -453,7 +453,7 @@ def test_the_stock_view_receives_goods_and_takes_no_short_code_for_a_quantity(pa
     total_is(page, "10", "available")
     scan(page, "5")
     total_is(page, "15", "available")
-    page.click("Déclarer une perte")
+    page.click("Perte")
     page.fill("Combien manquent", cup["sku"])
     page.type(Keys.ENTER)
     total_is(page, "3", "available")
