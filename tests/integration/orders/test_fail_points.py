@@ -75,8 +75,8 @@ def test_paying_an_order_whose_items_were_being_changed(shop: Shop, monkeypatch:
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
     reserve = reservations.change
 
-    def reserve_and_crash(*args: object) -> None:
-        reserve(*args)  # type: ignore[arg-type]
+    def reserve_and_crash(*args: object, **options: object) -> None:
+        reserve(*args, **options)  # type: ignore[arg-type]
         raise CrashError
 
     def paying() -> Iterator[Callable[[], object]]:

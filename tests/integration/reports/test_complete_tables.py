@@ -83,7 +83,7 @@ def test_the_table_of_orders_ends_with_each_lines_refund_and_the_stores_day(shop
 
 
 def test_a_refusal_says_when_it_does_not_list_every_wrong_field(shop):
-    problem = shop.client.post("/orders", json={"items": [{}] * 60}).json
+    problem = shop.client.post("/orders", json={"items": [{}] * 120}).json
     assert (len(problem["errors"]), problem["detail"]) == (
         100,
         "At least 100 fields are not valid; only these are listed",
