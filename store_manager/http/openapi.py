@@ -19,7 +19,8 @@ def convert(swagger: Json) -> Json:
     """Return the same API as OpenAPI 3.0."""
     scheme = {"type": "http", "scheme": "bearer", "description": "An access key. Not needed on a store without keys"}
     schemas = {name: _convert_schema(schema) for name, schema in swagger["definitions"].items()}
-    _name_error_codes(schemas)
+    if problems.PROBLEM.model.name in schemas:
+        _name_error_codes(schemas)
     return {
         "openapi": "3.0.3",
         "info": swagger["info"],

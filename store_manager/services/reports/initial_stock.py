@@ -110,7 +110,7 @@ def _follow_delivery(beginning: _Beginning, first: Movement, later: Iterator[Mov
         if one.reason == ALREADY_SOLD or one.operation_id == undo_id:
             beginning.add(one)
             delivered += one.delta
-        elif one.reason == Action.RECOST:
+        elif not one.delta and one.reason != Action.COUNT:
             continue
         elif delivered or beginning.units <= 0 or one.reason == Action.COUNT:
             break

@@ -40,6 +40,7 @@ def test_a_renamed_or_removed_method_keeps_its_takings_and_its_receipts(counter)
 
 def test_a_locked_till_may_take_a_listed_method(counter):
     offer(counter, VOUCHER)
+    counter.items()  # its product must be counted before the time of the sale
     sale = counter.sell_units(1, {"method": "VOUCHER"}, locked=True, sold_at=clocks.system_time().isoformat())
     assert [flag["kind"] for flag in sale["flags"]] == ["LOCKED"]
 
