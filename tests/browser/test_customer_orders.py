@@ -92,8 +92,9 @@ def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_th
     assert seller.read(booked(site, cake))["paid"] == "0.00"
 
 
+@pytest.mark.usefixtures("seller")
 @pytest.mark.parametrize(("method", "due"), [("Card", "6.48"), ("Cash", "6.50")])
-def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, seller, method, due):
+def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, method, due):
     cake, zoe = site.product(price="10.00"), new_customer(site)
     open_counter(page)
     scan(page, cake["barcode"])

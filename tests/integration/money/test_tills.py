@@ -295,7 +295,7 @@ def test_a_deposit_has_its_own_receipt_and_the_sale_shows_included_tax(counter):
     counter.get(f"{path}/receipt", status=409)
     counter.post(f"{path}/payment", {"method": "CARD", "amount": 12, "till": counter.till})
     deposit = printed(counter, order)
-    assert "Carte 12,00 Reste à payer 18,00" in deposit
+    assert "Carte 12,00 Déjà payé 12,00 Reste à payer 18,00" in deposit
     counter.post(f"{path}/payment", {"method": "Chèque"})
     assert "Carte 12,00 Chèque 18,00 Total hors taxes 25,00 [A] TVA 20 % sur 25,00 5,00" in printed(counter, order)
     assert printed(counter, order, "entry=1") == deposit
