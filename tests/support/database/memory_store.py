@@ -17,7 +17,7 @@ from store_manager.models.stocks import FULFILLED, HELD, StockMovement
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import busy_days, change_plans, order_listings, sales_sums
 from store_manager.services.money import books
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import lifecycle, waiting
 from store_manager.services.shop import shop as shop_settings
 from store_manager.services.stock import balances, reservations, rules
 from store_manager.services.stock.group_commit import CompletedOperation
@@ -71,6 +71,7 @@ class MemoryStore:
         planted.setattr(balances, "find_last_movement", self.find_last_movement)
         planted.setattr(order_rows, "insert", self.insert)
         planted.setattr(reservations, "prefetch_stocks", self.has_enough)
+        planted.setattr(waiting, "find", lambda _: {})  # these stocks are never short
         planted.setattr(order_listings, "add", lambda order: self.listed.add(order.head.order_id))
         planted.setattr(order_listings, "remove", lambda order: self.listed.discard(order.head.order_id))
 
