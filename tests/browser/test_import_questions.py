@@ -46,6 +46,17 @@ def test_cases_kilograms_and_a_new_cost_are_answered_once_for_each_supplier(page
     page.see("accepted cost $7.00")
 
 
+def test_a_file_of_products_asks_about_a_doubled_cost(page, site, cola, tmp_path):
+    (file := tmp_path / "products.csv").write_text(f"SKU,Name,Cost,{unique_word()}\n{cola['sku']},Cola can,1.00,\n")
+    page.open("/office#/import")
+    send(page, file)
+    page.click(CONFIRM)
+    page.click("The cost is right: row 2")
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert site.get(f"/products/{cola['product_id']}")["cost"] == "1.00"
+
+
 def test_an_invoice_with_a_scan_asks_in_french(page, site, cola, tmp_path):
     lines = [Billed("COLA 24X33CL", 2, "24.00", sku=cola["sku"]), Billed("Savon", 1, "2.00", barcode="8720182200001")]
     (file := tmp_path / "facture.xml").write_bytes(

@@ -42,7 +42,7 @@ def describe(sheet: Sheet, shown: int, currency: str) -> None:
     if sheet.total is not None:
         left_out = f"; the rows that are left out add up to {sheet.left_out:,}" if sheet.left_out else ""
         out.print(f"Sum: {sheet.total:,} {currency}{left_out}")
-    if waiting := sum(map(_has_question, sheet.items)):
+    if sheet.kind.name != PRODUCTS and (waiting := sum(map(_has_question, sheet.items))):
         out.print(f"To answer for {count_rows(waiting)}: --match ROW=SKU, --case-size ROW=UNITS or --leave-out ROW")
     for item in islice((one for one in sheet.items if one.reason in _WITH_CHOICES), shown):
         answers = [f"{_describe_size(item, size)}: --case-size {item.row}={size}" for size in item.likely_case_sizes]
@@ -51,10 +51,16 @@ def describe(sheet: Sheet, shown: int, currency: str) -> None:
 
 
 def ask(sheet: Sheet, options: dict[str, Any], currency: str) -> bool:
-    """Ask about fractions and a supplier's open rows, add the answers to the options, and tell if there are any."""
+    """Ask about fractions and open rows, add the answers to the options, and tell if there are any."""
     if sheet.has_fractions:
         options["round_down"] = click.confirm("Some counts are not whole numbers. Round them down?", err=True)
         return bool(options["round_down"])
+    if sheet.kind.name == PRODUCTS and sheet.items.count:
+        for item in sheet.items:
+            if click.confirm(f"Row {item.row}: {item.message}. Is the cost right?", err=True):
+                options["accepted_costs"] += (item.row,)
+        options["can_confirm"] = False
+        return True
     waiting = list(filter(_has_question, sheet.items)) if sheet.kind.name in FROM_SUPPLIERS else []
     if waiting and not (sheet.layout.supplier or "supplier" in sheet.layout.fields or options.get("was_asked")):
         options["was_asked"] = True

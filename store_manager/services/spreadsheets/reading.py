@@ -182,10 +182,12 @@ def _read_rows(sheet: Sheet, reader: LineReader) -> Iterator[Row]:
             reader.survey(row)
     hints = reader.hints
     unused = {*hints.matches, *hints.case_sizes, *hints.accepted_costs}
+    only_accepted = unused - {*hints.matches, *hints.case_sizes}
     for row in reader.source.rows(with_left_out=True):
         skip = reader.account_for(row, _read_row(row, sheet, reader))
         _keep_item(row, skip, sheet)
-        if row.item.code or row.item.name or hints.matches.get(row.number) == "":
+        has_accepted_cost = row.number in only_accepted and "cost" in row.filled
+        if row.item.code or row.item.name or has_accepted_cost or hints.matches.get(row.number) == "":
             unused.discard(row.number)
         if skip:
             sheet.skipped.add(SkippedRow(row.number, skip.reason, skip.say(sheet.language)))

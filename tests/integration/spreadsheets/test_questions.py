@@ -95,6 +95,21 @@ def test_an_accepted_cost_holds_only_for_that_cost_and_supplier(cola, script, di
     assert held(cola) == (6, 24 + 24 + 26)
 
 
+def test_an_unusual_cost_in_a_file_of_products_waits_for_its_answer(cola, script, dialogue):
+    mug = new_product(0, cost=Decimal(3))
+    content = f"SKU,Cost¶{cola.sku},12¶{mug.sku},4"
+
+    def costs():
+        return [find_product(one.sku).cost for one in (cola, mug)]
+
+    said = script(content, status=1)
+    assert ("--accept-cost 2" in said, "--case-size" in said, costs()) == (True, False, [cola.cost, 4])
+    script(content, "--accept-cost", "2")
+    assert costs() == [12, 4]
+    assert "Is the cost right?" in dialogue(f"SKU,Cost¶{cola.sku},1", "", "y")
+    assert costs() == [1, 4]
+
+
 def test_a_script_can_accept_all_costs_of_one_file(cola, script):
     script(note(cola), "--supplier", cola.supplier, "--accept-all-costs")
     script(note(cola), "--supplier", cola.supplier, status=1)

@@ -6,10 +6,16 @@ from decimal import Decimal
 import pytest
 
 from store_manager import clocks
+from store_manager.app import create_app
+from store_manager.database.stats import StatementStats
+from store_manager.http import middleware
 from store_manager.services.batches import runs
 from store_manager.services.catalogue.products import PRODUCTS
+from store_manager.services.indexes import busy_days
 from store_manager.services.stock import balances
 from tests.support.database.statements import counted
+from tests.support.shop.owners import made, sign_in
+from tests.support.shop.shops import new_key
 from tests.support.waiting import until
 
 ROWS = 100
@@ -30,6 +36,12 @@ def ids(database):  # noqa: ARG001
 def _clocks_agree(monkeypatch):
     """Otherwise a stock that the last test has changed would count as moved during the stocktake."""
     monkeypatch.setattr(clocks, "USUAL_SKEW", timedelta(0))
+
+
+@pytest.fixture(autouse=True)
+def _quiet_day(monkeypatch):
+    """A busy day lists its changes in more partitions, so a count would depend on the tests before it."""
+    monkeypatch.setattr(busy_days, "count_change", lambda *_: False)
 
 
 def test_a_price_list(ids):
@@ -66,3 +78,19 @@ def test_an_import_with_its_preview(command, ids, headers, cells, name, value):
     stored = (PRODUCTS if name == "price" else balances).find_many(ids)
     assert {getattr(one, name) for one in stored.values()} == {value}
     assert ROWS < stats.statements <= 2 * ROWS
+
+
+@pytest.mark.usefixtures("ids")
+@pytest.mark.parametrize("headers", ["price", "counted"])
+def test_a_file_with_its_preview_by_an_access_key(settings, database, monkeypatch, headers):
+    [client] = sign_in(create_app(settings, database), "Ann")
+    monkeypatch.setattr(middleware, "StatementStats", lambda: stats)
+    for value in (11, 12):  # the second change lists the first one again, with its caller
+        stats = StatementStats()
+        content = f"sku,{headers}\n" + "\n".join(f"{sku},{value}" for sku in SKUS)
+        sheet = made(client.post("/spreadsheets", data=content))
+        path, body = f"/batches/{sheet['batch']}", {"lines": [line["values"] for line in sheet["lines"]]}
+        made(client.post(path, json=body, query_string={"preview": "true"}))
+        batch = client.post(path, json=body, headers={"Idempotency-Key": new_key()}).json
+        assert (batch["created_by"], {line["outcome"] for line in batch["lines"]}) == ("Ann", {"changed"})
+        assert ROWS < stats.statements <= 2 * ROWS

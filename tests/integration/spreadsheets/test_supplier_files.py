@@ -91,7 +91,7 @@ def test_a_delivery_adds_its_cases_and_offers_its_costs(run, mug, tmp_path):
         ("SKU,Price¶{sku},4.51", []),
         ("SKU,Price¶{sku},4.50", ["price_halved"]),
         ("SKU,Name,Price¶{sku},Cup,2.99", ["below_cost", "price_halved", "renamed"]),
-        ("SKU,Cost¶{sku},9.10", ["below_cost", "unusual_cost"]),
+        ("SKU,Cost¶{sku},9.10", []),  # a question
         ("SKU,Name,Price,Cost¶X{sku},Cup,2,3", ["below_cost"]),
         ("SKU,Name,Price¶{sku},{name} ,9", []),
     ],

@@ -122,8 +122,33 @@ def test_kilograms_are_never_rounded_down_to_grams(kind):
     assert wrong_of("SKU,Stock¶A3,9.4", target=STORE, kind=kind, round_down=True) == [("B2", "not_whole")]
 
 
-def test_an_unusual_cost_in_a_catalogue_is_a_surprise_for_those_who_see_costs():
-    with read("SKU,Name,Cost¶A2,Cola,0.02", STORE) as sheet:
+@pytest.mark.parametrize(
+    ("cells", "shop", "is_asked"),
+    [
+        ("A2,Cola,1.00,", STORE, True),
+        ("A3,Leeks,0.80,kg", STORE, True),
+        ("A2,Cola,0.99,", STORE, False),
+        ("A2,Cola,0,", STORE, False),
+        ("A2,Cola,12,kg", STORE, False),
+        ("A3,Leeks,16,kg", store_of(LEEKS.replace(price_per=100)), False),
+        ("A9,Tea,12,", STORE, False),
+        ("A2,Cola,12,", store_of(COLA.replace(cost=None)), False),
+        ("A2,Cola,12,", store_of(COLA, may=lambda _: False), False),
+    ],
+)
+def test_a_catalogue_asks_only_about_a_visible_stored_cost_of_the_same_unit(cells, shop, is_asked):
+    with read(f"SKU,Name,Cost,Unit¶{cells}", shop, kind="products") as sheet:
+        assert (sheet.refused, [one.reason for one in sheet.items]) == (is_asked, ["unusual_cost"] * is_asked)
+
+
+@pytest.mark.parametrize("hints", [{"accepted_costs": {3}}, {"accepted_costs": {2}, "case_sizes": {2: 24}}])
+def test_a_catalogue_refuses_an_answer_that_it_would_ignore(hints):
+    with pytest.raises(SpreadsheetUnreadable, match="is not in the file"):
+        read("SKU,Name,Cost¶A2,Cola,12", STORE, **hints)
+
+
+def test_an_accepted_cost_in_a_catalogue_is_a_surprise_for_those_who_see_costs():
+    with read("SKU,Name,Cost¶A2,Cola,0.02", STORE, accept_all_costs=True) as sheet:
         assert [one.reason for one in surprises.find(sheet, STORE)] == ["unusual_cost"]
         assert surprises.find(sheet, store_of(COLA, may=lambda _: False)) == []
 

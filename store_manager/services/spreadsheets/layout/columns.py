@@ -237,11 +237,12 @@ class Layout:
         if is_about_counts and "on_hand" not in self.fields:
             raise Fault("no_counts")
         has_locations = self.kind.name in (kinds.PURCHASES, kinds.HISTORY) or self.kind == _PLAIN_DELIVERY
+        checks_costs = self.kind.name in (*kinds.FROM_SUPPLIERS, kinds.PRODUCTS)
         uses = {
             "location": has_locations or "on_hand" in self.fields,
             "supplier": self.kind.name in kinds.FROM_SUPPLIERS,
-            "accepted_costs": self.kind.name in kinds.FROM_SUPPLIERS,
-            "accept_all_costs": self.kind.name in kinds.FROM_SUPPLIERS,
+            "accepted_costs": checks_costs,
+            "accept_all_costs": checks_costs,
             "purchase_order": self.kind == kinds.ARRIVAL or hints.goods == ARRIVED,
             "allow_more": self.kind == kinds.ARRIVAL,
             "allow_short": self.kind.name == kinds.STOCK or hints.replace_stock or hints.counted_at,

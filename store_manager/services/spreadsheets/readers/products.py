@@ -15,7 +15,7 @@ from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout.guesses import PARENT_TYPES, UNTRACKED_TYPES
 from store_manager.services.spreadsheets.layout.names import rate_in
 from store_manager.services.spreadsheets.measures import MEASURES, OTHER_MEASURES
-from store_manager.services.spreadsheets.readers import packs, units
+from store_manager.services.spreadsheets.readers import known_costs, packs, units
 from store_manager.services.spreadsheets.readers.by_location import ValuesByLocation
 from store_manager.services.spreadsheets.readers.counts import StockReader
 from store_manager.services.spreadsheets.readers.markup import plain_text
@@ -119,7 +119,7 @@ class ProductReader(StockReader):
 
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
         """Yield a line for each row."""
-        return self._packs.combine(rows, sheet)
+        return self._packs.combine(known_costs.check_catalogue(rows, self.source), sheet)
 
     def _set_cells_aside(self, row: Row) -> bool:
         """Leave out a pack that tells no variants apart, and damaged codes. Tell whether the row has lost a code."""

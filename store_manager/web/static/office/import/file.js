@@ -70,7 +70,7 @@ function ignoreExisting(error) {
 function writeAnswers(answers) {
   /** @param {(answer: Answer) => unknown} read */
   const byRow = (read) => Object.fromEntries([...answers].map(([row, one]) => [row, read(one)]));
-  const matches = byRow((one) => one.product?.sku ?? "");
+  const matches = byRow((one) => one.product?.sku ?? (one.acceptsCost ? undefined : ""));
   const case_sizes = byRow((one) => one.case_size ?? undefined);
   const acceptsAny = [...answers.values()].some((one) => one.acceptsCost);
   const accepted_costs = acceptsAny ? byRow((one) => one.acceptsCost) : undefined;

@@ -26,7 +26,7 @@ import { suggestFrom } from "./suggestions.js";
 /** @import { Sheet } from "./batches.js" */
 /** @typedef {Schema<"SpreadsheetItem">} Item */
 /** @typedef {Pick<Schema<"MatchedProduct">, "product_id" | "sku" | "name"> & Partial<Schema<"MatchedProduct">>} Named */
-/** @typedef {{ product: Named | null, case_size?: number | null, acceptsCost?: true }} Answer Without a product, the row is left out. */
+/** @typedef {{ product: Named | null, case_size?: number | null, acceptsCost?: true }} Answer Without a product or an accepted cost, the row is left out. */
 /** @typedef {(row: number, answer: Answer | undefined) => Promise<void>} OnAnswer Undefined takes an answer back. */
 
 const t = texts("import");
@@ -76,6 +76,7 @@ export function useSuggestions() {
 export function Items({ sheet, supplier, onAnswer }) {
   const [asked, setAsked] = useState(/** @type {Item | null} */ (null));
   const isBought = namesSupplier(sheet.kind);
+  const canMatch = sheet.kind !== "products";
   /** @param {string} status @param {boolean} isOpen */
   function list(status, isOpen) {
     const items = sheet.items.filter((one) => one.status === status);
@@ -104,8 +105,8 @@ export function Items({ sheet, supplier, onAnswer }) {
     return h(
       Entry,
       { key: row, name: `${t("row")} ${row}: ${nameItem(item)}`, note: message ?? found?.filter(Boolean).join(" · ") },
-      onAnswer && likelyAnswers(item, onAnswer),
-      onAnswer && opener(action, () => setAsked(item), t("for_row", { action, row })),
+      onAnswer && likelyAnswers(canMatch ? item : { ...item, product: null }, onAnswer),
+      onAnswer && canMatch && opener(action, () => setAsked(item), t("for_row", { action, row })),
     );
   }
 

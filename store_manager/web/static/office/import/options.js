@@ -56,7 +56,8 @@ export function queryOf(values, assigned) {
     round_down: values.round_down || undefined,
     location: values.location,
     goods: values.goods,
-    ...(namesSupplier(kind) && { supplier: values.supplier, accept_all_costs: values.accept_all_costs || undefined }),
+    ...(namesSupplier(kind) && { supplier: values.supplier }),
+    ...(checksCosts(kind) && { accept_all_costs: values.accept_all_costs || undefined }),
     ...(kind === "delivery" && { purchase_order: values.purchase_order, allow_more: values.allow_more }),
     language: language === "fr" ? "fr" : "en",
   };
@@ -64,6 +65,9 @@ export function queryOf(values, assigned) {
 
 /** @param {string | null} [kind] A file of no known kind may be a supplier's, too. */
 export const namesSupplier = (kind) => !kind || ["costs", "delivery", "suppliers", "purchases"].includes(kind);
+
+/** @param {string | null} [kind] */
+const checksCosts = (kind) => namesSupplier(kind) || kind === "products";
 
 /** @typedef {{ options: Values, onApply: (options: Values) => void }} OptionsProps */
 
@@ -149,7 +153,7 @@ const rareFields = (chosen) =>
     h(
       "div",
       { class: "stack" },
-      namesSupplier(chosen) && h(Field, { name: "accept_all_costs", label: t("accept_all_costs"), kind: "checkbox" }),
+      checksCosts(chosen) && h(Field, { name: "accept_all_costs", label: t("accept_all_costs"), kind: "checkbox" }),
       may("batch_counts") && [
         h(Field, { name: "replace_stock", label: t("replace_stock"), hint: t("replace_stock_hint"), kind: "checkbox" }),
         h(Field, { name: "negative_as_zero", label: t("negative_as_zero"), kind: "checkbox" }),
