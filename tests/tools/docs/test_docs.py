@@ -48,6 +48,7 @@ TWINS = [
     ("docs/fr/buy-and-move-goods.md", "docs/how-to/buy-and-move-goods.md"),
     ("docs/fr/deploy.md", "docs/how-to/deploy.md"),
     ("docs/fr/grow-to-three-machines.md", "docs/how-to/grow-to-three-machines.md"),
+    ("docs/fr/money.md", "docs/how-to/money.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
     ("docs/fr/trade-customers.md", "docs/how-to/trade-customers.md"),
