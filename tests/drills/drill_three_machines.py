@@ -203,30 +203,6 @@ def test_a_stranger_on_the_network_gets_nothing(scene):
         assert knock(scene, computer, 17191).count("ConnectionRefusedError") == 2
 
 
-@contextmanager
-def blocked(computer, ports):
-    """Let a machine neither call these TCP ports nor respond at them."""
-
-    def change_rules(verb):
-        for side in ("sport", "dport"):
-            rule = ["ip", "rule", verb, "ipproto", "tcp", side, ports, "blackhole"]
-            subprocess.run([*computer.prefix, *rule], check=True)
-
-    change_rules("add")
-    try:
-        yield
-    finally:
-        change_rules("del")
-
-
-def test_a_silent_status_channel_stops_no_node(scene):
-    shop, (first, second, third) = scene.shop, scene.machines
-    with shop.without_failure(), blocked(second, "7009"), blocked(third, "7009"):
-        shop.wait(lambda: "MACHINE_DOWN" in shop.list_alarms(first), "the silence has lasted a minute")
-    assert not any("reaches no working machine" in one.log.read_text() for one in scene.machines)
-    shop.await_protection(*scene.machines)
-
-
 def test_each_machine_is_cut_off_in_turn(scene):
     shop, waiting = scene.shop, list(scene.machines)
     while waiting:
@@ -244,7 +220,7 @@ def test_each_machine_is_cut_off_in_turn(scene):
 
 
 def test_the_first_machine_is_destroyed_and_all_work_goes_on(scene):
-    shop, first, earlier_mails = scene.shop, scene.machines[0], scene.read_alarm_mails()
+    shop, first = scene.shop, scene.machines[0]
     sale = {"items": [{"product_id": scene.tea["product_id"], "quantity": 1}], "payments": [{"method": "CARD"}]}
     scene.leave(first)
     scene.tablet_sales += 1
@@ -269,10 +245,8 @@ def test_the_first_machine_is_destroyed_and_all_work_goes_on(scene):
         assert "encrypted, verified" in scene.machines[2].type("backup", "--new-disk")
         for one in scene.machines[1:]:
             shop.wait(lambda one=one: "MACHINE_DOWN" in shop.list_alarms(one), "each machine shows the alarm")
-        shop.wait(
-            lambda: "MACHINE_DOWN Machine 1" in scene.read_alarm_mails().removeprefix(earlier_mails),
-            "the owner has a mail",
-        )
+        # The mail may be from when it was cut off: an alarm that returns within an hour gets no second one.
+        shop.wait(lambda: "MACHINE_DOWN Machine 1" in scene.read_alarm_mails(), "the owner has a mail")
 
 
 def test_it_is_replaced_and_refuses_to_come_back(scene):
@@ -285,6 +259,35 @@ def test_it_is_replaced_and_refuses_to_come_back(scene):
         old.cable.plug()
         assert "This machine was replaced" in old.type("run", status=1)
     shop.wait(lambda: shop.list_alarms(new) == [], "the alarm ends")
+
+
+@contextmanager
+def blocked(computer, ports):
+    """Let a machine neither call these TCP ports nor respond at them."""
+
+    def change_rules(verb):
+        for side in ("sport", "dport"):
+            rule = ["ip", "rule", verb, "ipproto", "tcp", side, ports, "blackhole"]
+            subprocess.run([*computer.prefix, *rule], check=True)
+
+    change_rules("add")
+    try:
+        yield
+    finally:
+        change_rules("del")
+
+
+def test_a_silent_status_channel_stops_no_node(scene):
+    shop, (first, second, third) = scene.shop, scene.machines
+
+    def count_stops():
+        return [one.log.read_text().count("reaches no working machine") for one in scene.machines]
+
+    stops = count_stops()
+    with shop.without_failure(), blocked(second, "7009"), blocked(third, "7009"):
+        shop.wait(lambda: "MACHINE_DOWN" in shop.list_alarms(first), "the silence has lasted a minute")
+    assert count_stops() == stops
+    shop.await_protection(*scene.machines)
 
 
 def test_all_come_back_after_a_power_cut_with_swapped_addresses(scene):
