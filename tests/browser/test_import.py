@@ -79,6 +79,24 @@ def test_a_file_of_counts_asks_for_their_time_and_keeps_the_sales_since(page, si
     assert on_hand(site, tea) == 58
 
 
+def test_a_count_of_just_now_keeps_the_sales_after_that_answer_and_is_recorded_once(page, site, tmp_path):
+    tea, file = site.product(quantity=50), tmp_path / "count.csv"
+    file.write_text(f"SKU,Stock\n{tea['sku']},80\n")
+    page.open("/office#/import")
+    preview(page, file)
+    page.click("Just now; nothing was sold since")
+    page.click("Continue")
+    page.see("Stock: 50 → 80")
+    site.post("/sales", {"items": items_of(tea, 2), "payments": [{"method": "CASH"}]})
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert on_hand(site, tea) == 78
+    preview(page, file)
+    page.click("Import these rows")
+    page.see("The import is done.")
+    assert on_hand(site, tea) == 78
+
+
 def test_a_file_counts_less_than_is_reserved_on_request(page, site, tmp_path):
     tea, file = site.product(quantity=5), tmp_path / "count.csv"
     site.post("/orders", {"items": items_of(tea, 3)})

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn, TimeRemainingColumn
 
+from store_manager import clocks
 from store_manager.cli.spreadsheets import import_matches, import_questions
 from store_manager.cli.spreadsheets.connection import connected
 from store_manager.cli.spreadsheets.import_reports import count_rows, describe_file, describe_outcome, out
@@ -178,6 +179,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
     options["matches"] |= dict.fromkeys(options["leave_out"], "")
     options["can_confirm"] = import_questions.has_terminal() and not (yes or preview or undo)
     options["is_unattended"], options["is_confirmed"] = yes and not undo, False
+    counted_at = None if yes else clocks.now()  # the shop goes on selling while the command waits for answers
     with connected(settings), _read_with_locations(file, settings, options, preview=preview, yes=yes) as sheet:
         reference = imports.reference_of(sheet, file.name)
         if undo:
@@ -187,7 +189,7 @@ def import_(file: Path | None, *, preview: bool, undo: bool, yes: bool, show_all
             unexpected = surprises.find(sheet, _target_of(settings))
         describe_file(sheet, file.name, shown, unexpected)
         import_matches.describe(sheet, shown, regions.currency_of(settings))
-        sender = sending.Sender(sheet, _plan(sheet, reference), read_lines, regions.currency_of(settings))
+        sender = sending.Sender(sheet, _plan(sheet, reference), read_lines, regions.currency_of(settings), counted_at)
         click.get_current_context().call_on_close(sender.close)
         _preview(sender, shown)
         if unexpected:
@@ -342,7 +344,7 @@ def _sum_up(sender: sending.Sender, title: str) -> None:
     counts = [f"{count:,} {_OUTCOMES[outcome]}" for outcome, count in sender.counts.items() if count]
     others = {"skipped": sender.sheet.skipped.count, "left out for a wrong cell": sender.sheet.refused}
     counts += [f"{count:,} {what}" for what, count in others.items() if count]
-    out.print(f"{title} {', '.join(counts) or 'nothing'}")
+    out.print(f"{title} {', '.join(counts)}" if counts else "There are no new rows.")
 
 
 def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line, done: runs.Line) -> None:

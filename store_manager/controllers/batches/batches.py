@@ -214,9 +214,14 @@ BATCH_PAGE = page_of("BatchPage", "batches", BATCH_HEAD)
 BATCH_QUERY = page_query(
     "BatchQuery", {"reference": given_field(BatchLine.column("reference"), required=False, nullable=False)}
 )
-PREVIEW_QUERY = Query(
-    "PreviewQuery",
-    {"preview": FlagField(description="Change nothing, and return the expected outcome of each line", default=False)},
+_PREVIEW = FlagField(description="Change nothing, and return the expected outcome of each line", default=False)
+PREVIEW_QUERY = Query("PreviewQuery", {"preview": _PREVIEW})
+COUNT_QUERY = Query(
+    "CountBatchQuery",
+    {
+        "preview": _PREVIEW,
+        "counted_at": TimeField(description="For each `quantity` without its own time. A retry may give another one"),
+    },
 )
 
 PRODUCT_NAMES: Fields = {
@@ -441,13 +446,15 @@ HISTORY_BATCH = input_of(
 )
 
 
-def contract_of(name: str, body: Input, needs: str, *refuses: type[StoreError]) -> Contract:
+def contract_of(
+    name: str, body: Input, needs: str, *refuses: type[StoreError], query: Query = PREVIEW_QUERY
+) -> Contract:
     """Return the contract of an endpoint that takes a batch."""
     return Contract(
         name,
         {200: Answer("A preview", BATCH), 207: Answer("The outcome of each line", BATCH, located=True)},
         body=body,
-        query=PREVIEW_QUERY,
+        query=query,
         needs=needs,
         refuses=refuses,
         writes=True,
@@ -469,6 +476,7 @@ def run_batch(
         key=key,
         preview=query["preview"],
         currency=currency,
+        counted_at=query.get("counted_at"),
     )
     return _respond(batch)
 
@@ -502,7 +510,7 @@ def _check_stock_fields(lines: list[dict[str, Any]]) -> None:
 class ProductBatches(StoreResource):
     """Batches of products."""
 
-    @operation(ns, contract_of("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished))
+    @operation(ns, contract_of("batch_products", PRODUCT_BATCH, MANAGER, UpgradeUnfinished, query=COUNT_QUERY))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create, change or retire up to 100 products.
 
@@ -573,7 +581,7 @@ class AdjustmentBatches(StoreResource):
 class CountBatches(StoreResource):
     """Batches of counts."""
 
-    @operation(ns, contract_of("batch_counts", COUNT_BATCH, MANAGER, UpgradeUnfinished))
+    @operation(ns, contract_of("batch_counts", COUNT_BATCH, MANAGER, UpgradeUnfinished, query=COUNT_QUERY))
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Set the units on hand of up to 100 products.
 

@@ -78,6 +78,7 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
+    from datetime import datetime
     from decimal import Decimal
 
     from store_manager.models.products import Product
@@ -117,6 +118,7 @@ def run(
     key: IdempotencyKey | None = None,
     preview: bool = False,
     currency: str = "",
+    counted_at: datetime | None = None,
 ) -> Batch:
     """Do up to `MAX_LINES` lines of one kind; return the batch with the outcome of each line.
 
@@ -124,7 +126,8 @@ def run(
     One that is `refused` changed nothing, and its `problem` says why. One that is `unknown` may have been done, or was
     not reached in time: the same call with the same key finishes it. With `preview` nothing is changed, and the
     outcomes are what would come now. `currency` is that of the store, which new products need. A line of a
-    kind that `previews` names may have the `before` of its preview as `expected`.
+    kind that `previews` names may have the `before` of its preview as `expected`. `counted_at` dates the counts
+    that have no time of their own. A repeated call may give another time, and is still the same call.
 
     Raises `RequestInvalid` for an unknown or closed location, `OperationNotAllowed` for one where the caller may not
     work, and the errors of the database if no line was begun; with a key also `KeyReused` and `KeyInUse`.
@@ -135,6 +138,9 @@ def run(
         raise ValueError("new products, sales and purchase orders need a currency")
     read = _lines_of(lines, currency)
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
+    for line in read:
+        if counted_at and kind in (COUNTS, PRODUCTS) and "quantity" in line.given:
+            line.given["counted_at"] = line.given.get("counted_at") or counted_at
     batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
     with context.deadline(LEASE_S):
         for line in read:

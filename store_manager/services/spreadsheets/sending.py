@@ -20,6 +20,7 @@ from store_manager.services.spreadsheets.sheets import Spool
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models import BatchLine
@@ -37,10 +38,14 @@ class Sender:
     """Previews a file and then imports it, and counts the outcomes of its rows. Close it afterwards.
 
     Both steps call `on_row` for each row once it is counted, and `on_piece` with the number of rows of each piece.
+    `counted_at` dates the counts that have no time of their own.
     """
 
-    def __init__(self, sheet: Sheet, plan: Plan, read_lines: ReadLines, currency: str) -> None:
+    def __init__(
+        self, sheet: Sheet, plan: Plan, read_lines: ReadLines, currency: str, counted_at: datetime | None = None
+    ) -> None:
         self.sheet, self.plan, self._read_lines, self._currency = sheet, plan, read_lines, currency
+        self._counted_at = counted_at
         self.counts: Counter[str] = Counter()
         """The rows of the latest step, by outcome."""
         self.refusals: dict[int, str] = {}
@@ -134,6 +139,7 @@ class Sender:
                     key=None if preview else runs.key_of(kind, self.plan.key_of(piece)),
                     preview=preview,
                     currency=self._currency,
+                    counted_at=self._counted_at,
                 )
                 unknown = sum(line.outcome == UNKNOWN for line in batch.lines)
                 if unknown < left:

@@ -206,6 +206,16 @@ def test_a_catalogue_replaces_a_count_only_on_request(run):
     assert "counted later" in done.stdout
 
 
+def test_a_count_keeps_what_leaves_before_its_confirmation_and_is_recorded_once(run, monkeypatch, tmp_path):
+    mug, file = shops.new_product(50), tmp_path / "count.csv"
+    file.write_text(f"SKU,Counted\n{mug.sku},80")
+    loss = {"sku": mug.sku, "delta": -2, "reason": "DAMAGED"}
+    monkeypatch.setattr(click, "confirm", lambda *_, **__: runs.run("adjustments", [loss]))
+    for said, units in (("Would be 1 changed", 78), ("There are no new rows.", 76)):
+        done = run("import", str(file))
+        assert (done.exit_code, said in done.stdout, balances.get(mug.product_id).on_hand) == (0, True, units)
+
+
 def test_a_header_that_is_padded_to_the_width_of_its_column_is_read(run):
     sku = f"X{shops.new_key()}"
     bring(run, f"SKU,Name,Price,{'Description':500}¶{sku},Mug,1,Holds tea")

@@ -124,6 +124,16 @@ def prices_of_a_category(shop):
     return Call("/batches/prices", {"category": shop.word, "percent": -20}, vary, read=url)
 
 
+def dated_by_query(shop, kind):
+    url, counted_at = counted_before_a_delivery(shop)
+    body = {"lines": [{"sku": f"{shop.word}-1", "quantity": 1}]}
+    return Call(f"/batches/{kind}", body, {"?counted_at": counted_at}, read=url)
+
+
+case("batch_counts")(lambda shop: dated_by_query(shop, "counts"))
+case("batch_products")(lambda shop: dated_by_query(shop, "products"))
+
+
 @case("batch_counts")
 def counts(shop):
     url, counted_at = counted_before_a_delivery(shop)

@@ -153,6 +153,18 @@ def test_an_accepted_cost_in_a_catalogue_is_a_surprise_for_those_who_see_costs()
         assert surprises.find(sheet, store_of(COLA, may=lambda _: False)) == []
 
 
+def test_a_catalogue_does_not_ask_about_cases():
+    with read("SKU,Name,Cost¶A2,Cola,12", STORE) as sheet:
+        [item] = sheet.items
+    assert item.message.endswith("12.00 instead of 0.50. Correct the file, or accept this cost")
+
+
+@pytest.mark.parametrize(("row", "is_noted"), [("A3,7,", True), ("A3,7,kg", False), ("A2,7,", False)])
+def test_a_count_of_weighed_goods_without_a_unit_is_said_to_be_in_grams(row, is_noted):
+    with read(f"SKU,Counted,Unit¶{row}", STORE) as sheet:
+        assert any("is read in g." in note for note in sheet.notes()) == is_noted
+
+
 def test_a_weight_that_version_1_3_has_remembered_still_holds():
     match = SupplierMatch(code="A3", product_id=LEEKS.product_id, case_size=600)
     shop = store_of(LEEKS, recall_matches=lambda _: {"A3": match})

@@ -137,6 +137,8 @@ class CountReader(StockReader):
         key = self.name_product(row, product := self.find_product(row))
         if product:
             self._named[row.number] = product
+            if units.lacks_unit(row) and not row.item.case_size:
+                row.notes.append(Fault("counted_in", unit=product.unit))
         counts = self.read_counts(row, negative_as_zero=self.hints.negative_as_zero) or {}
         for location, count in counts.items():
             self.put_units(row, "quantity", count)

@@ -51,6 +51,7 @@ def _check_new_cost(row: Row, product: Product, source: Source) -> None:
     )
     question = find_question(Decimal(row.values["cost"]), product, source.target, sheet.language)
     if question and not (has_other_unit or hints.accept_all_costs or row.number in hints.accepted_costs):
+        question = Fault(UNUSUAL_COST, sentence="unusual_new_cost", **question.values)  # a catalogue takes no case size
         # The line keeps its cost, so the file has the same reference with and without the answer.
         row.report("cost", question, row.filled["cost"][0])
         row.line.refused = True

@@ -53,9 +53,10 @@ async function untilKnown(request, onProgress) {
 /**
  * Send the lines of a file, and return what becomes of them. A preview leaves out the lines that were done before.
  * With `preview`, this is the import: a line is refused if somebody has changed its values since that preview.
- * @param {Sheet & { note?: string }} sheet @param {{ preview?: Outcomes, onProgress: OnProgress }} options
+ * `countedAt` dates the counts that have no time. It is no part of the lines, so a repeated file keeps its keys.
+ * @param {Sheet & { note?: string }} sheet @param {{ preview?: Outcomes, countedAt?: string, onProgress: OnProgress }} options
  */
-export async function sendLines(sheet, { preview, onProgress }) {
+export async function sendLines(sheet, { preview, countedAt, onProgress }) {
   const path = /** @type {"/batches/products"} */ (`/batches/${sheet.batch}`);
   const seen = preview && COMPARED_BATCHES.includes(sheet.batch) ? preview.seen : [];
   const retried = new Set(sheet.retried);
@@ -71,7 +72,8 @@ export async function sendLines(sheet, { preview, onProgress }) {
     onProgress({ done: start, all: sheet.lines.length });
     const sent = lines.map(({ values }, place) => ({ expected: seen[index]?.[place], ...values }));
     const body = /** @type {any} */ ({ reference: sheet.reference, note: sheet.note, lines: sent });
-    const options = preview ? { key: `${sheet.key}-${index}` } : { query: { preview: true } };
+    const query = { counted_at: countedAt };
+    const options = preview ? { query, key: `${sheet.key}-${index}` } : { query: { ...query, preview: true } };
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
     const lost = batch.lines.flatMap((line) => line.lost_promotions ?? []);
     outcomes.lostPromotions = [...new Set([...(outcomes.lostPromotions ?? []), ...lost])];

@@ -1,6 +1,6 @@
 // One file on its way in: it is read as soon as it is chosen, then previewed, then imported.
 
-import { call, Refused } from "../../ui/api.js";
+import { call, Refused, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { explain, Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
@@ -35,7 +35,7 @@ import { describeColumns, Notes, Rows, Summary, Surprises } from "./rows.js";
  * @property {Sheet} sheet
  * @property {Outcomes} outcomes
  * @property {boolean} needsTime Whether people must first say when the stock was counted.
- * @property {boolean} isDated Whether they have said that.
+ * @property {string} [countedAt] When they have answered "just now".
  * @property {boolean} [isDone]
  */
 
@@ -138,8 +138,8 @@ export function FileImport({ undos, only, location = "", onImported }) {
     setReadings((count) => count + 1);
   }
 
-  /** @param {File} chosen @param {FileQuery} query */
-  async function look(chosen, query, isDated = false) {
+  /** @param {File} chosen @param {FileQuery} query @param {string} [countedAt] */
+  async function look(chosen, query, countedAt) {
     const thisLook = ++latestLook.current;
     const files = { file: chosen, orders, byRow: writeAnswers(ofRows) };
     await progress.run("comparing", async (onProgress) => {
@@ -151,11 +151,11 @@ export function FileImport({ undos, only, location = "", onImported }) {
       } else {
         setLayout(null);
         await remember(sheet, ofRows);
-        const outcomes = await sendLines(sheet, { onProgress });
-        const needsTime = !isDated && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
+        const outcomes = await sendLines(sheet, { countedAt, onProgress });
+        const needsTime = !countedAt && outcomes.seen.length > 0 && hasUndatedCounts(sheet);
         // People may answer the next row before this preview has come.
         if (thisLook === latestLook.current) {
-          setResult({ undos, preview: { ...files, query, sheet, outcomes, needsTime, isDated } });
+          setResult({ undos, preview: { ...files, query, sheet, outcomes, needsTime, countedAt } });
         }
       }
     });
@@ -198,7 +198,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
   /** @param {Preview} shown @param {number} row @param {Answer | undefined} answer */
   function answerRow(shown, row, answer) {
     answer ? ofRows.set(row, answer) : ofRows.delete(row);
-    return look(shown.file, shown.query, shown.isDated);
+    return look(shown.file, shown.query, shown.countedAt);
   }
 
   /** @param {Sheet} sheet */
@@ -219,7 +219,8 @@ export function FileImport({ undos, only, location = "", onImported }) {
         if (isAccepted && accepted.isConfirmed && may("batch_products")) {
           await readFile(shown, { ...shown.query, confirmation: "given" });
         }
-        return sendLines(shown.sheet, { preview: shown.outcomes, onProgress }).catch(explainRival);
+        const { sheet, countedAt } = shown;
+        return sendLines(sheet, { preview: shown.outcomes, countedAt, onProgress }).catch(explainRival);
       })
       .finally(onImported);
     setResult({ undos, preview: { ...shown, outcomes, isDone: true } });
@@ -234,7 +235,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
         await call("POST", "/locations", { body }).catch(ignoreExisting);
       }
       await loadLocations();
-      await look(shown.file, shown.query);
+      await look(shown.file, shown.query, shown.countedAt);
     }
   }
 
@@ -291,7 +292,10 @@ export function FileImport({ undos, only, location = "", onImported }) {
         onRoundDown: () => readWith({ round_down: true }),
         onRow: (row, answer) => answerRow(preview, row, answer),
         onLocations: () => createLocations(preview),
-        onDated: (counted_at) => look(preview.file, { ...preview.query, counted_at }, true),
+        onDated: (counted_at) =>
+          counted_at
+            ? look(preview.file, { ...preview.query, counted_at })
+            : look(preview.file, preview.query, new Date(serverNow()).toISOString()),
       }),
   ];
 }
