@@ -12,6 +12,7 @@ import pytest
 
 import store_manager
 from store_manager.hosting.node import parent_watch
+from store_manager.hosting.system import version_switch
 from store_manager.hosting.upgrade import trial_run
 
 ROOT = Path(store_manager.__file__).parents[1]
@@ -72,6 +73,10 @@ def test_the_upgrade_of_an_older_version_reaches_the_steps_of_this_one(monkeypat
     monkeypatch.setattr(sys, "argv", ["upgrade_checks", step])
     runpy.run_module("store_manager.cli.upgrade_checks", run_name="__main__")
     done.assert_called_once_with()
+
+
+def test_an_older_version_finds_the_script_with_which_it_takes_an_upgrade_back():
+    assert (ROOT / "store_manager/setup/switches.py").read_bytes() == Path(version_switch.__file__).read_bytes()
 
 
 def test_the_files_that_readers_edit_and_that_an_upgrade_moves_are_in_place():

@@ -4,6 +4,7 @@ The pause is a file lock. So the store starts again as soon as the upgrade ends,
 
 A switch replaces this file and `.venv`. So it first saves this file as `UNFINISHED`, which finishes an interrupted
 switch when it is run. That is why this file uses only the standard library.
+To take an upgrade back, version 1.3.0 saves the new version's `store_manager/setup/switches.py`, which links here.
 """
 
 from __future__ import annotations
@@ -35,18 +36,24 @@ DOWNLOADED = (VENV, Path("store_manager/web/static/vendor"))
 POLL_S = 0.5
 STOP_TIMEOUT_S = 300
 
+_SOURCE = Path(__file__).read_bytes()
+"""Read before any switch, because the next version may have moved this file."""
+
+_KEPT_LOCK = "LAB_KEPT_LOCK"
+"""The variable that names the descriptor with which a stopped store still locks `HERE` while it restarts to wait."""
+
 restart_variables: dict[str, str] = {}
 """What a store adds to its environment when it starts again after a pause."""
 
 
 @contextmanager
-def locking(path: Path, mode: int = fcntl.LOCK_EX) -> Iterator[None]:
+def locking(path: Path, mode: int = fcntl.LOCK_EX) -> Iterator[int]:
     """Lock a file or folder. A child that is started with `close_fds=False` keeps the lock until it ends, too."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
         os.set_inheritable(descriptor, mode != fcntl.LOCK_SH)
         fcntl.flock(descriptor, mode)
-        yield
+        yield descriptor
     finally:
         os.close(descriptor)
 
@@ -93,6 +100,8 @@ def _is_paused() -> bool:
 @contextmanager
 def pausing_for_upgrades() -> Iterator[None]:
     """End the block by SIGTERM when an upgrade asks for a pause. Afterwards, this process runs its command again."""
+    if kept_lock := os.environ.pop(_KEPT_LOCK, None):
+        os.close(int(kept_lock))  # not earlier, or a switch could replace the modules while they were imported
     environment, has_ended, is_asked = dict(os.environ), threading.Event(), threading.Event()
 
     def watch() -> None:
@@ -102,11 +111,14 @@ def pausing_for_upgrades() -> Iterator[None]:
                 os.kill(os.getpid(), signal.SIGTERM)
                 return
 
-    def restart() -> None:
-        os.closerange(3, 4096)  # the server's socket would stay open, and tills would wait for it
+    def restart(lock: int | None = None) -> None:
+        if lock:
+            os.set_inheritable(os.dup2(lock, 3), True)  # noqa: FBT003 - it takes no keyword
+            environment[_KEPT_LOCK] = "3"
+        os.closerange(4 if lock else 3, 4096)  # the server's socket would stay open, and tills would wait for it
         os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment | restart_variables)  # noqa: S606
 
-    with locking(HERE, fcntl.LOCK_SH):
+    with locking(HERE, fcntl.LOCK_SH) as lock:
         if not _is_paused() and not UNFINISHED.exists():
             threading.Thread(target=watch, name="upgrades", daemon=True).start()
             try:
@@ -114,7 +126,7 @@ def pausing_for_upgrades() -> Iterator[None]:
             finally:
                 has_ended.set()
                 if is_asked.is_set():
-                    restart()
+                    restart(lock)
             return
     sys.stderr.write("The store waits for `make upgrade`, an invitation or a rescue, and then starts by itself.\n")
     with locking(PAUSE, fcntl.LOCK_SH):
@@ -138,7 +150,7 @@ def switch() -> None:
         if path.is_file() and not path.is_symlink():
             path.write_bytes(path.read_bytes().replace(f"/{NEXT}".encode(), b""))
     _run("git", "update-ref", COMMIT_BEFORE, "HEAD")
-    draft = Path(shutil.copy(__file__, UNFINISHED.with_suffix(".new")))
+    (draft := UNFINISHED.with_suffix(".new")).write_bytes(_SOURCE)
     os.sync()
     draft.rename(UNFINISHED)
     os.sync()

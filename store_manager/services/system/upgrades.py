@@ -31,6 +31,7 @@ servers of  removed in  shim
 1.2.0       2.0.0       a reprint omits `copy` if they refuse it: `web/static/shared/orders/printing.js`
 1.3.0       2.0.0       every use of `TO_1_4`
 1.3.0       2.0.0       every use of `needsUpgrade` in the pages: `web/static/shared/upgrades.js`
+1.3.0       2.0.0       they take an upgrade back with the link `setup/switches.py`
 """
 
 from __future__ import annotations

@@ -34,6 +34,9 @@ import os, signal
 from pathlib import Path
 from store_manager.utils import signals
 from store_manager.hosting.system import version_switch as switches
+if "AGAIN" in os.environ:
+    with open("imports", "a") as file:
+        print("locked" if switches.is_store_running() else "free", file=file)
 with switches.pausing_for_upgrades(), signals.exiting():
     switches.restart_variables["AGAIN"] = " again"
     print("serves", Path("version").read_text() + os.environ.get("AGAIN", ""), flush=True)
@@ -233,6 +236,23 @@ def test_a_store_waits_during_a_pause_whenever_it_was_started():
             eventually(lambda: not version_switch.is_store_running())
             Path("version").write_text("2")
         assert next(earlier) == "serves 2 again\n"
+
+
+def test_no_switch_begins_while_a_pausing_store_still_imports_its_modules():
+    make_upgrade()
+    with running_store() as store:
+        assert next(store) == "serves 1\n"
+        with version_switch.locking(version_switch.PAUSE):
+            assert "waits" in next(store)
+            assert (Path("imports").read_text(), version_switch.is_store_running()) == ("locked\n", False)
+
+
+def test_a_version_that_has_moved_the_code_of_the_switch_is_taken_back(monkeypatch):
+    publish("2")
+    make_upgrade()
+    monkeypatch.setattr(version_switch, "__file__", "moved.py")
+    version_switch.switch_back()
+    assert read_version() == "1"
 
 
 def test_the_next_start_finishes_a_switch_that_lost_its_power(monkeypatch):

@@ -1,0 +1,1 @@
+../hosting/system/version_switch.py
