@@ -317,7 +317,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
 def _require_no_count(movements: Sequence[MovementColumns]) -> None:
     for movement in movements:
         if movement.reason == Action.COUNT:
-            raise Conflict(f"The stock was counted later, at {movement.dated_at:%F %R} UTC. That count stands.")
+            raise Conflict(f"The stock was counted later, at {movement.dated_at:%F %T} UTC. That count stands.")
 
 
 def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMovement | LedgerMovement]) -> None:

@@ -1,5 +1,6 @@
 """A stock shows what it lacks, and never offers more than the shelf has (ADR 053)."""
 
+import re
 from datetime import timedelta
 from uuid import UUID
 
@@ -184,7 +185,7 @@ def test_a_count_of_an_earlier_time_leaves_the_shortage_after_a_later_count(shop
     shop.count(0)
     shop.sell_anyway(1)
     [line] = shop.batch("counts", quantity=1, counted_at=counted_at)["lines"]
-    assert "That count stands" in line["problem"]["detail"]
+    assert re.search(r" \d\d:\d\d:\d\d UTC. That count stands", line["problem"]["detail"])
     assert shop.state() == (0, 0, 0, 1)
 
 

@@ -132,7 +132,8 @@ def test_placing_an_order_answers_201_with_its_lines_its_address_and_its_version
 def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     change = serve(monkeypatch, lifecycle, "change", ORDER)
 
-    for given in ("2026-11-22T07:00-05:00", "2026-11-22t12:00:00.0009z", " 2026-11-22 12:00:00Z"):
+    offsets = ("2026-11-22T07:00-05:00", "2026-11-22T17:30:00+0530", "2026-11-22 13:00:00+01")
+    for given in (*offsets, "2026-11-22t12:00:00.0009z", " 2026-11-22 12:00:00Z"):
         assert client.patch(f"/orders/{ID}", json={"pickup_at": given}).status_code == 200
         change.assert_called_with(ID, {"pickup_at": NOW}, None, clear_line_notes=False)
 
