@@ -23,6 +23,7 @@ from store_manager.services.till_records import uploads
 from tests.support import effects
 from tests.support.effect_operations import DOCUMENT, prepare
 from tests.support.effects import Call, access, accounts, consignments, events, invoices, promotions, sales, suppliers
+from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
 from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, new_browser, sign_in
@@ -244,6 +245,12 @@ def hand_over_anyway(shop, *, is_whole=False):
 
 case("fulfil_order-whole_shortage")(partial(hand_over_anyway, is_whole=True))
 case("count_stock-shortage")(lambda shop: Call(f"/stocks/{promised(shop)}", {"quantity": 1} | ANYWAY))
+
+
+@case("batch_counts-dated")
+def count_before_a_delivery(shop):
+    _, counted_at = counted_before_a_delivery(shop)
+    return Call(f"/batches/counts?counted_at={counted_at}", {"lines": [{"sku": f"{shop.word}-1", "quantity": 1}]})
 
 
 @case("adjust_stock-shortage")
