@@ -152,7 +152,7 @@ screenshots: $(INSTALLED)  ## Renew the pictures of the documentation (needs Chr
 .PHONY: postman
 postman: $(INSTALLED)  ## Make the Postman collection out of Swagger (needs Node.js)
 	@cd docs/postman && npm ci --ignore-scripts --no-progress --loglevel=error
-	@$(BIN)/python docs/postman/generate.py
+	@$(BIN)/python -m docs.postman.generate
 
 LOCK := CUSTOM_COMPILE_COMMAND="make lock" $(BIN)/pip-compile --quiet --generate-hashes --strip-extras --allow-unsafe \
   --no-emit-index-url --no-emit-trusted-host --no-emit-find-links --no-emit-options

@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING, Any
 
 from flask import Flask
 
-from store_manager.app import NAMESPACES
 from store_manager.http import apis
+from tests.support.shipped import NAMESPACES
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
