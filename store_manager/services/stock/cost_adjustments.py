@@ -226,6 +226,9 @@ def _book(stock: Stock, operation: Operation) -> StockMovement | None:
 
 def _correct_documents(replay: Replay) -> bool:
     """Give transfers and orders their right values. Tell whether one lacked them, or may still bring a former value."""
+    for transfer in replay.transfers.values():
+        if transfer.rows[-1].corrects and not transfer.head.settled:  # the process that amended it may have died
+            _settle_amendment(transfer)
     amended = [(one, rows) for one in replay.transfers.values() if (rows := _list_amendments(replay, one))]
     for transfer, rows in amended:
         if transfer.head.settled:
@@ -274,5 +277,9 @@ def _amend(transfer: Consignment, rows: list[ConsignmentRow]) -> None:
     with Intent(Scope.CONSIGNING, head.consignment_id, clocks.now()).around(f"/transfers/{head.consignment_id}"):
         values = {"status": head.status, "closed_at": head.closed_at, "updated_at": rows[0].moved_at}
         if amended := consignments.add_step(transfer, Step(rows[0], tuple(rows[1:])), values):
-            consignment_listings.update_lists(amended)
-            consignments.mark_settled(amended, [])
+            _settle_amendment(amended)
+
+
+def _settle_amendment(transfer: Consignment) -> None:
+    consignment_listings.update_lists(transfer)
+    consignments.mark_settled(transfer, [])

@@ -3,11 +3,12 @@
 from datetime import timedelta
 from decimal import Decimal
 from unittest.mock import Mock, patch
-from uuid import UUID
+from uuid import UUID, uuid4
 
 import pytest
 
 from store_manager import clocks
+from store_manager.dao import consignments
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.models.stocks import StockPlace
@@ -16,6 +17,7 @@ from store_manager.services.reports.roll_forward import FIGURES
 from store_manager.services.stock import balances, consignment_moves, cost_adjustments, replay_windows
 from store_manager.services.stock.cost_replay import Window
 from store_manager.services.system import upgrades
+from tests.support.crashes import CrashError
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.purchasing import held, item, new_goods, purchase, transfer
 from tests.support.shop.sale_items import pick
@@ -76,6 +78,17 @@ def test_freight_reaches_goods_in_transit_and_lost_ones_on_its_own_day(shop, tra
     lost.post("arrivals", shop.units(4))
     assert held(shop.product_id, "north") == (10, "60.00")
     assert books(shop, order, on_its_way, lost) == {"purchases": 60, "closing": 60}
+
+
+def test_a_retry_finishes_freight_that_died_while_it_reached_goods_in_transit(shop, client):
+    order = shop.buy(10, 4)
+    on_its_way = transfer(shop, shop.units(6)).sent()
+    request = {"path": f"{order.url}/freight", "json": {"freight": 20}, "headers": {"Idempotency-Key": str(uuid4())}}
+    with patch.object(consignments, "mark_settled", side_effect=CrashError):
+        assert client.post(**request).status_code == 500
+    assert client.post(**request).status_code == 201
+    assert on_its_way.read()["items"][0]["in_transit_value"] == "36.00"
+    assert books(shop, order, on_its_way) == {"purchases": 60, "closing": 60}
 
 
 def test_freight_that_is_always_billed_after_the_next_delivery_reads_only_its_own_time(shop, travel, monkeypatch):
