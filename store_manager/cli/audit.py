@@ -25,6 +25,7 @@ from store_manager.maintenance.backups.saving import with_long_timeouts
 from store_manager.services.system import upgrades
 from store_manager.services.upkeep import finishing_upgrades
 from store_manager.settings import load
+from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -163,7 +164,7 @@ def _print(summary: _AuditSummary, keyspace: str) -> None:
         for one in summary.shown:
             state = _state(one) + ("" if one.repaired or one.repairable else ", not repairable")
             table.add_row(state, one.code, f"{one.where}\n{one.what}")
-        out.print(table)
+        print_table(table)
     hidden = sum(summary.counts.values()) - len(summary.shown)
     if hidden:
         out.print(f"... and {hidden:,} more")

@@ -19,6 +19,7 @@ from store_manager.database import connections
 from store_manager.hosting.system import node_management
 from store_manager.maintenance.cluster import counters, management, repairs, replication, statuses
 from store_manager.settings import load
+from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -62,7 +63,7 @@ def status(*, as_json: bool) -> None:
         nodes = [asdict(node) | {"tokens": list(map(str, node.tokens))} for node in found.nodes]
         click.echo(json.dumps({"nodes": nodes, "warnings": warnings}, indent=2))
         return
-    out.print(_table(found))
+    print_table(_table(found))
     for warning in warnings:
         out.print(warning, markup=False)
 
@@ -119,7 +120,7 @@ def healing(*, as_json: bool) -> None:
     for address, one in found.items():
         numbers = (one.hints_stored, one.hints_replayed, one.hints_failed, one.read_repairs)
         table.add_row(address, *map("{:,}".format, numbers))
-    out.print(table)
+    print_table(table)
 
 
 @cluster.command()

@@ -8,7 +8,6 @@ from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING
 
 import click
-from rich.console import Console
 from rich.table import Table
 
 from store_manager import clocks, logs
@@ -20,14 +19,13 @@ from store_manager.services.access import keys as access_keys
 from store_manager.services.access import leaks, staff
 from store_manager.services.shop import locations
 from store_manager.settings import load
+from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
-
-out = Console(highlight=False)
 
 
 @contextmanager
@@ -132,7 +130,7 @@ def list_keys(*, as_json: bool) -> None:
     table = Table("id", "kind", "name", "role", "state", box=None, pad_edge=False)
     for key in found:
         table.add_row(str(key.key_id), key.kind.lower(), key.name, _describe_access(key), _state(key))
-    out.print(table)
+    print_table(table)
 
 
 def _describe_access(key: AccessKey) -> str:

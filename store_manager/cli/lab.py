@@ -18,6 +18,7 @@ from store_manager.hosting.node import clusters, run_as_group
 from store_manager.hosting.node.errors import AlreadyRunning
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.utils import signals
+from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from store_manager.hosting.lab.statuses import NodeStatus
@@ -122,7 +123,7 @@ def status(location: _Location, *, as_json: bool) -> None:
     if as_json:
         click.echo(json.dumps([dataclasses.asdict(node) for node in statuses]))
     else:
-        Console(highlight=False).print(_table(statuses))
+        print_table(_table(statuses))
 
 
 @lab.command()
@@ -234,9 +235,10 @@ def _settings_of(cluster: Cluster) -> tuple[str, str]:
 
 def _table(statuses: list[NodeStatus]) -> Table:
     # 80 columns have room for a whole token; the rest, such as process ids, is in the JSON.
-    token = Column("token", no_wrap=True, min_width=20)
     operations = Column("reads/writes", justify="right")
-    table = Table("node", "address", "process", "gossip", "owns", token, "schema", operations, box=None, pad_edge=False)
+    table = Table(
+        "node", "address", "process", "gossip", "owns", "token", "schema", operations, box=None, pad_edge=False
+    )
     for node in statuses:
         owns = f"{node.owns:.1%}" if node.owns is not None else "-"
         tokens = "\n".join(str(token) for token in node.tokens) or "-"

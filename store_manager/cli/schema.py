@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any
 import click
 from rich.console import Console
 from rich.table import Table
-from rich.text import Text
 
 from store_manager import logs
 from store_manager.cli import checking
@@ -28,6 +27,7 @@ from store_manager.schema.steps import Plan, Safety
 from store_manager.schema.syncs import SyncResult, describe_progress, join_results, sync
 from store_manager.settings import load
 from store_manager.utils import signals
+from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -375,8 +375,8 @@ def _print_plan(settings: Settings, planned: Plan, pending: Sequence[Migration])
     if not planned.is_in_line:
         table = Table("", "step", "how safe", box=None, pad_edge=False)
         for number, step in enumerate(planned.steps, start=1):
-            table.add_row(str(number), Text(step.what), _describe_safety(step))
-        out.print(table)
+            table.add_row(str(number), step.what, _describe_safety(step))
+        print_table(table)
         for number, step in enumerate(planned.steps, start=1):
             _print_step(number, step)
         out.print()

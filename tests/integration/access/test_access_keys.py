@@ -126,6 +126,9 @@ def test_the_command_line_makes_lists_revokes_and_clears_keys(
     assert key["key_id"] in run("revoke", "till 2").stdout
     assert client.get("/orders", headers=bearer(secret)).status_code == 401
     assert "revoked" in run("list").stdout
+    monkeypatch.setenv("COLUMNS", "60")
+    run("create", "shop [web] :key:", "--role", "viewer")
+    assert {key["key_id"], "[web]", ":key:", "UTC"} <= set(run("list").stdout.split())
 
     leaked, other = (run("create", name, "--role", "owner").stdout.strip() for name in ("Marie", "Ada"))
     child = make(client, leaked, name="thief", role="owner").json["secret"]
