@@ -56,6 +56,7 @@ If one of three machines is left, it may have newer data. First type in its stor
 5. On a tablet, open the till as on every day, such as from the home screen.
    Scan the second QR code from there, and choose a new PIN.
 6. In "Staff and devices", give new PINs, and make a code for each other tablet.
+   The old access keys no longer work: make new ones, such as for a web shop.
 7. Open the till on those in the same way, enter the code, and sign in.
 8. Enter the deliveries since the backup again.
 9. In the back office, open "After a restore", and apply the records.
