@@ -135,12 +135,16 @@ def _find_spendable(
     refund, money = sum((item.refund for item in returned), ZERO), refunds.money_for(order, returned)
     personal = money_taken.money_by_kind(order, refund, money)
     money -= sum(personal.values())
+    if not any(personal.values()):
+        return personal, money
+    whole = pricing.Refund(refund, sum_taxes(item.taxes for item in returned))
+    planned = payment_entries.plan_refunds(order, whole, [Tender(methods.STORE_CREDIT)], stamp)
     if in_points := personal[methods.POINTS]:  # only those count that the customer can still spend afterwards
-        whole = pricing.Refund(refund, sum_taxes(item.taxes for item in returned))
-        planned = payment_entries.plan_refunds(order, whole, [Tender(methods.STORE_CREDIT)], stamp)
         personal[methods.POINTS] = min(in_points, held_points.read_free_value_after(order, planned))
-    if on_account := personal[methods.ACCOUNT]:  # the debt may be past the limit
-        personal[methods.ACCOUNT] = min(on_account, accounts.read_available_after(order, on_account))
+    on_account = personal[methods.ACCOUNT]
+    if on_account and accounts.read_available_after(order, on_account) < on_account:  # the debt is past the limit
+        without_spent_points = sum((-one.collected for one in planned if one.card_kind == methods.ACCOUNT), ZERO)
+        personal[methods.ACCOUNT] = accounts.read_available_after(order, without_spent_points)
     return personal, money
 
 

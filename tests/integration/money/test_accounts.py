@@ -143,6 +143,17 @@ def test_spent_points_are_kept_from_a_refund_to_the_account(trader):
     assert (trader.debt(), trader.get(f"/users/{trader.user_id}/points")["missing"]) == ("0.10", 0)
 
 
+@pytest.mark.parametrize(("limit", "charged", "by_card"), [(20, "18.60", "15.90"), (23, "23.00", "11.50")])
+def test_an_exchange_charges_what_the_limit_and_the_spent_points_allow(trader, limit, charged, by_card):
+    sale = trader.buy(2)
+    trader.buy(1, {"method": "STORE_POINTS"}, CARD)
+    trader.call("PUT", trader.path, limit=limit)
+    body = {"returned": trader.items(2), "items": trader.items(3), "payments": [CARD]}
+    new = trader.post(f"/orders/{sale['order_id']}/exchanges", body)["sale"]
+    assert entries_of(new, "PAYMENT") == [["STORE_ACCOUNT", charged], ["CARD", by_card]]
+    assert (trader.debt(), trader.audit(sale, new)) == (f"{limit}.00", [])
+
+
 def test_an_offline_sale_beyond_the_limit_is_unverified_and_flagged(trader):
     sale = trader.buy(10, sold_at=f"{clocks.now().isoformat()}Z")
     assert entries_of(sale, "PAYMENT") == [["STORE_ACCOUNT", "100.00"], ["UNVERIFIED_STORE_ACCOUNT", "15.00"]]

@@ -640,9 +640,12 @@ class Shop:
         body = body | {"location": _location_of(body, order.location)}
         amount = self._return_units(order, *body["returned"], body["location"])
         total, in_points = self.quote(body).total, _part_in_points(order, amount)
-        points = min(in_points, max(self._plan_refunds(order, amount, {})[2], 0), total)
-        charged = _part_on_account(order, amount)
-        on_account = min(charged, total - points, self._find_credit_after(order, charged))
+        refunds, _, points_after = self._plan_refunds(order, amount, {})
+        points = min(in_points, max(points_after, 0), total)
+        charged = allowed = _part_on_account(order, amount)
+        if self._find_credit_after(order, charged) < charged:
+            allowed = self._find_credit_after(order, sum(part for _, account, part in refunds if account == ACCOUNT))
+        on_account = min(allowed, total - points)
         credit = min(amount - in_points - charged, total - points - on_account)
         require("payments" not in body or points + on_account + credit < total, INVALID)
         self._pay_back(order, amount, body, points, on_account, credit)
