@@ -482,6 +482,15 @@ class StoreMachine(RuleBasedStateMachine):
         units = self.item_of(line.product_id, self.pick(1, 2, line.quantity - line.returned or 1))
         return units | ({"line": index} if by_line else {})
 
+    def some_returned(self, number, *, by_line=False):
+        """The model opens no packs. So a return that would open one names a line of single units, which has too few."""
+        item, lines = self.some_units(number, by_line=True), self.model.orders[number].lines
+        free = sum(one.handed_over - one.returned for one in lines if one.product_id == item["product_id"])
+        packed = {self.model.products[one.product_id].pack_of for one in lines if one.product_id}
+        if not by_line and (item["quantity"] <= free or item["product_id"] not in packed):
+            del item["line"]
+        return item | {"restock": not self.one_in(3)}
+
     def some_change(self, kind):
         if kind == "adjustments":
             delta = self.pick(12, 5, -2, -15)
@@ -553,7 +562,7 @@ class StoreMachine(RuleBasedStateMachine):
     @order_action(4, is_returnable)
     def take_back(self, number):
         less = {"refund": self.pick("1.01", "0.00")} if self.one_in(5) else {}
-        item = self.some_units(number, by_line=bool(less)) | {"restock": not self.one_in(3)}
+        item = self.some_returned(number, by_line=bool(less))
         self.send_for_order(number, "POST", "/returns", {"items": [item]} | less | self.some_way_back(), Shop.take_back)
 
     @order_action(2, is_returnable)
@@ -563,7 +572,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @order_action(2, is_returnable)
     def exchange(self, number):
-        returned = self.some_units(number) | {"restock": not self.one_in(3)}
+        returned = self.some_returned(number)
         body = {"returned": [returned], "items": self.items_of(self.some_for_sale()[:1])} | self.some_way_back()
         body |= self.some_promotions() | ({} if self.one_in(3) else {"payments": [self.last_payment()]})
         if shown := self.send_for_order(number, "POST", "/exchanges", body, Shop.exchange):
