@@ -54,6 +54,7 @@ class ClockShop(Shop):
         self.options["env"] |= {"BACKUP_TO": str(self.backups)}
         self.url, self.root = f"https://127.0.0.1:{self.port}", str(next(self.folder.glob(".lab/cert*/*/root.crt")))
         self.headers, self.sold, self.longest_sale_s = {}, [], 0
+        self.between_sales = threading.Lock()
 
     def get(self, _path):
         return self.send("GET", "/readyz")
@@ -98,7 +99,8 @@ class ClockShop(Shop):
     def selling(self):
         def sell_on():
             while not stopping.wait(2):
-                self.sell()
+                with self.between_sales:
+                    self.sell()
 
         stopping, till = threading.Event(), threading.Thread(target=sell_on, daemon=True)
         till.start()
@@ -111,7 +113,9 @@ class ClockShop(Shop):
 
     def jump(self, days):
         """Set the clock, and return once the store has taken that time."""
-        self.clock.set(days)
+        with self.between_sales:  # a node that is years behind its server would let a sale's intent expire
+            self.clock.set(days)
+            time.sleep(false_clocks.CACHED_S)
         day = clocks.system_time() + timedelta(days)
         wait_for(lambda: abs(self.record.written_s - day.timestamp()) < 3600 and not self.record.set_back_from_s)
         wait_for(lambda: self.sell()["created_at"][:4] == str(day.year))

@@ -4,6 +4,8 @@ import os
 from pathlib import Path
 
 LIBRARY = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+CACHED_S = 2
+"""How long a process may keep the former offset. Meanwhile the processes disagree, unlike under a real clock."""
 
 
 class FalseClock:
