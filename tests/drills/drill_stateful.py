@@ -123,7 +123,7 @@ def forget_points(*refund, money_by_kind=money_taken.money_by_kind):
             payment_entries,
             "_find_unpaid_goods",
             10**6,
-            "a balance can be spent|points have become|went onto a gift card",
+            "a balance can be spent|points have become|went onto a gift card|has paid for a gift card",
         ),
         (promotion_lines, "list_flags", [], "an order costs less than a manager approved"),
         (approvals, "require_unchanged", None, "than a manager approved"),
