@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 NETWORK = "127.0.10"
 LAB = Path(__file__).parent.parent / ".lab"
 LOAD_AT_START = os.getloadavg()
-TABLE_WIDTH = 140
+TABLE_WIDTH = 200
 """Also where the output is not a terminal."""
 
 
