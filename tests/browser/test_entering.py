@@ -98,3 +98,24 @@ def test_an_installed_counter_is_enrolled_by_pasting_the_link(page, site):
     finally:
         page.driver.get("about:blank")
         reopen(site.app)
+
+
+NOTE_FIRST_PLACE_OF_FAILURE = """
+new MutationObserver(() => {
+  window.firstPlace ??= document.querySelector("form .notice.bad")?.getBoundingClientRect().toJSON();
+}).observe(document.body, { childList: true, subtree: true });
+"""
+
+
+def test_a_failure_at_the_end_of_a_long_form_is_on_the_screen_as_soon_as_it_appears(page):
+    page.open("/office#/promotions", width=390)
+    page.click("New promotion")
+    page.click("3 for 2")
+    page.fill("Name", "Tea time")
+    height = page.driver.execute_script("return innerHeight")
+    assert page.driver.execute_script("return document.querySelector('.form-end').getBoundingClientRect().top") > height
+    page.driver.execute_script(NOTE_FIRST_PLACE_OF_FAILURE)
+    page.driver.execute_script("window.fetch = () => Promise.reject(new TypeError('Failed to fetch'))")
+    page.type(Keys.ENTER)
+    place = page.wait(lambda: page.driver.execute_script("return window.firstPlace"), "the failure")
+    assert 0 <= place["top"] < place["bottom"] <= height

@@ -283,8 +283,11 @@ def test_a_long_return_keeps_its_button_on_the_screen_and_an_exchange_has_tiles(
     order = site.post("/sales", {"items": lines, "payments": [{"method": "CARD"}], "till": seller.till})
     show(page, f"/counter#/orders/{order['order_id']}", screen)
     finger.tap("Return items")
+    place = finger.reach(f"One more: {sold[0]['name']}")
     finger.tap("Save the return")
-    page.see("Choose at least one item.")
+    finger.reach("Choose at least one item.", ".notice")
+    check(page, "empty-return")
+    assert finger.reach(f"One more: {sold[0]['name']}") == place
     for sign in ("One more", "One more", "One more", "One less"):
         finger.tap(f"{sign}: {sold[0]['name']}", scroll=True)
     page.see_no("Choose at least one item.")

@@ -43,6 +43,7 @@ class Finger:
         point = self.reach(name, selector, scroll=scroll)
         if math.dist(point, self._last_point) < DOUBLE_TAP_PX:
             time.sleep(max(0.0, self._last_s + DOUBLE_TAP_S - time.monotonic()))
+            point = self.reach(name, selector, scroll=scroll)
         self._touch(point)
         self._last_point, self._last_s = point, time.monotonic()
 

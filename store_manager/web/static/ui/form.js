@@ -5,7 +5,7 @@ import { explain, explainField } from "./errors.js";
 import { decimalInput, parseDecimal, parseMoney, parsePercent, parseWhole } from "./formats.js";
 import { Keypad } from "./keypad.js";
 import { Notice } from "./notice.js";
-import { createContext, h, useContext, useEffect, useId, useLayoutEffect, useRef, useState } from "./preact.js";
+import { createContext, h, useContext, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
@@ -112,12 +112,17 @@ export function Form({ form, submit, onSubmit, onCancel, keypad, summary, conten
   const isRunning = useRef(false);
   const [state, setState] = useState({ isBusy: false, failure: "" });
   const [isEdited, setEdited] = useState(false);
-  useEffect(() => {
+  // Scroll before the failure is painted, so that nothing moves under the next tap.
+  useLayoutEffect(() => {
     /** @type {HTMLElement | null | undefined} */
     const invalid = ref.current?.querySelector("[aria-invalid=true]");
     invalid?.closest("details")?.setAttribute("open", "");
     invalid?.focus();
-    ref.current?.querySelector(".form-end > .notice.bad")?.scrollIntoView({ block: "center" });
+    const notice = ref.current?.querySelector(".form-end > .notice.bad");
+    const button = ref.current?.querySelector(".form-end > [type=submit]");
+    if (notice && button && ![notice, button].every(isInSight)) {
+      notice.scrollIntoView({ block: "center" });
+    }
   }, [state]);
   // Steppers and scans change a form without an input event.
   useLayoutEffect(() => void (isRunning.current || setEdited(true)), [contents]);
@@ -164,6 +169,12 @@ export function Form({ form, submit, onSubmit, onCancel, keypad, summary, conten
       onCancel && h("button", { type: "button", class: "quiet", onClick: onCancel }, t("cancel")),
     ),
   );
+}
+
+/** Tell whether the top and the bottom of an element are on the screen, and not covered. @param {Element} element */
+function isInSight(element) {
+  const { left, width, top, bottom } = element.getBoundingClientRect();
+  return [top + 1, bottom - 1].every((y) => element.contains(document.elementFromPoint(left + width / 2, y)));
 }
 
 /** Put a refusal at its fields. Tell whether all of it found a place. @param {FormState} form @param {unknown} error */

@@ -7,7 +7,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, fromShopClock } from "../../ui/formats.js";
 import { loadLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useEffect, useRef, useState } from "../../ui/preact.js";
+import { h, useEffect, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
@@ -304,7 +304,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
 function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, onLocations, onDated }) {
   const { file, query, sheet, outcomes, needsTime, isDone = false } = preview;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
-  useEffect(() => {
+  useLayoutEffect(() => {
     title.current?.focus({ preventScroll: true });
     title.current?.scrollIntoView({ block: "center" });
   }, [isDone, needsTime]);

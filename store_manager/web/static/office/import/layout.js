@@ -2,7 +2,7 @@
 
 import { Mistake } from "../../ui/errors.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useEffect, useRef } from "../../ui/preact.js";
+import { h, useLayoutEffect, useRef } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
@@ -65,7 +65,7 @@ function assign(layout, assigned, column, field) {
 export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onConfirm }) {
   const { kind, columns, refusal, choices = [] } = layout;
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
-  useEffect(() => {
+  useLayoutEffect(() => {
     title.current?.focus({ preventScroll: true });
     title.current?.scrollIntoView({ block: "center" });
   }, [layout]);

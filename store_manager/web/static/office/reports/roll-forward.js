@@ -5,7 +5,7 @@ import { Dialog } from "../../ui/dialog.js";
 import { date, dateTime, money, number } from "../../ui/formats.js";
 import { usePages } from "../../ui/loading.js";
 import { Empty, Notice } from "../../ui/notice.js";
-import { h, useEffect, useRef, useState } from "../../ui/preact.js";
+import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
@@ -109,7 +109,7 @@ function Stocks({ days, figure }) {
   const [line, setLine] = useState(/** @type {Line | null} */ (null));
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   // On a phone, the stocks stand below the figures.
-  useEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), []);
+  useLayoutEffect(() => void ref.current?.scrollIntoView({ block: "nearest" }), []);
   /** @param {OnPage} onPage */
   async function load(onPage) {
     const pages = await readPages(onPage, (cursor) =>
