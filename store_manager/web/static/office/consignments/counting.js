@@ -4,7 +4,7 @@ import { beep } from "../../shared/beep.js";
 import { Mistake } from "../../ui/errors.js";
 import { decimalInput, parseMoney } from "../../ui/formats.js";
 import { Action, Notice, notify } from "../../ui/notice.js";
-import { h, useEffect, useState } from "../../ui/preact.js";
+import { h, useLayoutEffect, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
@@ -50,7 +50,7 @@ export function useCounting({ area, step, consignment, place, limitOf, send, rel
   const forget = (/** @type {Item} */ { product_id }) =>
     setStrangers((all) => all.filter((one) => one.product.product_id !== product_id));
   const [asksApart, setAsksApart] = useState(false);
-  useEffect(focusPicker, []);
+  useLayoutEffect(focusPicker, []);
   const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
   const isPurchaseArrival = area === "purchases" && step === "receive";

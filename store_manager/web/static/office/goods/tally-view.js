@@ -6,7 +6,7 @@ import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { LocationSelect, MAIN, useLocation } from "../../ui/locations.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
-import { h, useEffect, useMemo, useState } from "../../ui/preact.js";
+import { h, useEffect, useLayoutEffect, useMemo, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
@@ -54,7 +54,7 @@ export function TallyView({ area, send, review, children }) {
   const [booked, setBooked] = useState(/** @type {Booked[]} */ ([]));
   const { lines, reference, extras, pending } = tally.draft;
   const disabled = Boolean(pending);
-  useEffect(focusPicker, []);
+  useLayoutEffect(focusPicker, []);
   useEffect(() => setBooked([]), [tally]);
 
   /** Return the cost that was typed on a line: undefined for none, null for a wrong one. @param {Line} line */

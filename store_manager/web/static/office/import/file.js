@@ -7,7 +7,7 @@ import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, fromShopClock } from "../../ui/formats.js";
 import { loadLocations } from "../../ui/locations.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useEffect, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
+import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
@@ -118,7 +118,7 @@ export function FileImport({ undos, only, location = "", onImported }) {
   /** @type {File | undefined} */
   const orders = options.kind === "purchases" ? options.orders : undefined;
   const preview = result && result.undos === undos ? result.preview : null;
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (file && file.size + (orders?.size ?? 0) > MAX_BYTES) {
       setObstacle({ why: t("too_large") });
     } else if (file) {
