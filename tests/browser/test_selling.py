@@ -74,7 +74,9 @@ def test_yesterdays_orders_are_listed(page, site, seller, today):
 
 def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, site, seller):
     mug = site.product(price="38.00", name=f"Mug {unique_word()}")
-    sold, other = seller.sell(mug), seller.sell(site.product(price="43.69"))
+    buyer = site.post("/users", {"name": unique_word(), "phone": "436 955-4370"})
+    same_digits = site.product(price="43.69", barcode="4369000000004", sku="4370-B")
+    sold, other = seller.sell(mug), seller.sell(same_digits, user_id=buyer["user_id"])
     assert sold["total"] == "43.69"
     for address, typed in (
         ("/office#/sales", mug["name"]),
@@ -84,8 +86,19 @@ def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, 
         page.open(address)
         page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
         page.see(mug["name"] + "”" if typed == mug["name"] else "Orders of $43.", sold["number"])
+        page.see_no("Loading")
         assert other["number"] not in page.text()
         page.screenshot(f"search-{typed[-4:]}")
+
+
+def test_a_number_that_could_be_an_amount_also_finds_a_size_a_code_a_reference_or_a_buyer(page, site, seller):
+    buyer = site.post("/users", {"name": unique_word(), "phone": "819 555-7264"})
+    water = site.product(name="Water 1,75 L", sku="WATER-88231")
+    sold = seller.sell(water, user_id=buyer["user_id"], reference="2027.15")
+    for typed in ("1.75", "88231", "2027.15", "7264"):
+        page.open("/counter#/orders")
+        page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
+        page.see("Orders of $", sold["number"])
 
 
 def test_the_sales_of_a_buyer_are_saved_as_they_were_found(page, site, seller, tmp_path):

@@ -15,6 +15,8 @@ import { daysOf, PeriodFields, periodNamed } from "./period.js";
 const t = texts("orders");
 
 const MAX_PRODUCTS = 100;
+/** Such an amount names no buyer: 4.50 is not the area code 450. A longer one may be a reference, as 2027.15 is. */
+const PRICE_WITH_CENTS = /^\D*\d{1,3}[.,]\d\d?\D*$/;
 
 /** Return what a request finds, or nothing if the store refuses the text. @template T @param {Promise<T>} request */
 const unlessRefused = (request) =>
@@ -28,9 +30,16 @@ async function findProducts(text) {
   if (scanned) {
     return [scanned.product];
   }
-  return (
-    (await unlessRefused(call("GET", "/products", { query: { search: text, limit: MAX_PRODUCTS } })))?.products ?? []
-  );
+  const page = await unlessRefused(call("GET", "/products", { query: { search: text, limit: MAX_PRODUCTS } }));
+  // The store also finds the beginning of a barcode, but 4.00 does not mean every barcode that begins with 400.
+  return (page?.products ?? []).filter((product) => !readAmount(text) || mentions(product, text));
+}
+
+/** Tell whether a product has a number as it was typed, such as a size. @param {Schema<"Product">} product @param {string} number */
+function mentions({ name, category, options, sku, supplier_sku }, number) {
+  const plain = (/** @type {string} */ text) => text.replace(/\s/g, "").replaceAll(",", ".");
+  const labels = [name, category, ...Object.values(options ?? {}), sku, supplier_sku];
+  return labels.some((label) => plain(String(label ?? "")).includes(plain(number)));
 }
 
 /** Return the amount that a text is. Seven digits or more in a row are a barcode or a phone number. @param {string} text */
@@ -50,6 +59,9 @@ export function OrderSearch({ text, linkTo, status, opensReceipt, tools }) {
   const [period, setPeriod] = useState(periodNamed("days30"));
   const amount = readAmount(text);
   const found = useLoad(async () => {
+    if (amount && PRICE_WITH_CENTS.test(text)) {
+      return { hasOrders: false, products: await findProducts(text) };
+    }
     const page = await unlessRefused(call("GET", "/orders", { query: { search: text, status, limit: 2 } }));
     const [order] = page?.orders ?? [];
     const plain = (/** @type {string} */ code) => code.toUpperCase().replace(/[^0-9A-Z]/g, "");
