@@ -108,7 +108,7 @@ def test_the_sales_of_a_buyer_are_saved_as_they_were_found(page, site, seller, t
     page.open("/office#/sales")
     page.fill("Receipt, customer, product or amount", user["name"])
     page.see(user["name"] + "”", sold["number"])
-    assert [row["number"] for row in save_table(page, tmp_path, "Save as CSV")] == [sold["number"]]
+    assert [row["order_id"] for row in save_table(page, tmp_path, "Save as CSV")] == [sold["order_id"]]
 
 
 def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site, seller):

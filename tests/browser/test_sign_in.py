@@ -6,6 +6,7 @@ import pytest
 from selenium.webdriver import Keys
 
 from store_manager.services.access import staff
+from tests.support.browser.order_pages import press
 from tests.support.browser.sites import unique_word
 from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
 
@@ -175,13 +176,13 @@ def fill_basket(page, team):
     product_id = team.product(sku=sku, name=f"Lamp {sku}")
     page.open("/counter")
     page.wait(lambda: not page.driver.find_element("id", "code").send_keys(sku, Keys.ENTER), "the scan field")
-    page.see(f"Lamp {sku}")
+    page.wait(lambda: sku in page.driver.find_element("css selector", ".line").text, "the line, not only the tile")
     return product_id
 
 
 def pay_by_card(page):
-    for button in ("pay", "pay-card"):
-        page.wait(lambda button=button: not page.driver.find_element("id", button).click(), button)
+    press(page, "pay")
+    press(page, "pay-card")
 
 
 def wait_for_sellers(page, team, product_id):
@@ -198,7 +199,8 @@ def hold_requests(page, *, but):
     """Keep the page's requests waiting, except those for one path."""
     page.driver.execute_script(
         "const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });"
-        "window.fetch = async (url, options) => (String(url).endsWith(path) || await released, send(url, options));",
+        "const passes = (url) => new URL(url, location).pathname === path;"
+        "window.fetch = async (url, options) => (passes(url) || await released, send(url, options));",
         but,
     )
 
@@ -283,6 +285,19 @@ def test_a_link_signs_a_guest_in_and_leads_on(page, team):
     page.check("signed-in")
     page.click("Sign out")
     page.see("it is not enrolled")
+
+
+def test_the_activity_log_links_a_customer_whose_name_is_still_loading(page, team):
+    name = team.owner.post("/users", json={"name": unique_word()}).json["name"]
+    become(page, team.owner)
+    page.open("/office")
+    page.see("Products")
+    hold_requests(page, but="/changes")
+    page.click("Activity log")
+    page.see("Customer added")
+    page.check()
+    release_requests(page)
+    page.see(f"Customer added {name}")
 
 
 def test_an_owner_sees_who_did_what_and_who_approved_it(page, team):

@@ -227,7 +227,7 @@ def test_a_price_that_changes_while_the_customer_pays_is_not_booked_unseen(page,
 
 def test_200_scans_without_a_pause_all_arrive_on_a_slow_line(page, site):
     def create():
-        return site.product(None, sku=f"7{uuid4().hex[:5]}", price="1.00", tracked=False)
+        return site.product(None, sku=f"7{unique_word()[-5:]}", price="1.00", tracked=False)
 
     products = [create() for _ in range(3)]
     open_counter(page)

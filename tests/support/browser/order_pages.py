@@ -52,7 +52,8 @@ def scan(page, text):
 
 
 def press(page, element_id):
-    page.wait(lambda: not page.driver.find_element("id", element_id).click(), element_id)
+    usable = f"#{element_id}:enabled:not([aria-disabled=true])"
+    page.wait(lambda: not page.driver.find_element("css selector", usable).click(), element_id)
 
 
 def printed(page):

@@ -77,9 +77,11 @@ function loadName(user_id) {
   return loading;
 }
 
-/** @param {{ id: string | null }} props */
+/** It says "Customer" until the name is there, so that a link around it is never empty. @param {{ id: string | null }} props */
 export function CustomerName({ id }) {
-  return useLoad(async () => (id && may("get_user") ? loadName(id) : ""), [id]).data ?? "";
+  const readableId = may("get_user") ? id : null;
+  const name = useLoad(async () => readableId && loadName(readableId), [readableId]).data;
+  return readableId ? (name ?? t("customer")) : "";
 }
 
 /** Draw names with their values. The row that is marked is the sum. @param {(false | [string, unknown, boolean?])[]} rows */
