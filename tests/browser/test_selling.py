@@ -93,12 +93,15 @@ def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, 
 
 def test_a_number_that_could_be_an_amount_also_finds_a_size_a_code_a_reference_or_a_buyer(page, site, seller):
     buyer = site.post("/users", {"name": unique_word(), "phone": "819 555-7264"})
-    water = site.product(name="Water 1,75 L", sku="WATER-88231")
-    sold = seller.sell(water, user_id=buyer["user_id"], reference="2027.15")
-    for typed in ("1.75", "88231", "2027.15", "7264"):
+    water = site.product(name="Water 1,75 L", sku="WATER-8823", barcode="5901234123457")
+    sold = seller.sell(water, user_id=buyer["user_id"], reference="27.15")
+    other = seller.sell(site.product(sku="882390"), reference="2715")
+    for typed in ("1.75", "8823", "590123", "27.15", "7264"):
         page.open("/counter#/orders")
         page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
         page.see("Orders of $", sold["number"])
+        page.see_no("Loading")
+        assert other["number"] not in page.text()
 
 
 def test_the_sales_of_a_buyer_are_saved_as_they_were_found(page, site, seller, tmp_path):

@@ -14,8 +14,8 @@ test("an amount is read however people write it", () => {
     assert.equal(parseMoney(typed), "1234.50", typed);
   }
   assert.deepEqual(
-    [",5", "5.", "007", "-0", "−2"].map((typed) => parseMoney(typed)),
-    ["0.50", "5.00", "7.00", "0.00", "-2.00"],
+    [",5", "5.", "007", "-0", "−2", "-$5.00"].map((typed) => parseMoney(typed)),
+    ["0.50", "5.00", "7.00", "0.00", "-2.00", "-5.00"],
   );
 });
 

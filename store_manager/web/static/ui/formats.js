@@ -135,7 +135,7 @@ export function parseDecimal(text, places) {
 
 /** Read a typed amount of the shop's currency, with or without its symbol. @param {string} text */
 export const parseMoney = (text, places = shop()?.decimal_places ?? 2) =>
-  parseDecimal(text.replace(/^\s*[$€£¥]|[$€£¥]\s*$/, ""), places);
+  parseDecimal(text.replace(/^\s*([-−]?)[$€£¥]|[$€£¥]\s*$/, "$1"), places);
 
 /** Read a typed percentage, with or without its sign. @param {string} text @param {number} places */
 export const parsePercent = (text, places) => parseDecimal(text.replace(/%\s*$/, ""), places);

@@ -15,8 +15,7 @@ import { daysOf, PeriodFields, periodNamed } from "./period.js";
 const t = texts("orders");
 
 const MAX_PRODUCTS = 100;
-/** Such an amount names no buyer: 4.50 is not the area code 450. A longer one may be a reference, as 2027.15 is. */
-const PRICE_WITH_CENTS = /^\D*\d{1,3}[.,]\d\d?\D*$/;
+const MAX_ORDERS = 100;
 
 /** Return what a request finds, or nothing if the store refuses the text. @template T @param {Promise<T>} request */
 const unlessRefused = (request) =>
@@ -31,16 +30,22 @@ async function findProducts(text) {
     return [scanned.product];
   }
   const page = await unlessRefused(call("GET", "/products", { query: { search: text, limit: MAX_PRODUCTS } }));
-  // The store also finds the beginning of a barcode, but 4.00 does not mean every barcode that begins with 400.
-  return (page?.products ?? []).filter((product) => !readAmount(text) || mentions(product, text));
+  // The store also finds the beginning of a code, but 40 or 4.00 does not mean every barcode that begins with 400.
+  const isLikelyAmount = isWrittenAsMoney(text) || /^\d{1,4}$/.test(text);
+  return (page?.products ?? []).filter(
+    ({ name, category, options, sku, supplier_sku }) =>
+      !isLikelyAmount || haveNumber([name, category, ...Object.values(options ?? {}), sku, supplier_sku], text),
+  );
 }
 
-/** Tell whether a product has a number as it was typed, such as a size. @param {Schema<"Product">} product @param {string} number */
-function mentions({ name, category, options, sku, supplier_sku }, number) {
-  const plain = (/** @type {string} */ text) => text.replace(/\s/g, "").replaceAll(",", ".");
-  const labels = [name, category, ...Object.values(options ?? {}), sku, supplier_sku];
-  return labels.some((label) => plain(String(label ?? "")).includes(plain(number)));
+/** Tell whether one of these texts has exactly this number, as `Water 1,5 L` has 1.5. @param {unknown[]} labels @param {string} number */
+function haveNumber(labels, number) {
+  const withPoints = labels.join(" ").replaceAll(",", ".");
+  return Boolean(withPoints.match(/\d+(\.\d+)?/g)?.includes(number.replace(",", ".")));
 }
+
+/** Digits alone may also be a receipt or the end of a phone number. @param {string} text */
+const isWrittenAsMoney = (text) => Boolean(readAmount(text)) && /[.,$€£¥]/.test(text);
 
 /** Return the amount that a text is. Seven digits or more in a row are a barcode or a phone number. @param {string} text */
 const readAmount = (text) => (text.replace(/[.,]\d+/, "").replace(/\D/g, "").length < 7 ? parseMoney(text) : null);
@@ -58,11 +63,13 @@ function hasAmount({ lines, total, refunded }, amount) {
 export function OrderSearch({ text, linkTo, status, opensReceipt, tools }) {
   const [period, setPeriod] = useState(periodNamed("days30"));
   const amount = readAmount(text);
+  const isMoney = isWrittenAsMoney(text);
+  /** The store ignores punctuation, but 4.50 does not mean the buyers with the area code 450. @param {Schema<"OrderSummary">} order */
+  const hasText = ({ number, reference, lines }) =>
+    haveNumber([number, reference, ...lines.map((line) => line.note)], text);
   const found = useLoad(async () => {
-    if (amount && PRICE_WITH_CENTS.test(text)) {
-      return { hasOrders: false, products: await findProducts(text) };
-    }
-    const page = await unlessRefused(call("GET", "/orders", { query: { search: text, status, limit: 2 } }));
+    const limit = isMoney ? MAX_ORDERS : 2;
+    const page = await unlessRefused(call("GET", "/orders", { query: { search: text, status, limit } }));
     const [order] = page?.orders ?? [];
     const plain = (/** @type {string} */ code) => code.toUpperCase().replace(/[^0-9A-Z]/g, "");
     if (opensReceipt && page?.orders.length === 1 && plain(order.number) === plain(text)) {
@@ -70,7 +77,8 @@ export function OrderSearch({ text, linkTo, status, opensReceipt, tools }) {
       return undefined;
     }
     // A refused search, such as one that fits too many buyers, is sent again by the list, which shows the reason.
-    return { hasOrders: !page || Boolean(order || page.next), products: await findProducts(text) };
+    const hasOrders = isMoney ? page?.orders.some(hasText) : !page || Boolean(order || page.next);
+    return { hasOrders, products: await findProducts(text) };
   }, [text, status]);
   /** @param {string} label @param {(order: Schema<"OrderSummary">) => boolean} keep */
   const inPeriod = (label, keep) => [
@@ -86,8 +94,14 @@ export function OrderSearch({ text, linkTo, status, opensReceipt, tools }) {
   return loaded(found, ({ hasOrders, products }) => [
     hasOrders && [
       h("h2", null, t("found", { text })),
-      tools && h("div", { class: "toolbar" }, tools),
-      h(OrderList, { label: t("found", { text }), query: { search: text, status }, linkTo, empty: null }),
+      !isMoney && tools && h("div", { class: "toolbar" }, tools),
+      h(OrderList, {
+        label: t("found", { text }),
+        query: { search: text, status },
+        keep: isMoney ? hasText : undefined,
+        linkTo,
+        empty: null,
+      }),
     ],
     amount || products.length > 0
       ? h("div", { class: "toolbar" }, h(PeriodFields, { period, onChange: setPeriod }))
