@@ -63,6 +63,7 @@ def app(site):
 
 def enter(page, code):
     page.open("/counter", width=820)
+    page.see("Nobody is signed in here")  # until then, the page may show the session that it remembers
     page.fill("Code or link", code)
     page.click("Continue")
     page.click("Marie")

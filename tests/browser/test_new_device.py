@@ -104,7 +104,7 @@ def test_an_owners_link_makes_a_till_that_is_ready_offline_and_does_so_again_aft
         restores.record()
         link = make_owners_link(site)
         page.open("/counter", width=390)
-        page.see("The server was restored from a backup")
+        page.see("Nobody is signed in here", "The server was restored from a backup")
         page.fill("Code or link", site.address + link)
         page.click("Continue")
         page.see("No owner has a PIN, as after a restore", "Léa")

@@ -66,8 +66,10 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     page.see("Pick your name", "Bob")
     assert SELL not in page.text()
 
-    site.line.is_cut = True
-    type_pin(page, "Bob")
+    page.click("Bob")
+    page.fill("PIN of Bob", PIN)
+    site.line.is_cut = True  # no sooner, or the till's own check may notice it and take the names away
+    page.type(Keys.ENTER)
     page.see("no PIN can be checked")
     page.check("locked-offer")
     page.click(SELL)

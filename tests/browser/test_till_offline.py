@@ -158,17 +158,25 @@ def test_a_lost_response_and_a_second_tab_book_a_sale_once(page, site):
     assert [order["total"] for order in orders_of(site, tea)] == ["4.35", "8.70"]
 
 
-def test_a_sale_waits_for_a_sign_in_and_says_so(page, site):
+def test_a_sale_waits_for_a_sign_in_and_says_so(page, site, monkeypatch):
     tea = site.product()
     page.sign_in("clerk", name := unique_word())
     open_counter(page)
     scan(page, tea["barcode"])
     page.click("Pay")
     page.see("To pay")
-    for key in keys.list_all():
-        if key.name == name:
-            keys.remove(key)
-    site.app.extensions[EXTENSION].keys.read()
+    serve = site.app.wsgi_app
+
+    def end_session_at_the_sale(environ, start_response):
+        """If it ended sooner, another request could make the till ask for a sign-in before the payment."""
+        if environ["PATH_INFO"] == "/sales":
+            for key in keys.list_all():
+                if key.name == name:
+                    keys.remove(key)
+            site.app.extensions[EXTENSION].keys.read()
+        return serve(environ, start_response)
+
+    monkeypatch.setattr(site.app, "wsgi_app", end_session_at_the_sale)
     page.click("Card")
     page.see("1 sale waits on this device until somebody who may sell signs in")
     assert "No connection" not in page.text()

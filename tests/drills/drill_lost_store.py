@@ -145,6 +145,7 @@ def follow(page, link):
 def enter_code(page, code):
     """Type a code into the till itself, as in an app on the home screen, which no link opens."""
     reach(page, "/counter")
+    page.see("Nobody is signed in here")
     page.fill("Code or link", code)
     page.click("Continue")
 

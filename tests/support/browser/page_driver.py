@@ -24,7 +24,7 @@ const plain = (text) => (text ?? "").replace(/\\s+/g, " ").trim();
 const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0] ?? one).innerText);
 const dialog = document.activeElement?.closest("dialog:modal") ?? [...document.querySelectorAll("dialog:modal")].at(-1);
 const usable = [...(within ?? dialog ?? document).querySelectorAll(selector)]
-  .filter((one) => one.checkVisibility() && !one.disabled && one.getAttribute("aria-disabled") !== "true");
+  .filter((one) => one.checkVisibility() && !one.matches(":disabled, [aria-disabled=true]"));
 return usable.find((one) => nameOf(one) === plain(wanted))
   ?? usable.find((one) => nameOf(one).startsWith(plain(wanted)));
 """
