@@ -68,6 +68,7 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
       cart.dismiss(id);
     }
   }
+  const notice = till.totalNotice; // the till may follow new promotions by itself during the check
   const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read()]);
   await awaitBriefly(checking);
   if (cart.shortages.length > 0) {
@@ -75,7 +76,7 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
   }
   const shown = cart.total;
   till.followPromotions();
-  if (cart.total !== shown) {
+  if (cart.total !== shown || till.totalNotice !== notice) {
     return false; // the customer hears the new total first
   }
   cart.reprice();
