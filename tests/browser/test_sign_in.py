@@ -195,21 +195,6 @@ def wait_for_sellers(page, team, product_id):
     return page.wait(find, "the sale")
 
 
-def hold_requests(page, *, but):
-    """Keep the page's requests waiting, except those for one path."""
-    page.driver.execute_script(
-        "const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });"
-        "const passes = (url) => new URL(url, location).pathname === path;"
-        "window.fetch = async (url, options) => (passes(url) || await released, send(url, options));",
-        but,
-    )
-
-
-def release_requests(page):
-    """Let the requests go after the till's next check of its session, which it makes each second."""
-    page.driver.execute_async_script("setTimeout(() => arguments[0](release()), 1100)")
-
-
 def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_seller(page, site, team):
     ada = team.add("Ada")
     team.add("Bob")
@@ -222,11 +207,11 @@ def test_a_sale_that_waited_for_a_removed_clerk_asks_for_a_pin_and_keeps_its_sel
     page.see("nobody can switch or lock")
     page.click("Close")
     team.owner.delete(f"/staff/{ada}")
-    hold_requests(page, but="/shop")  # so the till hears that the session has ended before its sale gets a response
+    page.hold_requests(but="/shop")  # so the till hears that the session has ended before its sale gets a response
     site.line.mend()
     page.driver.execute_script("dispatchEvent(new Event('online'))")
     page.see("Sign in to go on")
-    release_requests(page)
+    page.release_requests()
     page.see("Pick your name", "Sign in to go on")
     page.see_no("No connection")
     page.check("counter-session-ended")
@@ -292,11 +277,11 @@ def test_the_activity_log_links_a_customer_whose_name_is_still_loading(page, tea
     become(page, team.owner)
     page.open("/office")
     page.see("Products")
-    hold_requests(page, but="/changes")
+    page.hold_requests(but="/changes")
     page.click("Activity log")
     page.see("Customer added")
     page.check()
-    release_requests(page)
+    page.release_requests()
     page.see(f"Customer added {name}")
 
 

@@ -107,6 +107,7 @@ def sell_by_weight_with_a_discount(page, finger, cheese, screen):
 
 def take_some_back(page, finger, cheese):
     finger.tap("Shift")
+    page.see("Float · Ada")  # it loads above the receipts
     finger.tap("Sale no. 2", scroll=True)
     finger.tap("Return items")
     finger.tap(cheese["name"], "input")

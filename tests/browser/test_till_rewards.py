@@ -52,8 +52,10 @@ def test_the_till_applies_promotions_and_codes_and_tells_when_they_change(page, 
     total_is(page, "$17.25")
     page.check("till-promotions")
 
+    page.hold_requests(but="/promotions")  # so they change while the till still waits for the prices
     site.patch(week, {"percent": 20})
     page.click("Pay")
+    page.release_requests()
     page.see("The promotions have changed. The total went from $17.25 to $14.95.")
     page.check("till-promotions-changed")
     page.click("Pay")

@@ -53,7 +53,7 @@ def scan(page, text):
 
 def press(page, element_id):
     usable = f"#{element_id}:enabled:not([aria-disabled=true])"
-    page.wait(lambda: not page.driver.find_element("css selector", usable).click(), element_id)
+    page.wait(lambda: page.hit(page.driver.find_element("css selector", usable)), element_id)
 
 
 def printed(page):

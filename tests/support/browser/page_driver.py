@@ -38,6 +38,25 @@ const link = !document.querySelector("dialog:modal")
   && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
 return link && (link.click(), true);
 """
+# A list that loads may move a button between the driver's aim and its click. That click then presses nothing else.
+GUARD_CLICK = """
+const aimed = [arguments[0], ...(arguments[0].labels ?? [])];
+let hasMissed = false;
+function guard(event) {
+  hasMissed = !aimed.some((one) => one.contains(event.target));
+  if (hasMissed) {
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  }
+}
+addEventListener("click", guard, { capture: true, once: true });
+window.endGuard = () => (removeEventListener("click", guard, true), hasMissed);
+"""
+HOLD_REQUESTS = """
+const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { window.release = go; });
+const passes = (url) => new URL(url, location).pathname === path;
+window.fetch = async (url, options) => (passes(url) || await released, send(url, options));
+"""
 PRESSABLE = "button, a[href], summary, input[type=radio], input[type=checkbox]"
 
 
@@ -89,14 +108,30 @@ class Visitor:
 
         def press():
             if found := self.find(PRESSABLE, name, row):
-                try:
-                    found.click()
-                except OUT_OF_REACH:
-                    self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", found)
-                    raise
-            return found or (not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name))
+                return self.hit(found)
+            return not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name)
 
         self.wait(press, f"the button {name!r}")
+
+    def hit(self, element):
+        """Click an element, and tell whether it was still under the pointer."""
+        self.driver.execute_script(GUARD_CLICK, element)
+        try:
+            element.click()
+        except OUT_OF_REACH:
+            self.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", element)
+            raise
+        finally:
+            has_missed = self.driver.execute_script("return window.endGuard?.()")
+        return not has_missed
+
+    def hold_requests(self, *, but):
+        """Keep the page's requests waiting, except those for one path."""
+        self.driver.execute_script(HOLD_REQUESTS, but)
+
+    def release_requests(self):
+        """Let the requests go after the till's next check of its session and promotions, which it makes each second."""
+        self.driver.execute_async_script("setTimeout(() => arguments[0](release()), 1100)")
 
     def field(self, label, *, row=None):
         return self.wait(lambda: self.find(FIELDS, label, row), f"the field {label!r}")
