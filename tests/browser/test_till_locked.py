@@ -40,6 +40,13 @@ def type_pin(page, name):
     page.type(PIN, Keys.ENTER)
 
 
+def send_pin_as_the_line_is_cut(page, name):
+    page.click(name)
+    page.fill(f"PIN of {name}", PIN)
+    page.site.line.is_cut = True  # no sooner, or the till's own check may notice it and take the names away
+    page.type(Keys.ENTER)
+
+
 def print_again(page, number):
     page.check("waiting-sales")
     page.driver.execute_script("window.print = () => {}")
@@ -66,10 +73,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     page.see("Pick your name", "Bob")
     assert SELL not in page.text()
 
-    page.click("Bob")
-    page.fill("PIN of Bob", PIN)
-    site.line.is_cut = True  # no sooner, or the till's own check may notice it and take the names away
-    page.type(Keys.ENTER)
+    send_pin_as_the_line_is_cut(page, "Bob")
     page.see("no PIN can be checked")
     page.check("locked-offer")
     page.click(SELL)
