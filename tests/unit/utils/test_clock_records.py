@@ -62,6 +62,7 @@ def test_a_doubtful_clock_deletes_no_backup_and_a_damaged_record_is_ignored(tmp_
 
 
 def test_the_newest_backup_is_the_one_that_was_made_last(travel):
+    travel.to(clocks.now().replace(hour=12))  # so that the fractions of a day end before midnight
     names = []
     for days in (0, 365, 0.01, -1826, 0.02, 1):
         with travel.by(days=days):
