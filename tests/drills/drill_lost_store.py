@@ -146,6 +146,14 @@ def enter_code(page, code):
     """Type a code into the till itself, as in an app on the home screen, which no link opens."""
     reach(page, "/counter")
     page.see("Nobody is signed in here")
+
+    def offers_field():
+        """These tablets share one address, so their ended sessions can use up its allowance of wrong keys."""
+        if "The server is busy" in page.text():
+            page.click("Try again")
+        return page.find("input", "Code or link")
+
+    page.wait(offers_field, "the field for the code")
     page.fill("Code or link", code)
     page.click("Continue")
 
