@@ -77,6 +77,7 @@ export function OrderSearch({ text, linkTo, status, opensReceipt, tools }) {
       return undefined;
     }
     // A refused search, such as one that fits too many buyers, is sent again by the list, which shows the reason.
+    // An amount names no buyer, so its refusal is not shown.
     const hasOrders = isMoney ? page?.orders.some(hasText) : !page || Boolean(order || page.next);
     return { hasOrders, products: await findProducts(text) };
   }, [text, status]);
