@@ -47,10 +47,23 @@ reset: $(RUNNABLE)  ## Remove the data of `make run`; on a terminal, ask first i
 
 FOR_TESTS := $(INSTALLED) $(MERMAID)/node_modules $(AXE)/node_modules
 PYTEST := $(BIN)/python -m pytest --numprocesses=2
+NO_TEST_CHOSEN := 5
+
+define WITH_GROWTH_ALONE
+$(PYTEST) $(1) --ignore=tests/machines; $(PYTEST) $(1) --numprocesses=0 tests/machines || test $$? = $(NO_TEST_CHOSEN)
+endef
 
 .PHONY: test
 test: $(FOR_TESTS)  ## Run the quick tests on a real Cassandra (TESTS=… for any tests, quick or slow; ARGS=… for pytest)
 	@$(PYTEST) $(if $(TESTS),,--tier=quick) $(ARGS) $(TESTS)
+
+SINCE ?= HEAD
+
+.PHONY: check
+check: $(FOR_TESTS)  ## Before a commit: run the linters, the quick tests, and the tests of the areas that differ from SINCE=HEAD
+	@$(BIN)/python -m tests.support.areas "$(SINCE)"
+	@$(MAKE) --no-print-directory lint
+	@$(call WITH_GROWTH_ALONE,--since="$(SINCE)" --sample $(ARGS))
 
 .PHONY: retest
 retest: $(INSTALLED)  ## Run TESTS=… within seconds, on a node that stays up until `make test-down`
@@ -62,8 +75,8 @@ test-down: $(INSTALLED)  ## Stop the node of `make retest`, and delete its data
 	@$(BIN)/python -m tests.support.database.kept_node
 
 .PHONY: test-all
-test-all: $(FOR_TESTS) $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page and of nodes that fail
-	@$(PYTEST) $(ARGS) $(TESTS)
+test-all: $(FOR_TESTS) $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page, of nodes that fail, and of the growth to three machines
+	@$(if $(TESTS),$(PYTEST) $(ARGS) $(TESTS),$(call WITH_GROWTH_ALONE,$(ARGS)))
 
 .PHONY: test-pages
 test-pages: $(PREACT)  ## Run the unit tests of the pages' JavaScript (needs Node.js)
@@ -110,16 +123,16 @@ bench-million: $(INSTALLED)  ## Sell one product a million times, and measure wh
 schema-drill: $(INSTALLED)  ## Change the schema by twenty at once, among faults and under load (ARGS="--short")
 	@$(BIN)/python -m benchmarks.schema_drill $(ARGS)
 
-DRILL_STAMPS = $(BIN)/python -m tests.support.drill_stamps --options="$$DRILL_OPTIONS" $(DRILLS)
+DRILL_RUNNER = $(BIN)/python -m tests.support.drills.runner --options="$$DRILL_OPTIONS" $(DRILLS)
 drill drills-due: export DRILL_OPTIONS = $(ARGS)
 
 .PHONY: drill
 drill: $(INSTALLED) $(AXE)/node_modules  ## Run the long scenarios that are due (DRILLS=restore for one of tests/drills; AGAIN=1 repeats those that have passed)
-	@$(DRILL_STAMPS) $(if $(AGAIN),--again)
+	@$(DRILL_RUNNER) $(if $(AGAIN),--again)
 
 .PHONY: drills-due
-drills-due: $(INSTALLED)  ## List the drills whose subjects have changed since they passed
-	@$(DRILL_STAMPS) --list
+drills-due: $(INSTALLED)  ## List the drills that have not passed on the present code (tests/drills/passed.md)
+	@$(DRILL_RUNNER) --list
 
 .PHONY: containers
 containers:  ## Check compose/: three nodes, one that is replaced, a fourth that joins, a store that stops with a request under way

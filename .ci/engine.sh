@@ -2,18 +2,17 @@
 # Provides a container engine and the images. An image that can't be pulled is built from packages.
 
 readonly base_tar=.lab/ci/bookworm.tar
-engine='' engine_pid='' base_pid='' wheels_made=''
+engine_pid='' wheels_made=''
 made_images=()
 
 need_images() { # afterwards an engine has STORE_IMAGE, CASSANDRA_IMAGE and PROXY_IMAGE
-    [ -n "$engine" ] || begin_images
-    [ -n "$wheels_made" ] || make_images
+    start_engine
+    make_images
 }
 
 engine_answers() { [ -z "${CI_ISOLATED:-}" ] && docker info >/dev/null 2>&1; }
 
 start_engine() {
-    engine=yes
     if engine_answers; then
         say 'The container engine of this machine answers'
         return
@@ -35,18 +34,10 @@ stop_engine() {
     findmnt --noheadings --list --output TARGET | grep "^$work/" | xargs --no-run-if-empty umount --lazy
 }
 
-begin_images() { # with what takes long and can be done beside the tests
-    start_engine
-    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1.12} BASE_IMAGE=${BASE_IMAGE:-python:3.11-slim}
-    has_image "$BASE_IMAGE" && return
-    gather_base >"$work/base.log" 2>&1 &
-    base_pid=$!
-    renice -n 19 "$base_pid" >/dev/null 2>&1 || true # it has ended already where the base was there
-}
-
 make_images() {
+    export CASSANDRA_IMAGE=${CASSANDRA_IMAGE:-cassandra:4.1.12} BASE_IMAGE=${BASE_IMAGE:-python:3.11-slim}
     export STORE_IMAGE=store-manager-ci PROXY_IMAGE=${PROXY_IMAGE:-caddy:2} DOCKER_BUILDKIT=0
-    [ -z "$base_pid" ] || make_base_image
+    has_image "$BASE_IMAGE" || make_base_image
     has_image "$CASSANDRA_IMAGE" || make_cassandra_image
     has_image "$PROXY_IMAGE" || make_proxy_image
     say 'The image of the service'
@@ -78,8 +69,7 @@ make_base_image() {
     say "$BASE_IMAGE cannot be pulled: Debian with Python instead"
     BASE_IMAGE=store-manager-ci-base
     made_images+=("$BASE_IMAGE")
-    wait "$base_pid" || { tail -20 "$work/base.log"; fail 'debootstrap failed'; }
-    base_pid=''
+    gather_base >"$work/base.log" 2>&1 || { tail -20 "$work/base.log"; fail 'debootstrap failed'; }
     docker import "$base_tar" "$BASE_IMAGE"
 }
 
@@ -102,7 +92,6 @@ make_proxy_image() {
 }
 
 remove_engine_and_images() {
-    [ -z "$base_pid" ] || wait "$base_pid" # debootstrap removes its own mounts
     if [ -n "$engine_pid" ]; then
         stop_engine
     elif [ ${#made_images[@]} -gt 0 ]; then

@@ -7,7 +7,7 @@ job_newest_python() {
     python=python$version
     say "Python $version"
     if ! "$python" -c 'import ensurepip' 2>/dev/null; then
-        command -v micromamba >/dev/null || { summary+=("Python $version was not checked: install it or micromamba"); return; }
+        command -v micromamba >/dev/null || { note "Python $version was not checked: install it or micromamba"; return; }
         micromamba create --quiet --yes --no-pyc --prefix "$work/python" --override-channels --channel conda-forge "python-gil=$version"
         python=$work/python/bin/python
     fi

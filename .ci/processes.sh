@@ -2,13 +2,20 @@
 # Reports progress, and starts and stops the processes of a run.
 
 aside_pid='' command_pid='' part='' part_began=0
-summary=() parts=()
+report='' # the folder in which all jobs leave their lines for the summary
 
-say() { # NAME: begins a part of the run, and notes how long the one before it took
-    [ -z "$part" ] || parts+=("$(printf '%5d s  %s' $((SECONDS - part_began)) "$part")")
+say() { # NAME: begins a part of the run
+    end_part
     part=$* part_began=$SECONDS
     printf '\n== %s (%d s)\n' "$part" "$SECONDS"
 }
+
+end_part() { # [REMARK]: notes how long the present part took
+    [ -z "$part" ] || [ -z "$report" ] || printf '%5d s  %s%s\n' $((SECONDS - part_began)) "$part" "${1:-}" >>"$report/parts"
+    part=''
+}
+
+note() { echo "$*" >>"$report/notes"; } # TEXT: adds a line to the summary
 
 fail() {
     echo "error: $*" >&2

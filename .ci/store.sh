@@ -14,12 +14,16 @@ job_store() {
 }
 
 start_store() { # NAME [VARIABLES OF MAKE...]
+    start_store_by "$1" make --no-print-directory run "${@:2}"
+}
+
+start_store_by() { # NAME COMMAND...
     local home=$work/lab/$1 # the data of this clone stay as they are
     mkdir -p .lab/jars "$home"
     ln -s "$PWD/.lab/jars" "$home/jars"
-    # The collection checks responses, not speed, and a node that has just started is slow.
+    # The jobs check responses, not speed, and a node that has just started is slow.
     env CASSANDRA_{READ,WRITE,CONDITIONAL,SHORTAGE,PROBE}_TIMEOUT_S=10 REQUEST_TIMEOUT_S=25 \
-        LAB_HOME="$home" make --no-print-directory run "${@:2}" >"$work/store.log" 2>&1 &
+        LAB_HOME="$home" "${@:2}" >"$work/store.log" 2>&1 &
     store_pid=$!
     wait_until 300 store_answers || { cat "$work/store.log"; fail 'the store did not open'; }
 }

@@ -28,7 +28,7 @@ check_workflows() { # Debian has no actionlint
     if command -v actionlint >/dev/null; then
         actionlint .github/workflows/*.yml
     else
-        summary+=('The workflows were not checked: install actionlint or micromamba')
+        note 'The workflows were not checked: install actionlint or micromamba'
     fi
 }
 

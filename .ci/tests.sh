@@ -2,10 +2,19 @@
 # Runs the tests and the drills.
 
 job_tests() {
+    local status=0
     archive_classes
-    run_tests quick --cassandra=embedded
-    run_tests slow '--cassandra=embedded --tier=slow' tests/{cluster,lab,browser,integration,tools,unit} \
+    run_tests quick --cassandra=embedded || status=$?
+    [ "$status" = 0 ] || end_part ' FAILED'
+    run_tests slow '--cassandra=embedded --tier=slow --sample' tests/{cluster,lab,browser,integration,tools,unit} \
         tests/drills/drill_clients.py::test_the_steps_work_in_typescript
+    end_part
+    return "$status"
+}
+
+job_growth() {
+    archive_classes
+    run_tests growth --numprocesses=0 tests/machines
 }
 
 job_drills() {
@@ -32,10 +41,11 @@ run_tests() { # NAME OPTIONS [TESTS...]: without TESTS, the quick tier
     exec 3> >(tee "$work/tests.log")
     tee_pid=$!
     interruptible make --no-print-directory test TESTS="$*" \
-        ARGS="$options --fail-on-skip --durations=15 --file-durations=$durations" >&3 2>&1 3>&- || status=$?
+        ARGS="$options --seed=1 --fail-on-skip --durations=15 --file-durations=$durations" >&3 2>&1 3>&- || status=$?
     exec 3>&-
     wait "$tee_pid"
     [ "$status" != 0 ] || cat "$durations" # after a failure, the log ends with its report
-    summary+=("Tests ($name): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)")
+    note "Tests ($name): $(grep -E '^=+ .*(passed|failed|error)' "$work/tests.log" | tail -n 1 || true)"
+    grep -E '^(FAILED|ERROR|UNEXPECTED SKIP) tests/' "$work/tests.log" >>"$report/notes" || true
     return "$status"
 }

@@ -29,7 +29,7 @@ from tests.support.database.cassandra_fixtures import (
     settings_for,
     store_keyspace,
 )
-from tests.support.plugins.folders import SHARE_NODES
+from tests.support.plugins.folders import SHARE_NODES, folder_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -38,14 +38,17 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
 
 pytest_plugins = (
+    "tests.support.plugins.seeds",
     "tests.support.plugins.costs",
-    "tests.support.plugins.seeded_ids",
+    "tests.support.plugins.drill_record",
+    "tests.support.plugins.machine_lock",
     "tests.support.shop.locations",
     "tests.support.browser.order_pages",
     "tests.support.plugins.ordering",
     "tests.support.browser.page_fixtures",
     "tests.support.races",
     "tests.support.plugins.skips",
+    "tests.support.plugins.through_backups",
     "tests.support.plugins.tiers",
     "tests.support.plugins.times",
     "tests.support.upgrades",
@@ -178,8 +181,15 @@ def _connection(settings: Settings, cassandra: Place) -> Iterator[Database]:
 
 
 @pytest.fixture(scope="module")
-def database(_connection: Database) -> Iterator[Database]:
-    """That connection, with an empty store for each file."""
+def database(request: pytest.FixtureRequest, _connection: Database) -> Iterator[Database]:
+    """That connection, with a new store for each file.
+
+    In `integration`, it has the locations `main` and `north`, unless the file has the mark `one_location`.
+    """
+    from tests.support.shop.locations import NORTH, add_location  # noqa: PLC0415 - pytest has to load its plugins first
+
     keyspaces.reset(_connection)
+    if folder_of(request.node) == "integration" and not request.node.get_closest_marker("one_location"):
+        add_location(NORTH)
     yield _connection
     keyspaces.finish_background_work()

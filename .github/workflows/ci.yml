@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        jobs: [style tests store newest-python, images chaos short-forms]
+        jobs: [style tests store wheel newest-python, growth images chaos short-forms]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:

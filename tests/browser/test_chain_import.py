@@ -2,11 +2,11 @@
 
 from tests.support.browser.import_pages import CONFIRM, on_hand, preview, send
 from tests.support.browser.sites import unique_word
-from tests.support.shop.locations import remove_locations
+from tests.support.shop.locations import locations_restored
 
 
-def test_the_owner_creates_the_locations_of_a_file_and_imports_their_stock(page, site, tmp_path, request):
-    request.addfinalizer(remove_locations)
+@locations_restored()
+def test_the_owner_creates_the_locations_of_a_file_and_imports_their_stock(page, site, tmp_path):
     mug, file = site.product(), tmp_path / "list.csv"
     rows = (f"Mug,{mug['sku']},{name},{units}" for name, units in (("East", 2), ("West", 30)))
     file.write_text("\n".join(["Item,SKU,Store,Stock", *rows]))

@@ -173,7 +173,7 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
 def fill_basket(page, team):
     """Open the till, and scan a new product. Return its id."""
     sku = unique_word().upper()
-    product_id = team.product(sku=sku, name=f"Lamp {sku}")
+    product_id = team.product(sku=sku, name=f"Lamp {sku}", price=10)
     page.open("/counter")
     page.wait(lambda: not page.driver.find_element("id", "code").send_keys(sku, Keys.ENTER), "the scan field")
     page.wait(lambda: sku in page.driver.find_element("css selector", ".line").text, "the line, not only the tile")

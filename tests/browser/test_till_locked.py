@@ -61,7 +61,7 @@ def print_again(page, number):
 
 def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_the_sales(page, site, team):
     lamp, repair, secret = unique_word(), unique_word(), unique_word()
-    team.product(sku=lamp, name="Lamp")
+    team.product(sku=lamp, name="Lamp", price=10)
     team.product(sku=repair, name="Repair", open_price=True)
     open_installed(page)
     scan(page, f"3*{lamp}")
@@ -124,7 +124,7 @@ def earlier_sale_is_hidden(page):
 
 def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_not_sell(page, site, team):
     lamp = unique_word()
-    team.product(sku=lamp, name="Lamp")
+    team.product(sku=lamp, name="Lamp", price=10)
     open_installed(page)
     site.line.is_cut = True
     scan(page, f"4*{lamp}")
@@ -160,7 +160,7 @@ def test_a_session_that_ends_overnight_locks_the_till_and_a_revoked_device_can_n
 
 def test_a_till_sells_locked_if_the_server_ends_its_session_but_can_not_check_a_pin(page, team):
     lamp = unique_word()
-    team.product(sku=lamp, name="Lamp")
+    team.product(sku=lamp, name="Lamp", price=10)
     open_installed(page)
     page.driver.execute_script(
         "const send = fetch, unavailable = new Response('', {status: 503});"

@@ -43,10 +43,7 @@ NAME = "Gamer mouse <b>7</b>"
 @pytest.fixture(scope="package")
 def three_nodes(worker: int) -> Iterator[Cluster]:
     """Three nodes, whatever `--cassandra` says. Tables that have to outlive a kill need `java_options.flush`."""
-    with (
-        java_options.given(*java_options.NO_MBEANS),
-        lab_cluster(f"test-three-{worker}", 3, NETWORK.format(worker % 10), java_options.NO_SYSTEM_FLUSH) as cluster,
-    ):
+    with lab_cluster(f"test-three-{worker}", 3, NETWORK.format(worker % 10), java_options.NO_SYSTEM_FLUSH) as cluster:
         yield cluster
 
 

@@ -10,7 +10,7 @@ import pytest
 from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, WAITING
 from tests.support.hosting.grown_shop import Computer, opened
 
-pytestmark = pytest.mark.timeout(1800)
+pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(1800)]
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from tests.support.database.cassandra_fixtures import Place, settings_for
 from tests.support.hosting.grown_shop import Computer, opened, timed
 
 ORDERS = 100_000
-pytestmark = pytest.mark.timeout(3600)
+pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(3600)]
 
 
 def test_it_grows_without_a_failed_request_and_the_new_machines_have_every_order(tmp_path):

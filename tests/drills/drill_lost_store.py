@@ -41,6 +41,7 @@ NAME = "chez-lea.local"
 URL, FIRST_PAGE = f"https://{NAME}:5000", f"http://{NAME}:5001/"
 NUMBER = itemgetter("number")
 pytestmark = [
+    pytest.mark.three_machines,
     pytest.mark.timeout(1800),
     pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"),
     pytest.mark.skipif(

@@ -12,10 +12,6 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 from cassandra import ConsistencyLevel
-from cassandra.cluster import EXEC_PROFILE_DEFAULT, ExecutionProfile, Session
-from cassandra.cluster import Cluster as Driver
-from cassandra.policies import WhiteListRoundRobinPolicy
-from cassandra.query import SimpleStatement
 
 from store_manager import clocks
 from store_manager.dao import repairs as records
@@ -25,14 +21,12 @@ from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.maintenance.cluster.management import Endpoint
 from store_manager.services.system.repair_alarms import FULL, PAXOS, find_overdue
 from tests.support.database.cassandra_fixtures import Place, lab_cluster, settings_for, store_keyspace
-from tests.support.hosting import cluster_commands
+from tests.support.hosting import cluster_commands, replicas
 from tests.support.shop import shops
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from pathlib import Path
-    from uuid import UUID
 
     from store_manager.database.connections import Database
     from store_manager.hosting.lab.clusters import Cluster
@@ -60,33 +54,9 @@ def database(settings: Settings) -> Iterator[Database]:
         yield database
 
 
-@contextmanager
-def only(address: str, keyspace: str) -> Iterator[Session]:
-    """A session that asks this node only."""
-    profile = ExecutionProfile(WhiteListRoundRobinPolicy([address]), request_timeout=30)
-    driver = Driver([address], execution_profiles={EXEC_PROFILE_DEFAULT: profile}, protocol_version=5)
-    try:
-        yield driver.connect(keyspace)
-    finally:
-        driver.shutdown()
-
-
-def has(session: Session, product_id: UUID, level: int) -> bool:
-    query = SimpleStatement("SELECT product_id FROM products WHERE product_id = %s", consistency_level=level)
-    return session.execute(query, [product_id]).one() is not None
-
-
-def files_of_products(cluster: Cluster, keyspace: str) -> list[Path]:
-    """What the loser has of the table on its disk."""
-    [directory] = (cluster.node(LOSER).directory / "data" / keyspace).glob("products-*")
-    return list(directory.glob("*-big-*"))
-
-
 def lose_products(cluster: Cluster, keyspace: str) -> None:
-    """Let a node lose what it has of a table, as a broken disk does."""
     cluster.stop(LOSER)
-    for file in files_of_products(cluster, keyspace):
-        file.unlink()
+    replicas.delete_files_of_products(cluster.node(LOSER), keyspace)
     cluster.start(LOSER)
 
 
@@ -136,12 +106,12 @@ def test_a_read_mends_the_row_that_it_meets_and_a_repair_all_of_them(
     cluster: Cluster, settings: Settings, database: Database
 ) -> None:
     product_ids = [shops.new_product().product_id for _ in range(10)]
-    address, keyspace = cluster.node(LOSER).address, settings.cassandra_keyspace
+    loser, keyspace = cluster.node(LOSER), settings.cassandra_keyspace
     lose_products(cluster, keyspace)
-    assert files_of_products(cluster, keyspace) == []
+    assert replicas.list_files_of_products(loser, keyspace) == []
     before = counted(cluster, settings, "read_repairs")
-    with only(address, keyspace) as session:
-        assert all(has(session, product_id, ConsistencyLevel.QUORUM) for product_id in product_ids[:3])
+    with replicas.asking_only(loser, keyspace) as session:
+        assert all(replicas.has_product(session, product_id, ConsistencyLevel.QUORUM) for product_id in product_ids[:3])
     assert counted(cluster, settings, "read_repairs") > before
 
     old = KeyspaceAge(clocks.now() - GRACE, GRACE)
@@ -149,9 +119,9 @@ def test_a_read_mends_the_row_that_it_meets_and_a_repair_all_of_them(
     began = clocks.now()
     told = json.loads(cluster_commands.run(cluster, settings, "repair", "--json"))
     assert told["nodes"] == cluster.addresses
-    assert files_of_products(cluster, keyspace) != []
-    with left_alone(cluster), only(address, keyspace) as session:
-        assert all(has(session, product_id, ConsistencyLevel.ONE) for product_id in product_ids)
+    assert replicas.list_files_of_products(loser, keyspace) != []
+    with left_alone(cluster), replicas.asking_only(loser, keyspace) as session:
+        assert all(replicas.has_product(session, product_id, ConsistencyLevel.ONE) for product_id in product_ids)
     assert find_overdue(old, 3, percent=70, paxos_hours=6) == [], "a full repair is one of Paxos as well"
     assert began <= noted(FULL).started_at <= noted(FULL).finished_at <= clocks.now()
     assert database.keyspace_age() is not None

@@ -25,7 +25,7 @@ from store_manager.services.system.machine_states import FACTOR_3, STREAMING, SU
 from store_manager.settings.loading import CONNECTION_FILE
 from tests.support.hosting.grown_shop import Computer, opened
 
-pytestmark = pytest.mark.timeout(1800)
+pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(1800)]
 
 KEYSPACE, THREE_WEEKS_S = "store_manager", 21 * 24 * 3600
 

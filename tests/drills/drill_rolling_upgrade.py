@@ -24,7 +24,7 @@ from tests.support.database.cassandra_fixtures import Place, lab_cluster, settin
 from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.grown_shop import Computer, opened
 
-pytestmark = pytest.mark.timeout(2400)
+pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(2400)]
 
 LAST_RELEASE = "a6b444c3"
 UNIT_RESTART_S = 15

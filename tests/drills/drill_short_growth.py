@@ -1,6 +1,7 @@
 """A shop grows to three machines on loopback while it sells, and loses the first. Then only that one is left.
 
-It is the quickest drill of the growth, and needs no root. Its clients retry: `three_machines` counts failed requests.
+Beyond `tests/machines`, it tries wrong codes, the sheet and the rescue. It needs no root. Its clients retry:
+`three_machines` counts failed requests.
 """
 
 import select
@@ -18,7 +19,7 @@ from store_manager.hosting.node.nodes import CQL_PORT
 from tests.support.hosting.grown_shop import Computer, opened
 from tests.support.hosting.restore_trials import try_sheet
 
-pytestmark = pytest.mark.timeout(2700)
+pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(2700)]
 
 
 def test_a_selling_shop_grows_to_three_machines_does_without_one_and_is_rescued_from_one(tmp_path):

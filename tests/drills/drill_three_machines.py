@@ -29,6 +29,7 @@ from tests.support.servers.printers import Printer
 
 URL, UNITS = f"https://{NAME}:{PORT}", 1000
 pytestmark = [
+    pytest.mark.three_machines,
     pytest.mark.timeout(1800),
     pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"),
     pytest.mark.skipif(

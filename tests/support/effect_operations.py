@@ -51,6 +51,26 @@ def list_operations():
 OPERATIONS = dict(list_operations())
 
 
+def find_fields(method, url):
+    """Return the fields and query parameters that a request can have."""
+    operation = DOCUMENT["paths"][ROUTES.match(url.partition("?")[0])[0]][method.lower()]
+    _, _, fields = OPERATIONS.get(operation["operationId"], (method, url, set()))
+    return fields
+
+
+def list_areas():
+    """Yield the name of each operation with its area, which is the folder of its controller."""
+    for rule in _app.url_map.iter_rules():
+        item = DOCUMENT["paths"].get(re.sub(r"<(?:\w+:)?(\w+)>", r"{\1}", rule.rule), {})
+        for method, operation in item.items():
+            if method.upper() in rule.methods:
+                controller = _app.view_functions[rule.endpoint].view_class.__module__
+                yield operation["operationId"], controller.split(".")[2]
+
+
+AREAS = dict(list_areas())
+
+
 def list_undocumented(value, schema, path="response"):
     """Yield where a value has a null, a type or a gap that a client generated from the schema does not expect."""
     if value is None:

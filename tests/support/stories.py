@@ -26,12 +26,12 @@ SEEDS = range(1, int(os.environ.get("STORY_SEEDS", "2")) + 1)
 
 
 class Shop(Stockroom):
-    """A chain with one product, which sells for 10.00 and has no cost."""
+    """A chain with one product, which has no cost."""
 
     def __init__(self, app, seed=0):
         super().__init__(app)
         self.random, self.name = Random(seed), shops.new_key()
-        self.product_id = new_goods(cost=None, price=Decimal("10.00"), name=self.name)
+        self.product_id = new_goods(cost=None, price=Decimal(self.price), name=self.name)
         self.roundings = 0
         """How many amounts were rounded on the way. Each may leave the two tellings a cent apart."""
         self._shelves, self._sales, self._boxes = Counter(), [], []

@@ -1,16 +1,12 @@
-"""Which tests a run chooses, in which order it runs them, and what its last lines say."""
+"""Which tests a run chooses, in which order and with which input it runs them, and what its last lines say."""
 
-import os
 import re
-import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.slow  # each test starts pytest
+from tests.support import toy_projects
 
-ROOT = Path(__file__).parents[2]
+pytestmark = pytest.mark.slow  # each test starts pytest
 
 OF_BOTH_TIERS = """
 def test_plain(): pass
@@ -22,37 +18,75 @@ def test_quick(): pass
 
 
 def run_pytest(directory, source, *options, folder="unit"):
-    (directory / "tests" / folder).mkdir(parents=True, exist_ok=True)
-    (directory / "tests" / folder / "test_sample.py").write_text(f"import pytest\n{source}")
-    plugins = [
-        "-pxdist.plugin",
-        *(f"-ptests.support.plugins.{name}" for name in ("costs", "ordering", "skips", "tiers")),
-    ]
-    return subprocess.run(
-        [
-            sys.executable,
-            "-m",
-            "pytest",
-            "--disable-plugin-autoload",
-            *plugins,
-            "--import-mode=importlib",
-            "-v",
-            *options,
-        ],
-        cwd=directory,
-        env=os.environ | {"PYTHONPATH": str(ROOT)},
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    toy_projects.write_files(directory, {f"tests/{folder}/test_sample.py": f"import pytest\n{source}"})
+    return toy_projects.run_pytest(directory, *options)
 
 
 def test_the_printed_seed_repeats_a_shuffled_order(tmp_path):
     source = "".join(f"def test_{number}(): pass\n" for number in range(10, 40))
-    first = run_pytest(tmp_path, source).stdout
-    again = run_pytest(tmp_path, source, re.search(r"--order-seed=\d+", first)[0]).stdout
+    first = run_pytest(tmp_path, source).output
+    again = run_pytest(tmp_path, source, re.search(r"--seed=\d+", first)[0]).output
     order, repeated = (re.findall(r"test_(\d+) PASSED", output) for output in (first, again))
     assert order == repeated != sorted(order)
+
+
+DRAWING = """
+import random, secrets, threading, uuid
+def show(name): print("\\nDREW", name, uuid.uuid4(), secrets.token_hex(4), random.random())
+@pytest.fixture(scope="module")
+def shared(): show("shared")
+def test_first(shared): show("first")
+def test_second(shared, request):
+    for _ in range(len(request.session.items)):  # a background job, which runs more often in a longer run
+        (job := threading.Thread(target=uuid.uuid4)).start()
+        job.join()
+    show("second")
+"""
+
+
+def test_a_test_draws_the_same_ids_alone_and_among_others_and_other_ids_with_another_seed(tmp_path):
+    def draw(*options):
+        return dict(re.findall(r"^DREW (\w+) (.+)", run_pytest(tmp_path, DRAWING, "-s", *options).output, re.MULTILINE))
+
+    together = draw()
+    assert draw("-k", "second") == {"shared": together["shared"], "second": together["second"]}
+    drawn = " ".join([*together.values(), *draw("--seed=2").values()]).split()
+    assert len(set(drawn)) == 2 * 3 * 3
+
+
+def test_what_a_whole_session_starts_has_another_name_in_each_run(tmp_path):
+    source = """
+import uuid
+@pytest.fixture(scope="session")
+def container(): return uuid.uuid4()
+def test_it(container): print("\\nDREW", container)
+"""
+    first, second = (re.search(r"DREW .+", run_pytest(tmp_path, source, "-s").output)[0] for _ in range(2))
+    assert first != second
+
+
+def test_a_sample_keeps_a_part_of_the_repetitions_and_every_other_test(tmp_path):
+    source = """
+def test_first(): pass
+@pytest.mark.repeats
+@pytest.mark.parametrize("number", range(40))
+def test_again(number): pass
+"""
+
+    def passed(*options):
+        return set(run_pytest(tmp_path, source, *options, folder="integration").passed)
+
+    sample = passed("--sample")
+    assert "first" in sample
+    assert 1 < len(sample) < 20
+    assert passed("--sample", "--seed=2") != sample
+    assert len(passed()) == 41
+
+
+def test_a_test_without_a_database_starts_at_noon_or_at_the_chosen_time(tmp_path):
+    source = "from store_manager import clocks\ndef test_it(): print(f'\\nIt is {clocks.now():%H:%M}')"
+    assert "It is 12:00" in run_pytest(tmp_path, source, "-s").output
+    assert "It is 23:45" in run_pytest(tmp_path, source, "-s", "--start-at=23:45").output
 
 
 def test_two_workers_shuffle_the_files_alike_and_keep_the_costly_ones_early(tmp_path):
@@ -64,23 +98,23 @@ def test_two_workers_shuffle_the_files_alike_and_keep_the_costly_ones_early(tmp_
 
     def order(seed):
         return re.findall(
-            r"^(\S+)\.py::.* PASSED", run_pytest(tmp_path, "def test_it(): pass", seed).stdout, re.MULTILINE
+            r"^(\S+)\.py::.* PASSED", run_pytest(tmp_path, "def test_it(): pass", seed).output, re.MULTILINE
         )
 
-    first, second = order("--order-seed=1"), order("--order-seed=2")
+    first, second = order("--order-seed=1"), order("--seed=2")
     assert first != second
     for one in (first, second):
         assert [*one[:2], one[-1]] == ["cluster/test_cluster_up", "cluster/test_b", "tests/unit/test_sample"]
         assert one.index("integration/test_field_effects") < 15
-    assert run_pytest(tmp_path, "", "-n2").returncode == 0, "xdist fails if its workers collect different orders"
+    assert run_pytest(tmp_path, "", "-n2").status == 0, "xdist fails if its workers collect different orders"
 
 
 def test_only_an_unexpected_skip_fails_the_run(tmp_path):
     expected = "def test_nice(): pytest.skip('needs CAP_SYS_NICE')\n"
-    assert run_pytest(tmp_path, expected, "--fail-on-skip").returncode == 0
+    assert run_pytest(tmp_path, expected, "--fail-on-skip").status == 0
     failed = run_pytest(tmp_path, f"{expected}def test_shop(): pytest.skip('no image')", "--fail-on-skip", "-n1")
-    assert failed.returncode == 1
-    assert re.findall(r"UNEXPECTED SKIP .*::(\w+)", failed.stdout) == ["test_shop"]
+    assert failed.status == 1
+    assert re.findall(r"UNEXPECTED SKIP .*::(\w+)", failed.output) == ["test_shop"]
 
 
 @pytest.mark.parametrize(
@@ -94,7 +128,7 @@ def test_only_an_unexpected_skip_fails_the_run(tmp_path):
 )
 def test_each_test_is_in_exactly_one_tier(tmp_path, folder, file_mark, quick):
     def passed(tier):
-        output = run_pytest(tmp_path, file_mark + OF_BOTH_TIERS, f"--tier={tier}", folder=folder).stdout
+        output = run_pytest(tmp_path, file_mark + OF_BOTH_TIERS, f"--tier={tier}", folder=folder).output
         return set(re.findall(r"::test_(\w+) PASSED", output))
 
     assert (passed("quick"), passed("slow")) == (quick, {"plain", "slow", "quick"} - quick)
@@ -106,7 +140,7 @@ from tests.support.plugins.costs import CASSANDRA
 def test_skipped(): pytest.skip("needs a till")
 def test_chooses(request): request.config.stash[CASSANDRA] = "a toy"
 """
-    output = run_pytest(tmp_path, source, "--tier=quick", "-n1", "--file-durations=build/seconds.txt").stdout
+    output = run_pytest(tmp_path, source, "--tier=quick", "-n1", "--file-durations=build/seconds.txt").output
     last_lines = "\n".join(output.splitlines()[-6:])
     assert "Skipped 1 in test_sample.py: needs a till" in last_lines
     assert "Cassandra: a toy." in last_lines

@@ -14,7 +14,7 @@ class Till:
 
     def __init__(self, team):
         self.clerk, self.manager_id = team.till_of(team.add("Ada")), team.add("Max", "manager")
-        self.owner, self.product_id = team.owner, team.product(999)
+        self.owner, self.product_id = team.owner, team.product(999, price=10)
 
     def items(self, quantity, **more):
         return {"items": [{"product_id": self.product_id, "quantity": quantity}], **more}

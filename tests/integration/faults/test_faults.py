@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.effect_operations import AREAS
 from tests.support.faults.cases import CASES
 from tests.support.faults.servers import repeatable_server
 from tests.support.faults.sweeps import assert_no_breach, sweep
@@ -14,8 +15,17 @@ def server(settings, database):
         yield server
 
 
-@pytest.mark.parametrize(
-    "case", [pytest.param(one, marks=pytest.mark.quick) if one == "make_sale" else one for one in sorted(CASES)]
-)
+def with_marks(case):
+    """`--sample` keeps the first case of every operation, and a part of the further ones."""
+    operation, _, situation = case.partition("-")
+    marks = [pytest.mark.area(AREAS[operation]), pytest.mark.area("fault_sweep")]
+    if situation:
+        marks.append(pytest.mark.repeats)
+    if case == "make_sale":
+        marks.append(pytest.mark.quick)
+    return pytest.param(case, marks=marks)
+
+
+@pytest.mark.parametrize("case", [with_marks(case) for case in sorted(CASES)])
 def test_the_database_goes_down_after_each_write(server, case):
     assert_no_breach(sweep(server, case, [Fault.DOWN]))

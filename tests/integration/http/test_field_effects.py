@@ -11,7 +11,7 @@ import re
 import pytest
 
 from store_manager.services.customers import users
-from tests.support.effect_operations import OPERATIONS, assert_documented, prepare, send_call
+from tests.support.effect_operations import AREAS, OPERATIONS, assert_documented, prepare, send_call
 from tests.support.effects import CASES, Refused
 from tests.support.effects.shop import Shop
 
@@ -56,7 +56,9 @@ def check(app, operation, case):
     return {field for call in calls for field in call.vary}
 
 
-@pytest.mark.parametrize("operation", sorted({*OPERATIONS, *CASES}))
+@pytest.mark.parametrize(
+    "operation", [pytest.param(name, marks=pytest.mark.area(AREAS[name])) for name in sorted({*OPERATIONS, *CASES})]
+)
 def test_every_field_has_an_effect(app, operation):
     shown = {field for case in CASES[operation] for field in check(app, operation, case)}
     missing = sorted(OPERATIONS[operation][2] - shown)

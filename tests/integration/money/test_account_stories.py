@@ -53,16 +53,16 @@ class Account:
 def written_off_and_returned(account, is_told):
     sale = account.sell(12)
     if is_told:
-        account.write_off(120)
+        account.write_off(sale["total"])
     account.sell(2)
     account.take_back(sale, 12)
 
 
 def written_off_and_paid(account, is_told):
-    account.sell(12)
+    total = Decimal(account.sell(12)["total"])
     if is_told:
-        account.write_off(120)
-    for part in (70, 50) if is_told else (120,):
+        account.write_off(total)
+    for part in (70, total - 70) if is_told else (total,):
         account.pay(part)
     account.live(2)
 

@@ -43,7 +43,7 @@ _months = count(1)
 @pytest.fixture
 def counter(app):
     with configured_shop(accounts=[{"account": "sales", "number": "4000"}]) as till:
-        yield TillClient(app, till)
+        yield TillClient(app, till, price="10.00")
 
 
 @pytest.fixture
@@ -163,7 +163,7 @@ def test_old_takings_come_from_sums_and_a_late_sale_counts_on_its_own_day(counte
 
 
 def test_the_migration_writes_the_documents_of_older_orders(app, noon, database, settings):
-    counter = TillClient(app)
+    counter = TillClient(app, price="10.00")
     with at(noon), planted(books, "record_booking", lambda _: None):
         returned, cancelled, _unpaid = (counter.post("/orders", {"items": counter.items(3)}) for _ in range(3))
         counter.post(f"/orders/{returned['order_id']}/payment", {"method": "cash"})

@@ -22,7 +22,7 @@ from tests.support.shop.tills import TillClient, pick
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return TillClient(create_app(settings, database))
+    return TillClient(create_app(settings, database), price="10.00")
 
 
 def sell_card(counter, amount):

@@ -24,7 +24,7 @@ CASH = {"method": "CASH"}
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return TillClient(create_app(settings, database))
+    return TillClient(create_app(settings, database), price="10.00")
 
 
 def sell(counter, *payments, quantity=1, status=None, **more):

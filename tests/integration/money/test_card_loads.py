@@ -17,7 +17,7 @@ UNTRACEABLE = [{}, {"reference": "Paid"}, {"method": "UNVERIFIED_GIFT_CARD"}, {"
 
 @pytest.fixture(scope="module")
 def counter(settings, database):
-    return TillClient(create_app(settings, database))
+    return TillClient(create_app(settings, database), price="10.00")
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ def on(day):
 
 def test_hledger_balances_a_month_with_returns_gift_cards_and_closings(app, monkeypatch):
     with configured_shop(accounts=[{"account": "payments:CASH", "number": "0530"}]) as till:
-        counter = TillClient(app, till)
+        counter = TillClient(app, till, price="10.00")
         with on(1):
             counter.post(f"{counter.shift()}/cash-movements", {"kind": "FLOAT", "amount": 50})
             card = counter.sell_card(20)

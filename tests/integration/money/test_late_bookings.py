@@ -185,7 +185,7 @@ def test_a_correction_after_a_closing_reverses_the_difference_and_leaves_the_dra
 
 
 def test_a_correction_that_a_closing_overtakes_is_late_cash(api, till, before):
-    sale = api.sell(new_item(), payments=[CASH], till=till)
+    sale = api.sell(new_item("10.00"), payments=[CASH], till=till)
     moment()
     before(order_rows, "add_entries", lambda: shifts.close(till, 1, None, counted=Decimal(0)))
     api.on(sale, "payment", "PATCH", **CARD)
@@ -193,7 +193,7 @@ def test_a_correction_that_a_closing_overtakes_is_late_cash(api, till, before):
 
 
 def test_a_customer_who_later_pays_what_a_card_lacked_puts_cash_into_the_present_drawer(api, till):
-    sale = api.sell(new_item(), payments=[{"gift_card": "none"}], till=till, sold_at=moment())
+    sale = api.sell(new_item("10.00"), payments=[{"gift_card": "none"}], till=till, sold_at=moment())
     close(api, till, 1, 0)
     api.on(sale, "payment", "PATCH", **CASH)
     assert shifts_of(api, till, "expected differences_reversed late_cash")[1] == ("10.00", "0.00", "0.00")

@@ -35,7 +35,7 @@ def test_a_manager_is_not_told_to_pay_back_what_a_colleague_has_just_refunded(ap
 
 
 def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interrupted_it_died(api, before):
-    code, order_id = api.new_card("30.00"), UUID(api.place(new_item())["order_id"])
+    code, order_id = api.new_card("30.00"), UUID(api.place(new_item("10.00"))["order_id"])
     version = lifecycle.get(order_id).head.version
     before(payment_entries, "debit", lambda: order_rows.fence(lifecycle.get(order_id, serial=True)))
     with pytest.raises(VersionStale):
@@ -46,7 +46,7 @@ def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interru
 
 
 def test_a_repeated_payment_is_not_refused_because_its_first_call_has_just_emptied_the_card(api, before):
-    code, order, key = api.new_card("10.00"), api.place(new_item()), uuid4().hex
+    code, order, key = api.new_card("10.00"), api.place(new_item("10.00")), uuid4().hex
 
     def pay():
         return api.on(order, "payment", gift_card=code, key=key)
@@ -69,7 +69,7 @@ def test_a_repeated_exchange_is_not_refused_because_its_first_call_has_just_take
 
 
 def test_a_repeated_exchange_is_not_refused_because_its_first_call_has_just_used_most_of_the_card(api, before):
-    old, new, code, key = new_item(), new_item("25.00"), api.new_card("20.00"), uuid4().hex
+    old, new, code, key = new_item("10.00"), new_item("25.00"), api.new_card("20.00"), uuid4().hex
     sale = api.sell(old)
 
     def exchange():
@@ -94,7 +94,9 @@ def test_a_second_clerk_is_not_told_to_hand_over_an_order_that_is_still_being_se
 def test_the_history_of_a_card_adds_up_to_its_balance_though_a_colleague_debits_it(api, before):
     code = api.new_card("30.00")
     before(
-        card_rows, "list_operations", lambda: elsewhere(lambda: api.sell(new_item(), payments=[{"gift_card": code}]))
+        card_rows,
+        "list_operations",
+        lambda: elsewhere(lambda: api.sell(new_item("10.00"), payments=[{"gift_card": code}])),
     )
     card = api.call("GET", f"/gift-cards/{gift_cards.id_of(code)}")
     assert (card["balance"], [operation["amount"] for operation in card["operations"]]) == (
@@ -128,7 +130,7 @@ def test_a_clerk_who_dates_a_sale_back_to_a_lower_price_is_flagged(api, monkeypa
 
 def test_an_offline_sale_of_a_product_whose_tax_class_is_gone_gets_the_default_class(api):
     with configured_shop("france"):
-        item = new_item(tax_class="intermediate")
+        item = new_item("10.00", tax_class="intermediate")
     with configured_shop("quebec"):
         sale = api.sell(item, sold_at=days_ago(0))
         assert (sale["total"], [flag["kind"] for flag in sale["flags"]]) == ("11.50", ["PRODUCT"])

@@ -65,7 +65,7 @@ def test_a_gift_card_is_neither_taxed_nor_discounted_nor_revenue(api):
 
 
 def test_changed_items_heed_their_price(api, monkeypatch):
-    item = new_item()
+    item = new_item("10.00")
     order = api.place(item)
     assert api.on(order, "items", "PUT", items=[one(item, unit_price=6)])["total"] == "6.00"
     as_clerk(monkeypatch)
@@ -102,7 +102,7 @@ def test_changed_items_keep_the_rates_and_discounts_of_the_order(api, monkeypatc
 
 def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api, monkeypatch):
     monkeypatch.setattr(payment_entries, "MAX_PAYMENTS", 3)
-    item, code, key = new_item(), api.new_card("3.00"), uuid4().hex
+    item, code, key = new_item("10.00"), api.new_card("3.00"), uuid4().hex
     order = api.place(item)
     api.on(order, "payment", gift_card=code)
     for _ in range(2):
@@ -119,7 +119,7 @@ def test_a_partly_paid_order_waits_and_is_refunded_when_it_is_cancelled(api, mon
 
 
 def test_racing_payments_never_exceed_the_total(api):
-    order, code = api.place(new_item()), api.new_card("50.00")
+    order, code = api.place(new_item("10.00")), api.new_card("50.00")
     path = f"/orders/{order['order_id']}/payment"
     statuses = shops.at_once(4, lambda _: api.send("POST", path, gift_card=code, amount="5.00").status_code)
     assert (sorted(statuses), balance_of(code)) == ([200, 200, 409, 409], 40)
@@ -139,7 +139,7 @@ def test_returns_one_by_one_end_at_what_was_paid(api, till):
 
 @pytest.mark.parametrize(("named", "body"), [({"unit_price": 10}, {}), ({"line": 2}, {}), ({}, {"refund": 10})])
 def test_a_return_finds_the_unit_that_is_meant(api, named, body):
-    item = new_item()
+    item = new_item("10.00")
     sale = api.sell(one(item, unit_price=0), one(item, unit_price=15), item)
     order = api.on(sale, "returns", items=[one(item, **named)], **body)
     assert ([line["returned"] for line in order["lines"]], order["refunded"]) == ([0, 0, 1], "10.00")
@@ -147,7 +147,7 @@ def test_a_return_finds_the_unit_that_is_meant(api, named, body):
 
 @pytest.mark.usefixtures("till")
 def test_a_refund_without_units_leaves_the_rest_for_a_return(api):
-    item = new_item()
+    item = new_item("10.00")
     sale = api.sell(item)
     order = api.on(sale, "returns", refund="2.30", method="CASH")
     assert (refunds_of(order), stock_of(item), revenue_of(sale)) == ([("CASH", "2.30")], (49, 0), (1, 8))
@@ -159,7 +159,7 @@ def test_a_refund_without_units_leaves_the_rest_for_a_return(api):
 
 @pytest.mark.parametrize(("taken", "status", "paid_back"), [(1, "FULFILLED", "20.00"), (0, "CANCELLED", "30.00")])
 def test_units_that_were_not_handed_over_can_be_given_up(api, taken, status, paid_back):
-    item = new_item(quantity=3)
+    item = new_item("10.00", quantity=3)
     order = api.place(item)
     assert "it must be PAID" in api.on(order, "cancellations", items=[one(item)], status=409)["detail"]
     api.on(order, "payment", **CARD)
@@ -174,7 +174,7 @@ def test_units_that_were_not_handed_over_can_be_given_up(api, taken, status, pai
 
 def test_a_corrected_method_is_listed_and_gets_the_refund(api, monkeypatch):
     monkeypatch.setattr(corrections, "MAX_CORRECTIONS", 1)
-    order = api.place(new_item())
+    order = api.place(new_item("10.00"))
     assert "no payment" in api.on(order, "payment", "PATCH", method="CASH", status=409)["detail"]
     api.on(order, "payment", **CARD)
     api.on(order, "payment", "PATCH", entry=2, method="CASH", status=400)
@@ -197,9 +197,9 @@ def test_a_corrected_method_is_listed_and_gets_the_refund(api, monkeypatch):
     ],
 )
 def test_an_exchange_moves_only_the_difference(api, price, body, refunds, paid):
-    old, new, key = new_item(), new_item(price), uuid4().hex
+    old, new, key = new_item("10.00"), new_item(price), uuid4().hex
     sale = api.sell(old)
-    api.on(sale, "exchanges", returned=[old], items=[new_item(on_hand=0)], status=409)
+    api.on(sale, "exchanges", returned=[old], items=[new_item("10.00", on_hand=0)], status=409)
     api.on(sale, "exchanges", returned=[old], items=[new, new], status=400)
     covered = api.on(sale, "exchanges", returned=[old], items=[old], payments=[CARD], status=400)
     assert [error["param"] for error in covered["errors"]] == ["payments"]
@@ -219,7 +219,7 @@ def test_an_exchange_moves_only_the_difference(api, price, body, refunds, paid):
 def test_a_return_without_an_order_also_of_retired_goods_gives_credit_that_is_spent_once(
     api, till, named, price, with_taxes
 ):
-    item, retired, key = new_item(), new_item(), uuid4().hex
+    item, retired, key = new_item("10.00"), new_item("10.00"), uuid4().hex
     api.call("POST", "/promotions", name="Half", kind="each", products=[item["product_id"]], percent=50)
     api.request("DELETE", f"/products/{retired['product_id']}")
     returned = [item, one(retired, restock=False, **named)]
@@ -242,7 +242,7 @@ def test_a_note_can_be_cleared_in_any_status(api):
 
 
 def test_orders_in_the_released_form_are_finished_and_refunded_without_taxes(api):
-    item = new_item(quantity=3)
+    item = new_item("10.00", quantity=3)
     opened, paid, returned = (api.place(item) for _ in range(3))
     for order in (paid, returned):
         api.on(order, "payment", **CARD)

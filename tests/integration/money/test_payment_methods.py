@@ -11,7 +11,7 @@ VOUCHER = {"method": "VOUCHER", "name": "Meal <voucher>"}
 @pytest.fixture
 def counter(app):
     with configured_shop("france") as till:
-        yield TillClient(app, till)
+        yield TillClient(app, till, price="10.00")
 
 
 def offer(counter, *methods, status=200):

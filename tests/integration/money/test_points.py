@@ -24,7 +24,7 @@ class Regular(TillClient):
     """A till with one customer. The product costs 11.50 with taxes, and earns 100 points."""
 
     def __init__(self, app, till):
-        super().__init__(app, till)
+        super().__init__(app, till, price="10.00")
         self.user_id = str(shops.new_user().user_id)
         self.path = f"/users/{self.user_id}/points"
 

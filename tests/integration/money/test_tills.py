@@ -21,7 +21,7 @@ from tests.support.shop.tills import TillClient, configured_shop, pick
 @pytest.fixture
 def counter(app):
     with configured_shop(name="Chez <b>Zoé</b>") as till:
-        yield TillClient(app, till)
+        yield TillClient(app, till, price="10.00")
 
 
 def params_of(response):

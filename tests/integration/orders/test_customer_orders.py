@@ -82,7 +82,7 @@ def test_notes_have_limits_and_are_never_required(api):
 
 
 def test_lines_with_different_notes_stay_apart_and_keep_their_price(api):
-    item = new_item(quantity=2)
+    item = new_item("10.00", quantity=2)
     order = api.place(item)
     api.request("PATCH", f"/products/{item['product_id']}", {"price": "12.00"})
 
@@ -127,7 +127,7 @@ def test_one_paper_shows_the_order_and_a_reprint_keeps_its_amounts(counter):
 
 
 def test_a_customer_who_is_named_afterwards_gets_the_points_of_that_time(counter):
-    item, user_id = new_item(), new_customer(counter, tax_exemption="Diplomat")
+    item, user_id = new_item("10.00"), new_customer(counter, tax_exemption="Diplomat")
     sale, unpaid, paid, fulfilled = counter.sell(item, till=counter.till), *(counter.place(item) for _ in range(3))
     counter.on(paid, "payment")
     counter.on(counter.on(fulfilled, "payment"), "fulfilment")

@@ -30,7 +30,7 @@ def offline():
 
 
 def test_a_locked_sale_names_only_its_sender_and_gets_nothing_from_his_role(team):
-    sale = sale_of(team.product(20)) | offline()
+    sale = sale_of(team.product(20, price=10)) | offline()
     nobody = {f"Locked till (via {team.name})"}
 
     def send(**more):

@@ -75,7 +75,7 @@ def test_a_discount_that_was_cut_does_not_grow_back_when_another_one_ends(api, g
 
 
 def test_a_withdrawn_exemption_covers_no_further_units(api, monkeypatch):
-    item, user_id = new_item(), str(shops.new_user(tax_exemption="Export").user_id)
+    item, user_id = new_item("10.00"), str(shops.new_user(tax_exemption="Export").user_id)
     with configured_shop():
         order = api.place(item, user_id=user_id)
         as_clerk(monkeypatch)
@@ -98,7 +98,7 @@ def test_a_discount_ends_with_cancelled_and_exchanged_units_and_is_not_repeated(
 def test_a_manager_approves_a_larger_discount_and_is_named_with_it(api):
     try:
         team = Team(api.app)
-        item, till = {"product_id": team.product(), "quantity": 1}, team.till_of(team.add("Ada"))
+        item, till = {"product_id": team.product(price=10), "quantity": 1}, team.till_of(team.add("Ada"))
         order = team.owner.post("/orders", json={"items": [item], "discounts": [PERCENT]}).json
         url, body = f"/orders/{order['order_id']}/items", {"items": [item | {"quantity": 2}]}
         request = till.put(url, json=body).json["approval_request"]

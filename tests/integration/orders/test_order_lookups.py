@@ -28,7 +28,7 @@ def ids(*orders):
 
 
 def test_an_order_is_found_by_its_present_reference_and_listed_with_what_is_due(api):
-    item = new_item()
+    item = new_item("10.00")
     order, other = api.place(item, reference=" WEB-1001 "), api.sell(item, reference="WEB-100-1")
     api.on(order, "payment", method="CARD", amount="4.00")
     [listed] = api.get("/orders?reference=web-1001")["orders"]

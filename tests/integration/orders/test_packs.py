@@ -208,7 +208,6 @@ def test_an_imported_sale_of_packs_is_shown_in_packs(api, can, pack):
 
 def test_a_pack_has_its_price_and_takes_its_units_at_another_location(api, can):
     with configured_shop():
-        api.call("POST", "/locations", location="north", name="North")
         api.call("POST", "/stocks?location=north", **item(can, 7))
         pack = pack_of(api, can, prices={"north": "11.00"})
         assert api.sell(item(pack), location="north")["lines"][0]["total"] == "11.00"
@@ -217,11 +216,9 @@ def test_a_pack_has_its_price_and_takes_its_units_at_another_location(api, can):
 
 
 def test_the_manager_of_one_branch_creates_no_pack_because_it_prices_the_goods_of_all(api, can, monkeypatch):
-    with configured_shop():
-        api.call("POST", "/locations", location="north", name="North")
-        with monkeypatch.context() as patch:
-            limit_caller(patch, "north")
-            pack_of(api, can, 403, price="0.01")
+    with configured_shop(), monkeypatch.context() as patch:
+        limit_caller(patch, "north")
+        pack_of(api, can, 403, price="0.01")
 
 
 def test_a_pack_is_created_by_a_batch(api, can):

@@ -157,7 +157,7 @@ def test_a_corrected_refund_moves_to_its_method_in_the_shift(api, till):
 
 
 def test_the_refund_of_a_cancellation_or_of_a_return_without_an_order_can_be_corrected(api):
-    item = new_item()
+    item = new_item("10.00")
     cancelled = api.on(api.on(api.place(item), "payment", **CARD), verb="DELETE")
     api.on(cancelled, "payment", "PATCH", entry=2, method="CASH")
     assert money_of(cancelled) == {"CARD": "10.00", "CASH": "-10.00"}

@@ -59,7 +59,7 @@ def test_a_sale_that_is_short_takes_no_stock_money_or_number(api, till):
 
 
 def test_an_invalid_amount_is_named_and_nothing_is_sold(api, till):
-    item = new_item()
+    item = new_item("10.00")
     for body, param in [
         ({"payments": []}, "payments"),
         ({"payments": [{"amount": "11.49"}]}, "payments"),
@@ -82,7 +82,7 @@ def test_an_invalid_amount_is_named_and_nothing_is_sold(api, till):
 
 
 def test_tills_that_race_for_one_card_never_overspend_it(api):
-    item, code = new_item(), api.new_card("25.00")
+    item, code = new_item("10.00"), api.new_card("25.00")
     body = {"items": [item], "payments": [{"gift_card": code, "amount": "10.00"}]}
     statuses = shops.at_once(5, lambda _: api.send("POST", "/sales", **body).status_code)
     assert (sorted(statuses), balance_of(code), stock_of(item)) == ([201, 201, 409, 409, 409], 5, (48, 0))
@@ -151,7 +151,7 @@ def test_nothing_that_the_store_disagrees_with_drops_an_offline_sale(api):
 
 
 def test_an_offline_sale_that_overdraws_a_card_empties_it_and_flags_the_rest(api):
-    item, code = new_item(), api.new_card("4.00")
+    item, code = new_item("10.00"), api.new_card("4.00")
     body = {"payments": [{"gift_card": code}], "sold_at": ago(minutes=1)}
     first, second = api.sell(item, **body), api.sell(item, **body)
     assert balance_of(code) == 0
@@ -166,7 +166,7 @@ def test_an_offline_sale_that_overdraws_a_card_empties_it_and_flags_the_rest(api
 
 @pytest.mark.parametrize(("on_hand", "online"), [(1, 201), (0, 409)])
 def test_a_till_that_lost_the_response_sends_the_sale_again_as_offline(api, on_hand, online):
-    item, key, at = new_item(on_hand=on_hand), uuid4().hex, ago(minutes=1)
+    item, key, at = new_item("10.00", on_hand=on_hand), uuid4().hex, ago(minutes=1)
     first = api.sell(item, key=key, status=online)
     again = [api.sell({**item, "unit_price": "10.00"}, key=key, sold_at=at)["order_id"] for _ in range(2)]
     assert again == [first.get("order_id", again[0])] * 2

@@ -12,7 +12,7 @@ from store_manager.services.orders import payment_entries, sales, sold_units
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.stock import reservations
-from tests.support.shop.money_shops import CASH, TOTAL, Shop, new_key
+from tests.support.shop.money_shops import CASH, Shop, new_key
 from tests.support.shop.tills import configured_shop
 
 
@@ -52,11 +52,11 @@ def test_a_sale_takes_units_and_money_once(shop, monkeypatch, module, step):
         1,
         1,
     ]
-    assert shop.state() == (1, 0, Decimal("1.50"), 10, 1)
+    assert shop.state() == (1, 0, Decimal("1.50"), Decimal("10.40"), 1), "10.42 are due in cash, which is rounded"
 
 
 @pytest.mark.parametrize(("module", "step"), [(reservations, "reserve_sold"), (order_rows, "complete_sale")])
 def test_an_offline_sale_is_booked_once(shop, monkeypatch, module, step):
     sale = OfflineSale(shop.basket, [CASH], clocks.now(), shop.till)
     assert overtake(monkeypatch, module, step, partial(sales.book_offline, sale, new_key())) == [1, 1]
-    assert shop.state() == (1, 0, 0, TOTAL, 1)
+    assert shop.state() == (1, 0, 0, Decimal("11.90"), 1), "11.92 are due in cash, which is rounded"

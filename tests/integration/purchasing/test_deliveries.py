@@ -67,7 +67,7 @@ def test_other_damaged_and_free_goods_arrive(api):
 
 
 def test_goods_go_back_at_what_they_cost_and_may_be_replaced(api):
-    tea = new_goods(10)
+    tea = new_goods(10, cost="1.00")
     order = purchase(api, item(tea, 10, unit_cost=9)).sent()
     order.post("arrivals", item(tea, 10))
     assert order.post("returns", item(tea, 3))["status"] == "CLOSED"
@@ -107,7 +107,7 @@ def test_late_freight_reaches_the_units_that_are_left_and_those_that_were_sold(a
 
 
 def test_freight_stays_with_the_units_that_came(api):
-    tea = new_goods(10)
+    tea = new_goods(10, cost="1.00")
     order = purchase(api, item(tea, 10, unit_cost=4)).sent()
     order.post("arrivals", item(tea, 10), freight=3)
     order.post("freight", freight=10)
@@ -174,7 +174,7 @@ def test_the_rest_of_a_closed_order_still_arrives(api):
 
 
 def test_an_undone_arrival_takes_its_cost_along_and_late_freight_waits_for_the_next(api):
-    tea = new_goods(10)
+    tea = new_goods(10, cost="1.00")
     order = purchase(api, item(tea, 10, unit_cost=4)).sent()
     batch = import_arrival(api, order, item(tea, 5))
     order.post("freight", freight=10)
@@ -223,7 +223,7 @@ def test_both_shops_see_a_loss_until_the_box_turns_up(api):
 
 
 def test_a_retired_product_moves_in_kilograms_and_comes_on_another_day(api):
-    cheese = new_goods(9000, unit="g")
+    cheese = new_goods(9000, unit="g", cost="1.00")
     api.call("DELETE", f"/products/{cheese}", status=204)
     box = transfer(api, item(cheese, 5, unit="kg")).sent()
     changed = api.call("PATCH", box.url, expected_on="2099-01-02")

@@ -47,7 +47,7 @@ def crash_at_each_write(database, prepare):
 
 def test_a_colleague_finishes_an_interrupted_arrival_and_its_repeat_adds_nothing(api, database):
     def prepare():
-        product, key = new_goods(5), new_key()
+        product, key = new_goods(5, cost="1.00"), new_key()
         moving = transfer(api, item(product, 3)).sent()
         return product, moving, lambda: transfers.receive(moving.id, [Item(UUID(product), 2)], key=key)
 
@@ -95,7 +95,7 @@ def test_an_interrupted_creation_is_listed_once_or_spends_its_key(database):
 
 
 def test_a_write_that_comes_after_recovery_is_not_applied(api, before):
-    product = new_goods(5)
+    product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 2))
     before(consignments, "add_step", recover)
     late = api.app.test_client().post(f"{moving.url}/dispatch", headers={"If-Match": f'"{moving.draft["version"]}"'})
@@ -142,7 +142,7 @@ def _overvalue(planted):
     ],
 )
 def test_the_audit_finds_a_planted_bug(api, start, plant, code):
-    product = new_goods(5)
+    product = new_goods(5, cost="1.00")
     document = start(api, item(product, 3)).sent()
     with pytest.MonkeyPatch.context() as planted:
         plant(planted)

@@ -116,7 +116,7 @@ def test_a_refused_request_writes_nothing(api):
 
 
 def test_a_sale_between_the_check_and_the_dispatch_makes_the_line_short(api, before):
-    product = new_goods(5)
+    product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 4))
     before(consignments, "add_step", lambda: balances.adjust(UUID(product), {"delta": -3, "reason": "LOST"}))
     sent = moving.post("dispatch")
@@ -126,7 +126,7 @@ def test_a_sale_between_the_check_and_the_dispatch_makes_the_line_short(api, bef
 
 
 def test_two_clerks_can_not_both_receive_the_same_units(api, before):
-    product = new_goods(5)
+    product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 3)).sent()
     before(consignments, "add_step", lambda: moving.post("arrivals", item(product, 2)))
     assert moving.post("arrivals", item(product, 2), status=409)["code"] == "TOO_MANY_UNITS"

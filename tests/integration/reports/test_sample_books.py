@@ -3,9 +3,13 @@
 from datetime import UTC, timedelta
 from decimal import Decimal
 
+import pytest
+
 from store_manager.services.samples import full_shop
 from tests.support.hledger import hledger
 from tests.support.shop.stock_api import Stockroom
+
+pytestmark = pytest.mark.one_location
 
 
 def test_the_samples_result_is_below_its_revenue_and_hledger_agrees(app, today, monkeypatch):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-import uuid
 from dataclasses import replace
 from typing import TYPE_CHECKING
 from unittest.mock import Mock
@@ -16,6 +15,7 @@ from store_manager.schema import locks, own_tables, runner
 from store_manager.schema.errors import LockLost
 from store_manager.schema.runner import SyncOptions
 from store_manager.schema.syncs import sync
+from tests.support.plugins.seeds import unique_suffix
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 @pytest.fixture
 def own(settings: Settings) -> Settings:
-    return replace(settings, cassandra_keyspace=f"test_crowd_{uuid.uuid4().hex[:12]}", schema_lease_s=4)
+    return replace(settings, cassandra_keyspace=f"test_crowd_{unique_suffix()}", schema_lease_s=4)
 
 
 @pytest.fixture

@@ -18,6 +18,7 @@ from store_manager.models import Product
 from store_manager.settings import Settings, to_environment
 from tests.support.database.cassandra_fixtures import sync_new_keyspace
 from tests.support.documents import read_blocks
+from tests.support.plugins.seeds import unique_suffix
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -72,7 +73,7 @@ def reader(settings: Settings, tmp_path: Path) -> Reader:
     before, _, rest = text.partition(MODELS)
     # One table: with all of them, the same commands take much longer.
     models.write_text(f"{before}{MODELS}    Product,\n{rest[rest.index(')') :]}", encoding="utf-8")
-    return Reader(tmp_path, replace(settings, cassandra_keyspace=f"test_how_to_{uuid.uuid4().hex[:12]}"))
+    return Reader(tmp_path, replace(settings, cassandra_keyspace=f"test_how_to_{unique_suffix()}"))
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import threading
-import uuid
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
@@ -23,6 +22,7 @@ from store_manager.models.claims import Claim
 from store_manager.schema import locks, own_tables
 from store_manager.schema.errors import LockHeld, LockLost
 from store_manager.schema.syncs import sync
+from tests.support.plugins.seeds import unique_suffix
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -36,7 +36,7 @@ LEASE_S = 3.0
 @pytest.fixture(scope="module")
 def own(settings: Settings) -> Iterator[Settings]:
     """Settings of a keyspace that has been synced."""
-    own = replace(settings, cassandra_keyspace=f"test_lock_{uuid.uuid4().hex[:12]}", schema_lease_s=LEASE_S)
+    own = replace(settings, cassandra_keyspace=f"test_lock_{unique_suffix()}", schema_lease_s=LEASE_S)
     database = open_database(own)
     try:
         sync(database, own, (Claim,))

@@ -23,7 +23,7 @@ GST_ONLY = [{"name": "standard", "taxes": ["GST"]}]
 def lamp(api, till, chain):  # noqa: ARG001
     """Costs 10.00 with GST and QST, but 20.00 with GST in the north. Each location has 50."""
     api.call("PATCH", "/locations/north", tax_classes=GST_ONLY, address="5 North St", timezone="Pacific/Kiritimati")
-    item = new_item(cost=Decimal("4.00"))
+    item = new_item("10.00", cost=Decimal("4.00"))
     api.call("PATCH", f"/products/{item['product_id']}", prices={"North": "20.00"})
     for location in (NORTH, SOUTH):
         balances.count(UUID(item["product_id"]), 50, None, location=location)
@@ -100,7 +100,7 @@ def test_a_closed_location_finishes_its_orders_and_books_offline_sales_with_a_fl
 
 
 def test_reports_show_one_location_in_its_time_zone_or_the_whole_chain(api, monkeypatch):
-    east, service = uuid4().hex, new_item(on_hand=None, cost=Decimal("4.00"), tracked=False)
+    east, service = uuid4().hex, new_item("10.00", on_hand=None, cost=Decimal("4.00"), tracked=False)
     locations.create({"location": east, "name": "East", "timezone": "Pacific/Kiritimati"})
     noon = clocks.now().replace(hour=12, minute=0, second=0, microsecond=0) - timedelta(days=17)
     day, next_day = noon.date(), noon.date() + timedelta(days=1)

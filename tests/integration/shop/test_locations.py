@@ -6,6 +6,8 @@ from store_manager.errors import RequestInvalid
 from store_manager.services.shop import locations
 from tests.support.shop.locations import limit_caller
 
+pytestmark = pytest.mark.one_location
+
 
 @pytest.mark.usefixtures("chain")
 def test_a_location_is_added_changed_closed_and_reopened(api):

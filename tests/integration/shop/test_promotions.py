@@ -121,7 +121,7 @@ def test_a_promotion_applies_only_when_asked_in_its_time_at_its_locations_and_wi
     def quote(**body):
         return api.call("POST", "/orders/quote", items=[item], **body)
 
-    item, anywhere = new_item(), promote(api, name="Later", starts_at=in_hours(1), code="LATER")
+    item, anywhere = new_item("10.00"), promote(api, name="Later", starts_at=in_hours(1), code="LATER")
     promote(api, name="Over", starts_at=None, ends_at=in_hours(-1), code="OVER")
     promote(api, name="North", locations=[" North"], code="NORTH")
     promote(api, name="Tea", categories=["Tea"], code="TEA")
@@ -181,7 +181,7 @@ def test_gift_cards_never_match_and_a_discount_applies_to_what_is_left(api):
     promote(api, kind="spend", minimum=10)
     loads = [{"code": api.call("POST", "/gift-cards")["code"], "amount": 50}]
     half = [{"percent": 50, "reason": "Dent"}]
-    sale = api.sell(new_item(), gift_cards=loads, discounts=half, apply_promotions=True)
+    sale = api.sell(new_item("10.00"), gift_cards=loads, discounts=half, apply_promotions=True)
     assert (saved_by(sale), *pick(sale, "discount total")) == ([("Tenth", "1.00")], "5.50", "54.50")
     assert (api.on(sale, "receipt", "GET")["tax_taken_off"], audit(sale)) == ("0.00", [])
 
@@ -190,7 +190,7 @@ def test_an_order_keeps_its_promotions_but_a_clerk_cannot_extend_one_that_has_en
     def put(quantity, **body):
         return api.on(order, "items", "PUT", items=[tea | {"quantity": quantity}], **body)
 
-    tea, promotion = new_item(quantity=2), promote(api, THREE_FOR_TWO, parts=[{"count": 3}], code="TEA")
+    tea, promotion = new_item("10.00", quantity=2), promote(api, THREE_FOR_TWO, parts=[{"count": 3}], code="TEA")
     as_clerk(monkeypatch)
     order = api.place(new_item("1.00"), tea, promotion_codes=["tea"])
     assert saved_by(order) == [("Three for two", "1.00")]
@@ -212,7 +212,7 @@ def test_an_order_keeps_its_promotions_but_a_clerk_cannot_extend_one_that_has_en
 
 
 def test_a_clerk_cannot_move_the_saving_of_an_ended_promotion_to_other_goods(api, monkeypatch):
-    promotion, mugs, kettle = promote(api, percent=50), new_item(quantity=4), new_item("40.00")
+    promotion, mugs, kettle = promote(api, percent=50), new_item("10.00", quantity=4), new_item("40.00")
     order = api.place(mugs, apply_promotions=True)
     change(api, promotion, ends_at=in_hours(0))
     as_clerk(monkeypatch)
@@ -238,7 +238,7 @@ def test_an_offline_sale_is_booked_with_its_savings_and_flagged_if_they_differ(a
         assert not audit(sale)
         return saved_by(sale), flags_of(sale)
 
-    item, promotion = new_item(), promote(api, starts_at=None)
+    item, promotion = new_item("10.00"), promote(api, starts_at=None)
     key = promotion["promotion_id"]
     with monkeypatch.context() as clerk:
         as_clerk(clerk)
@@ -285,7 +285,7 @@ def test_a_manager_of_one_location_does_not_arrange_the_favourites_of_all(api, m
 
 
 def test_what_an_old_server_would_drop_waits_for_the_upgrade(api, request):
-    item = new_item()
+    item = new_item("10.00")
     request.getfixturevalue("during_upgrade")
     assert promote(api, status=409)["code"] == "UPGRADE_UNFINISHED"
     api.call("PATCH", "/shop", loyalty={"points": 1, "per": 1}, status=409)
@@ -313,7 +313,7 @@ def test_a_return_without_a_receipt_refunds_what_the_goods_cost_today(api):
 
 
 def test_a_code_that_would_raise_the_total_rests_and_only_the_best_tier_applies(api):
-    item = new_item(quantity=3)
+    item = new_item("10.00", quantity=3)
     promote(api, code="TEN")
     promote(api, THREE_FOR_TWO, parts=[{"count": 3}])
     for amount, minimum in (("1.00", "10.00"), ("3.00", "20.00")):

@@ -17,7 +17,7 @@ def test_a_refund_as_store_credit_can_be_spent_however_it_is_spelt(api, method):
 
 
 def test_a_refund_to_a_gift_card_needs_its_code_however_it_is_spelt(api):
-    item, code = new_item(), api.new_card("5.00")
+    item, code = new_item("10.00"), api.new_card("5.00")
     sale = api.sell(item)
     assert api.on(sale, "returns", items=[item], method="Gift card", status=400)["errors"][0]["param"] == "gift_card"
     api.on(sale, "returns", items=[item], method="Gift card", gift_card=code)
@@ -26,7 +26,7 @@ def test_a_refund_to_a_gift_card_needs_its_code_however_it_is_spelt(api):
 
 @pytest.mark.parametrize("method", ["GIFT_CARD", "store credit"])
 def test_a_card_that_is_not_named_is_refused_online_and_flagged_offline(api, method):
-    item, payments = new_item(), [{"method": method}]
+    item, payments = new_item("10.00"), [{"method": method}]
     assert api.sell(item, payments=payments, status=400)["errors"][0]["param"] == "payments[0].method"
     sale = api.sell(item, payments=payments, sold_at=clocks.now().isoformat() + "Z")
     assert [(flag["kind"], flag["actual"]) for flag in sale["flags"]] == [("CARD", "10.00")]

@@ -8,7 +8,9 @@ import pytest
 from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.purchasing import purchases
-from tests.support.shop.locations import remove_locations
+from tests.support.shop.locations import locations_restored
+
+pytestmark = pytest.mark.one_location
 
 
 @pytest.fixture(scope="module")
@@ -33,10 +35,10 @@ def held(client, product_id, location="main"):
     return stock.get("quantity", 0), stock.get("value")
 
 
+@locations_restored()
 def test_missing_locations_are_created_in_one_step_and_the_exports_come_back_equal(
-    client, command, mug, word, request, tmp_path
+    client, command, mug, word, tmp_path
 ):
-    request.addfinalizer(remove_locations)
     content = f"SKU,Store,Stock¶{word},Main,1¶{word},East Side,2¶{word},West,3"
     assert "--create-locations" in command("import", "--preview", content=content)
     command("import", "--preview", "--create-locations", content=content)

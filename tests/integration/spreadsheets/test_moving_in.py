@@ -10,7 +10,7 @@ from store_manager.app import create_app
 from tests.support.shop import shops
 from tests.support.shop.tills import configured_shop
 
-pytestmark = pytest.mark.usefixtures("database")
+pytestmark = [pytest.mark.usefixtures("database"), pytest.mark.one_location]
 
 
 def test_the_revenue_of_shopify_orders_is_what_they_charged_less_refunds(command, api):

@@ -156,7 +156,7 @@ def test_only_the_months_that_changed_are_read_and_written_again(store, monkeypa
 
 
 def test_the_present_month_gets_new_sales_and_those_of_a_till_that_was_offline(store):
-    tea, turn = new_item(), datetime(clocks.now().year + 2, 2, 1)
+    tea, turn = new_item("10.00"), datetime(clocks.now().year + 2, 2, 1)
     store.sell_at(turn - 2 * sums.CLOSED_AFTER, tea)
     store.sell_at(turn, tea)
     store.export()
@@ -254,7 +254,7 @@ def test_a_folder_that_can_not_take_the_export_is_named_and_left_alone(store, mo
 
 
 def test_the_commands_and_queries_of_the_manual_work(store):
-    tea, cake = new_item(category="Thé, vert", sku="0042", cost=Decimal(4)), new_item("5.00")
+    tea, cake = new_item("10.00", category="Thé, vert", sku="0042", cost=Decimal(4)), new_item("5.00")
     customer = shops.new_user().user_id
     store.sell_at(datetime(2021, 1, 9), tea, cake, user_id=str(customer))
     page = PAGE.read_text()

@@ -22,7 +22,6 @@ from store_manager.services.stock import balances, flows
 from store_manager.services.system.upgrades import TO_1_3
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER, invoicing_shop
-from tests.support.shop.locations import remove_locations
 from tests.support.shop.purchasing import held, item, purchase
 from tests.support.shop.sale_items import new_item
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, pdf_with
@@ -262,9 +261,8 @@ def test_a_manager_adds_the_costs_of_an_invoice_that_a_clerk_has_booked(book, mu
     assert held(mug.product_id) == (10, "20.00")
 
 
-def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(api, book, mug, request):
-    request.addfinalizer(remove_locations)
-    api.call("POST", "/locations", location="north", name="North")
+@pytest.mark.usefixtures("chain")
+def test_an_invoice_without_a_location_finds_the_goods_that_a_branch_has_booked(api, book, mug):
     book(note_of(mug), "--reference", shops.new_key(), "--location", "north")
     invoice = invoice_of(mug).ubl()
     assert ", North, " in " ".join(book(invoice, status=1).split())

@@ -86,7 +86,7 @@ def shortage_that_a_wrong_arrival_settled(shop, is_mistaken):
 
 def pack(shop, is_packed):
     shop.buy(20, "4.03")
-    six = shops.new_product(price=Decimal(60), name=shop.name, pack_of=UUID(shop.product_id), pack_units=6)
+    six = shops.new_product(price=6 * Decimal(shop.price), name=shop.name, pack_of=UUID(shop.product_id), pack_units=6)
     shop.sell(item(str(six.product_id), 1) if is_packed else shop.units(6))
     shop.trade(2)
 

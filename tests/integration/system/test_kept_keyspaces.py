@@ -3,17 +3,17 @@
 from contextlib import closing
 from functools import partial
 from types import SimpleNamespace
-from uuid import uuid4
 
 from store_manager.database.connections import open_database
 from store_manager.models import Claim, Lease
 from store_manager.schema.comparisons import list_statements
 from tests.support.database import kept_node
 from tests.support.database.cassandra_fixtures import sync_new_keyspace
+from tests.support.plugins.seeds import unique_suffix
 
 
 def test_a_keyspace_stays_until_its_models_change(settings, monkeypatch, tmp_path):
-    monkeypatch.setattr(kept_node, "PREFIX", prefix := f"try_{uuid4().hex[:6]}_")
+    monkeypatch.setattr(kept_node, "PREFIX", prefix := f"try_{unique_suffix()}_")
     monkeypatch.setattr(kept_node, "CLUSTER", SimpleNamespace(directory=tmp_path))
 
     def declare(*models):

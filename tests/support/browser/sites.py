@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import os
 import socket
 import threading
 import time
 from contextlib import contextmanager
-from functools import cache, partial, partialmethod
-from random import Random
+from functools import partial, partialmethod
+from random import randrange
 
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys
@@ -119,19 +118,11 @@ class Site:
         held.are_needed = False
 
 
-_dice_of = cache(Random)
-
-
-def _draw_below(limit):
-    """A test draws the same numbers in each run, so that no name or code matches its search by chance."""
-    return _dice_of(os.environ.get("PYTEST_CURRENT_TEST")).randrange(limit)
-
-
 def unique_word():
-    return f"w{_draw_below(16**9):09x}"
+    return f"w{randrange(16**9):09x}"
 
 
 def unique_barcode():
     """Return a valid EAN-13 outside the range of scale labels."""
-    digits = f"4{_draw_below(10**11):011}"
+    digits = f"4{randrange(10**11):011}"
     return digits + str(-sum(int(digit) * (1, 3)[place % 2] for place, digit in enumerate(digits)) % 10)

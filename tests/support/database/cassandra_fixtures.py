@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import uuid
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -19,6 +18,7 @@ from store_manager.schema import syncs
 from store_manager.services.system import upgrades
 from store_manager.settings import Settings
 from tests.support.database import java_options
+from tests.support.plugins.seeds import unique_suffix
 from tests.support.waiting import PATIENCE_S
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ def settings_for(place: Place, replicas: int) -> Settings:
     return Settings(
         cassandra_hosts=place.hosts,
         cassandra_port=place.port,
-        cassandra_keyspace=f"test_{uuid.uuid4().hex[:12]}",
+        cassandra_keyspace=f"test_{unique_suffix()}",
         cassandra_replication_factor=replicas,
         cassandra_read_timeout_s=5,
         cassandra_write_timeout_s=5,

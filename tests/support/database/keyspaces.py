@@ -7,7 +7,6 @@ from collections import defaultdict
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
-from uuid import uuid4
 
 from cassandra.cqlengine.connection import get_session
 
@@ -19,6 +18,7 @@ from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 from tests.support.database.cassandra_fixtures import sync_new_keyspace
+from tests.support.plugins.seeds import unique_suffix
 from tests.support.waiting import PATIENCE_S, until
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ _prepared: defaultdict[str, dict[str, Any]] = defaultdict(dict)
 @contextmanager
 def own_keyspace(database: Database, settings: Settings, *, kept: bool = False) -> Iterator[Settings]:
     """Settings for a new keyspace with all tables and every statement prepared; dropped in the end unless `kept`."""
-    own = replace(settings, cassandra_keyspace=f"own_{uuid4().hex[:12]}")
+    own = replace(settings, cassandra_keyspace=f"own_{unique_suffix()}")
     with used(own):
         sync_new_keyspace(database, own)
         database.prepare()

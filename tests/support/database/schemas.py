@@ -27,6 +27,7 @@ from store_manager.schema.steps import Plan
 from store_manager.schema.syncs import sync
 from store_manager.schema.tables import declared_tables, table_id
 from tests.support.database.keyspaces import used
+from tests.support.plugins.seeds import unique_suffix
 from tests.support.waiting import until
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ ROWS: dict[str, Any] = {
 @contextmanager
 def new_keyspace(settings: Settings, database: Database) -> Iterator[Settings]:
     """Settings for a keyspace that does not exist and never has, which this connection uses; dropped in the end."""
-    own = replace(settings, cassandra_keyspace=f"test_schema_{uuid.uuid4().hex[:12]}")
+    own = replace(settings, cassandra_keyspace=f"test_schema_{unique_suffix()}")
     with used(own, database.session):
         yield own
     database.raw.execute(f"DROP KEYSPACE IF EXISTS {own.cassandra_keyspace}")

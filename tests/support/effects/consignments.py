@@ -3,6 +3,7 @@
 from tests.support.effects import FAR_AHEAD, Call, Refused, case
 from tests.support.effects.suppliers import supplier
 from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.shops import AWKWARD_COST
 
 DRAFT = {"note": "Back door", "expected_on": FAR_AHEAD}
 NOTE = {"note": "Back door"}
@@ -14,10 +15,9 @@ def items(product_id, **more):
 
 def start(shop, path, *steps):
     """Return the URL of a new document with 4 units of two products, and these products."""
-    products = [shop.product(9, cost=1, pack_size=2) for _ in range(2)]
+    products = [shop.product(9, cost=AWKWARD_COST, pack_size=2) for _ in range(2)]
     lines = {"items": [{"product_id": one, "quantity": 4} for one in products]}
     if path == "/transfers":
-        shop.enter_context(chain_of_shops())
         url = f"{path}/" + shop.send("POST", path, lines | {"from": "main", "to": "north"})["transfer_id"]
     else:
         url = f"{path}/" + shop.send("POST", path, lines | {"supplier_id": supplier(shop)})["purchase_order_id"]
@@ -75,14 +75,14 @@ def list_transfers(shop):
 @case("list_purchase_orders")
 def list_purchase_orders(shop):
     shop.enter_context(chain_of_shops())
-    body = items(shop.product(cost=1)) | {"supplier_id": supplier(shop)}
+    body = items(shop.product(cost=AWKWARD_COST)) | {"supplier_id": supplier(shop)}
     return list_documents(shop, "/purchase-orders", body, {"?supplier_id": supplier(shop, "zenith")})
 
 
 @case("create_purchase_order")
 def create_purchase_order(shop):
     shop.enter_context(chain_of_shops())
-    first, second = (shop.product(cost=1, pack_size=2) for _ in range(2))
+    first, second = (shop.product(cost=AWKWARD_COST, pack_size=2) for _ in range(2))
     body, vary = {"supplier_id": supplier(shop)}, {"supplier_id": supplier(shop, "zenith"), "location": "north"}
     return [
         Call("/purchase-orders", body | items(first), DRAFT | other_items(second) | vary),

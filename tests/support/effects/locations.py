@@ -88,7 +88,7 @@ def check_availability(shop):
 @shared_case("place_order", "quote_order", "make_sale", "return_items", "exchange_items", "return_without_order")
 def location_of_order(operation, shop):
     in_chain(shop)
-    return Call(*plain_call(operation, shop, shop.product(tracked=False)), {"location": NORTH})
+    return Call(*plain_call(operation, shop, shop.product(9)), {"location": NORTH})
 
 
 @case("list_orders")
@@ -109,7 +109,7 @@ def list_flagged_sales(shop):
 def list_tills(shop):
     open_till(shop)
     in_chain(shop)
-    return Call("/tills", vary={"?location": NORTH})
+    return Call("/tills", vary={"?location": "main"})
 
 
 @shared_case(

@@ -8,6 +8,7 @@ from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.orders import one_unit
 from tests.support.effects.reports import day
 from tests.support.servers.printers import PULSE, printer_of
+from tests.support.shop.locations import NORTH
 from tests.support.shop.tills import configured_shop
 
 OTHER_PRINTER = {"?printer": Refused(value="other", code="PRINTER_NOT_SET_UP")}
@@ -15,8 +16,8 @@ EXEMPTION = {"tax_exemption": "Certificate 2", "exempt_from": "QST"}
 
 
 def open_till(shop):
-    """Give the shop the taxes of Québec and a till named `shop.word`. Return the URL of its shift."""
-    shop.enter_context(configured_shop(tills=[{"till": shop.word}]))
+    """Give the shop the taxes of Québec and a till named `shop.word` at `north`. Return the URL of its shift."""
+    shop.enter_context(configured_shop(tills=[{"till": shop.word, "location": NORTH}]))
     return f"/tills/{shop.word}/shifts/1"
 
 
@@ -35,7 +36,7 @@ def gift_card(shop, amount=0):
 
 
 def store_credit(shop, product_id, **values):
-    """Return the id of an order whose return gave a store credit of 50."""
+    """Return the id of an order whose return gave the price of five units as store credit."""
     items = [{"product_id": product_id, "quantity": 5, "restock": False}]
     return shop.send("POST", "/returns", {"items": items, "method": "STORE_CREDIT"} | values)["order_id"]
 

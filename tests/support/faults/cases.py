@@ -26,6 +26,7 @@ from tests.support.effects import Call, access, accounts, consignments, events, 
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
+from tests.support.shop.shops import AWKWARD_COST, AWKWARD_PRICE
 from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, new_browser, sign_in
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice
 from tests.support.shop.tills import configured_shop
@@ -82,7 +83,7 @@ def units(*product_ids, quantity=2):
 
 
 def two_products(shop):
-    return shop.product(9, cost=1), shop.product(9, cost=2)
+    return shop.product(9, cost=AWKWARD_COST), shop.product(9, cost=2)
 
 
 def till(shop):
@@ -97,7 +98,7 @@ def sell(shop, product_id, **more):
 # Orders and sales
 
 case("place_order")(
-    lambda shop: Call("/orders", units(*two_products(shop)) | {"user_id": shop.user(), "reference": "WEB-7"})
+    lambda shop: Call("/orders", units(*two_products(shop)) | {"user_id": shop.user(), "reference": shop.word})
 )
 case("cancel_order")(lambda shop: Call(shop.order(shop.product(9), steps=sales.PAID)))
 case("repeat_order")(lambda shop: Call(shop.order(shop.product(9)) + "/repeat"))
@@ -195,13 +196,15 @@ def return_items(shop):
 
 @case("exchange_items")
 def exchange(shop):
-    url, body = sales.plain_call("exchange_items", shop, shop.product(9, cost=1))
+    url, body = sales.plain_call("exchange_items", shop, shop.product(9, cost=AWKWARD_COST))
     return Special(url, body | till(shop), keeps_key=True)
 
 
 @case("return_without_order")
 def return_to_gift_card(shop):
-    return Call("/returns", till(shop) | units(shop.product(9, cost=1)) | {"gift_card": gift_card(shop, 5)["code"]})
+    return Call(
+        "/returns", till(shop) | units(shop.product(9, cost=AWKWARD_COST)) | {"gift_card": gift_card(shop, 5)["code"]}
+    )
 
 
 # Shortages
@@ -211,35 +214,35 @@ ANYWAY = {"allow_short": True}
 
 def promised(shop):
     """Return a product whose 3 units are all reserved."""
-    shop.order(product_id := shop.product(3, cost=1))
+    shop.order(product_id := shop.product(3, cost=AWKWARD_COST))
     return product_id
 
 
 @case("make_sale-shortage")
 def sell_anyway(shop):
-    return Call("/sales", units(shop.product(1, cost=1)) | {"payments": [CARD]} | ANYWAY)
+    return Call("/sales", units(shop.product(1, cost=AWKWARD_COST)) | {"payments": [CARD]} | ANYWAY)
 
 
 @case("place_order-shortage")
 def order_what_is_sold_out(shop):
-    return Call("/orders", units(shop.product(1, cost=1)) | ANYWAY)
+    return Call("/orders", units(shop.product(1, cost=AWKWARD_COST)) | ANYWAY)
 
 
 @case("change_items-shortage")
 def order_more_than_is_there(shop):
-    url = shop.order(product_id := shop.product(3, cost=1))
+    url = shop.order(product_id := shop.product(3, cost=AWKWARD_COST))
     return Call(f"{url}/items", units(product_id, quantity=5) | ANYWAY)
 
 
 @case("exchange_items-shortage")
 def exchange_anyway(shop):
-    url, body = sales.plain_call("exchange_items", shop, shop.product(3, cost=1))
+    url, body = sales.plain_call("exchange_items", shop, shop.product(3, cost=AWKWARD_COST))
     return Special(url, body | ANYWAY, keeps_key=True)
 
 
 @case("fulfil_order-shortage")
 def hand_over_anyway(shop, *, is_whole=False):
-    url = shop.order(product_id := shop.product(1, cost=1), steps=sales.PAID, **ANYWAY)
+    url = shop.order(product_id := shop.product(1, cost=AWKWARD_COST), steps=sales.PAID, **ANYWAY)
     return Call(f"{url}/fulfilment", ANYWAY | ({} if is_whole else units(product_id)))
 
 
@@ -260,14 +263,14 @@ def break_a_promised_unit(shop):
 
 @case("take_back_batch-shortage")
 def undo_a_delivery_that_settled_a_shortage(shop):
-    sell(shop, product_id := shop.product(0, cost=1), **ANYWAY)
+    sell(shop, product_id := shop.product(0, cost=AWKWARD_COST), **ANYWAY)
     line = {"product_id": product_id, "delta": 3, "reason": "RECEIVED", "unit_cost": 5}
     return Call("/batches/" + shop.send("POST", "/batches/adjustments", {"lines": [line]})["batch_id"])
 
 
 @case("correct_arrival-shortage")
 def correct_an_arrival_that_settled_a_shortage(shop):
-    sell(shop, product_id := shop.product(0, cost=1), **ANYWAY)
+    sell(shop, product_id := shop.product(0, cost=AWKWARD_COST), **ANYWAY)
     body = consignments.items(product_id, quantity=2, unit_cost=5) | {"supplier_id": supplier(shop)}
     url = "/purchase-orders/" + shop.send("POST", "/purchase-orders", body)["purchase_order_id"]
     shop.send("POST", f"{url}/dispatch")
@@ -362,18 +365,20 @@ def review_sale_past_the_limit(shop):
 def sell_after_the_pulse(shop):
     pulse = send_print(shop)
     assert shop.client.post(pulse.url, data=pulse.body, headers=pulse.headers).status_code == 204
-    item = {"product_id": shop.product(9), "quantity": 1, "unit_price": 10}
+    item = {"product_id": shop.product(9), "quantity": 1, "unit_price": AWKWARD_PRICE}
     sale = {"items": [item], "payments": [CASH], "till": shop.word, "sold_at": f"{clocks.now().isoformat()}Z"}
     return Call("/sales", sale)
 
 
 # Products, suppliers and customers
 
-case("create_product")(lambda shop: Call("/products", {"sku": "A", "name": "Mug", "price": 3, "barcode": shop.digits}))
+case("create_product")(
+    lambda shop: Call("/products", {"sku": shop.word, "name": "Mug", "price": 3, "barcode": shop.digits})
+)
 case("change_product")(
     lambda shop: Call(f"/products/{shop.product(barcode='A1234')}", {"name": "Mug", "barcode": "B1234"})
 )
-case("retire_product")(lambda shop: Call(f"/products/{shop.product(9, cost=1)}"))
+case("retire_product")(lambda shop: Call(f"/products/{shop.product(9, cost=AWKWARD_COST)}"))
 case("retire_supplier")(lambda shop: Call(f"/suppliers/{suppliers.supplier(shop)}"))
 case("change_user")(lambda shop: Call(f"/users/{shop.user()}", {"name": "Eve", "email": "eve@example.ca"}))
 case("arrange_favourites")(lambda shop: Call("/shop/favourites", {"favourites": [shop.product()]}))
@@ -488,7 +493,7 @@ def correct_the_cost_of_goods_that_have_moved_on(shop):
 
 @case("adjust_stock-sold-ahead")
 def deliver_what_was_sold_ahead(shop):
-    url = f"/stocks/{(product_id := shop.product(0, cost=1))}/adjustments"
+    url = f"/stocks/{(product_id := shop.product(0, cost=AWKWARD_COST))}/adjustments"
     shop.send("POST", url, {"delta": 2, "reason": "FOUND", "for_sale": True})
     sell(shop, product_id)
     return Call(url, {"delta": 4, "reason": "RECEIVED", "unit_cost": 5})
@@ -496,7 +501,7 @@ def deliver_what_was_sold_ahead(shop):
 
 @case("take_back_batch")
 def undo_delivery_after_a_sale(shop):
-    line = {"product_id": shop.product(10, cost=1), "delta": 10, "reason": "RECEIVED", "unit_cost": 5}
+    line = {"product_id": shop.product(10, cost=AWKWARD_COST), "delta": 10, "reason": "RECEIVED", "unit_cost": 5}
     batch_id = shop.send("POST", "/batches/adjustments", {"lines": [line]})["batch_id"]
     sell(shop, line["product_id"])
     return Call(f"/batches/{batch_id}")
@@ -510,10 +515,10 @@ def deliver_twice(shop):
 
 @case("batch_adjustments-invoice")
 def correct_costs_and_return_units(shop):
-    line = {"product_id": shop.product(5, cost=1), "delta": 4, "reason": "RECEIVED", "unit_cost": 2}
+    line = {"product_id": shop.product(5, cost=AWKWARD_COST), "delta": 4, "reason": "RECEIVED", "unit_cost": 2}
     shop.send("POST", "/batches/adjustments", {"lines": [line]})
     movement = shop.send("GET", f"/stocks/{line['product_id']}/movements")["movements"][0]
-    back = {"product_id": shop.product(5, cost=1), "delta": -2, "reason": "CORRECTION", "unit_cost": 2}
+    back = {"product_id": shop.product(5, cost=AWKWARD_COST), "delta": -2, "reason": "CORRECTION", "unit_cost": 2}
     billed = line | {"unit_cost": None, "value": 12, "arrived_as": movement["movement_id"]}
     return Call("/batches/adjustments", {"lines": [billed, back]})
 
@@ -521,7 +526,7 @@ def correct_costs_and_return_units(shop):
 @case("batch_adjustments-claim")
 def claim_an_invoice(shop):
     """Wherever the first booking stops, another reading is not booked beside it, and an undo frees the invoice."""
-    url = f"/stocks/{shop.product(5, cost=1)}"
+    url = f"/stocks/{shop.product(5, cost=AWKWARD_COST)}"
     invoice = SupplierInvoice([Billed("Lamp", 2, "6.00", sku=f"{shop.word}-1")]).ubl()
 
     def read(case_size):
@@ -553,14 +558,14 @@ def claim_an_invoice(shop):
 
 @case("batch_products")
 def import_products(shop):
-    shop.product(sku="B")
-    line = {"sku": "A", "name": "Mug", "price": 3, "barcode": shop.digits, "initial_quantity": 5}
-    return Call("/batches/products", {"lines": [line, {"sku": "B", "name": "Cup"}]})
+    shop.product()
+    line = {"sku": shop.word, "name": "Mug", "price": 3, "barcode": shop.digits, "initial_quantity": 5}
+    return Call("/batches/products", {"lines": [line, {"sku": f"{shop.word}-1", "name": "Cup"}]})
 
 
 @case("batch_products-together")
 def import_prices_with_counts(shop):
-    shop.product(12, sku="A", cost=1)
+    shop.product(12, sku="A", cost=AWKWARD_COST)
     shop.product(3, sku="B")
     lines = [{"sku": "A", "price": 7, "cost": 2, "quantity": 4}, {"sku": "B", "quantity": 20}]
     return Call("/batches/products", {"lines": lines})
@@ -594,8 +599,8 @@ case("take_back_batch-invoice")(partial(undo, "batch_adjustments-invoice"))
 
 
 @case("batch_customers")
-def import_customer(_shop):
-    line = {"name": "Ada", "email": "ada@example.ca", "store_credit": 5, "open_invoices": [{"amount": 7}]}
+def import_customer(shop):
+    line = {"name": "Ada", "email": f"ada@{shop.word}.example", "store_credit": 5, "open_invoices": [{"amount": 7}]}
     return Call("/batches/customers", {"lines": [line | {"credit_limit": 20}]})
 
 
@@ -679,7 +684,7 @@ def upload_lost_records(shop):
     """Lose a sale, a cash movement and a closing. The backup has an earlier sale, and so the key of the seals."""
     shift, send = open_till(shop), partial(shop.send, "POST", headers={"Till-Records": "true"})
     payments = [{"gift_card": gift_card(shop, 9)["code"], "amount": 2}, CASH]
-    send("/sales", sale := units(shop.product(9, cost=1)) | {"till": shop.word, "payments": payments})
+    send("/sales", sale := units(shop.product(9, cost=AWKWARD_COST)) | {"till": shop.word, "payments": payments})
     backup = shop.server.tables.state
     lost = [
         send("/sales", sale),

@@ -46,7 +46,7 @@ HALF_STATES = (
     HalfState(
         "A closed shift is not in the journal yet",
         "close_shift",
-        r"/orders/reports/journal |/journal/period |audit =JOURNAL_MISSING",
+        r"(/orders/reports/journal|/journal/period)[ ?]|audit =JOURNAL_MISSING",
         ("TORN", "ANSWER"),
     ),
     HalfState("The records of the tills are uploaded or applied in part", "(upload|apply)_till_records", ""),

@@ -9,6 +9,7 @@ from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from tests.support.effect_operations import DOCUMENT
 from tests.support.load.dying_servers import AT_ONCE
+from tests.support.shop.locations import NORTH
 
 MINUTE = 12
 """When each state is looked at: after all steps of a trial."""
@@ -26,6 +27,11 @@ READS = sorted(
     ),
     key=lambda path: path.count("{"),
 )
+BY_LOCATION = {
+    path
+    for path in READS
+    if "location" in [parameter["name"] for parameter in DOCUMENT["paths"][path]["get"]["parameters"]]
+}
 STALE_ROWS = {"LISTING_DEAD", "WORD_DEAD", "CLAIM_DEAD"}
 """Findings that no caller notices."""
 
@@ -81,9 +87,10 @@ class Viewer:
             names = re.findall(r"\{(\w+)\}", path)
             for chosen in product(*(sorted(by_name[name]) for name in names)):
                 url = path.format(**dict(zip(names, chosen, strict=True)))
-                by_url[url] = self._observe(state, url, partial(self._get, url))
-                for field, text in by_url[url]:
-                    by_name[field.rpartition(".")[2]].add(text)
+                for located in (url, f"{url}?location={NORTH}") if path in BY_LOCATION else (url,):
+                    by_url[located] = self._observe(state, located, partial(self._get, located))
+                    for field, text in by_url[located]:
+                        by_name[field.rpartition(".")[2]].add(text)
         return by_name, by_url
 
     def _observe(self, state, name, read, *, is_open=True):

@@ -33,7 +33,11 @@ HTTP_WORKERS=1
 UP = "up --detach --no-build"
 START_S = 600
 
-MARKS = [pytest.mark.timeout(2400), pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root")]
+MARKS = [
+    pytest.mark.three_machines,
+    pytest.mark.timeout(2400),
+    pytest.mark.skipif(os.geteuid() != 0, reason="namespaces need root"),
+]
 
 
 @dataclass

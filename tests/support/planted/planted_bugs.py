@@ -87,8 +87,8 @@ class Competitors:
 def record(app: Flask, path: Path, act: Act, plant: Plant) -> History:
     """Return the history of a new shop in which this was done to a store with this bug, on several writers."""
     journal, calm = Journal(path), InProcess(app)
-    client = Client([calm], journal.write, random.Random(), retry_timeout_s=0.0)
-    shop = create_stocked_shop(calm, client, random.Random(), products=4, users=2)
+    client = Client([calm], journal.write, random.Random(random.random()), retry_timeout_s=0.0)
+    shop = create_stocked_shop(calm, client, random.Random(random.random()), products=4, users=2)
     with pytest.MonkeyPatch.context() as planted:
         competitors = Competitors()
         planted.setattr(reservations, "GROUP_COMMITS", competitors)
@@ -102,8 +102,8 @@ def record(app: Flask, path: Path, act: Act, plant: Plant) -> History:
 def act_by_script(app: Flask, shop: Shop, tell: Callable[[Attempt], None]) -> None:
     """Do once what each of the bugs spoils; every other answer of an operation is lost, and the client asks again."""
     calm, lossy = InProcess(app), InProcess(app, lost_every=2)
-    one, other = (Client([calm], tell, random.Random(), retry_timeout_s=0.0) for _ in range(2))
-    patient = Client([lossy], tell, random.Random(), retry_timeout_s=MAX_S)
+    one, other = (Client([calm], tell, random.Random(random.random()), retry_timeout_s=0.0) for _ in range(2))
+    patient = Client([lossy], tell, random.Random(random.random()), retry_timeout_s=MAX_S)
     hot, scarce, *_ = shop.product_ids
     user_id, _ = shop.user_ids
     at_once(lambda: lend(one, hot), lambda: lend(other, hot))
@@ -122,7 +122,7 @@ def act_by_script(app: Flask, shop: Shop, tell: Callable[[Attempt], None]) -> No
 
 def act_short(app: Flask, shop: Shop, tell: Callable[[Attempt], None]) -> None:
     """Order and hand over more than is there, each time first without the flag. Then deliver, and break a unit."""
-    client = Client([InProcess(app)], tell, random.Random(), retry_timeout_s=0.0)
+    client = Client([InProcess(app)], tell, random.Random(random.random()), retry_timeout_s=0.0)
     scarce, user_id = shop.product_ids[1], shop.user_ids[0]
     for allow_short in (False, True):
         order_id = client.place(user_id, [(scarce, SCARCE_UNITS + 2)], allow_short=allow_short).request["order_id"]

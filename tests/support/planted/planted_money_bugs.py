@@ -3,7 +3,7 @@
 from dataclasses import replace
 from decimal import Decimal
 from functools import partial
-from random import Random
+from random import Random, random
 
 import pytest
 
@@ -30,7 +30,7 @@ def record(app, path, act, plant):
         with pytest.MonkeyPatch.context() as planted:
             planted.setattr(clients, "RETRY_PAUSE_S", 0.0)
             plant(planted)
-            act(checkout, partial(clients.Client, [lossy], history.write, Random(), retry_timeout_s=MAX_S))
+            act(checkout, partial(clients.Client, [lossy], history.write, Random(random()), retry_timeout_s=MAX_S))
         books, goods = (
             read_books([calm], checkout, history.sales),
             read_goods([calm], checkout.stockroom, checkout.tills),

@@ -1,6 +1,6 @@
 """The folders of `tests`, by what their tests need."""
 
-SHARE_NODES = frozenset({"cluster", "lab", "container", "drills"})
+SHARE_NODES = frozenset({"cluster", "lab", "container", "machines", "drills"})
 """The files of each share nodes of their own, so one worker runs the whole folder."""
 
 WITHOUT_DATABASE = frozenset({"unit", "tools"})

@@ -1,4 +1,4 @@
-"""A pytest plugin that shuffles the test files by a seed, as far as that costs no time."""
+"""A pytest plugin that shuffles the test files by the run's seed, as far as that costs no time."""
 
 import random
 
@@ -8,33 +8,9 @@ LONGEST_FILES = frozenset({"test_audit.py", "test_field_effects.py"})
 """Each takes longer than all tests without a database, so it must not be among the last files."""
 
 
-def pytest_addoption(parser):
-    parser.addoption("--order-seed", type=int, help="repeat the order of the tests that an earlier run printed")
-
-
-def pytest_configure(config):
-    if hasattr(config, "workerinput"):
-        config.option.order_seed = config.workerinput["order_seed"]
-    elif config.option.order_seed is None:
-        config.option.order_seed = random.randrange(1_000_000)
-
-
-def pytest_configure_node(node):
-    """All workers must collect the same order."""
-    node.workerinput["order_seed"] = node.config.option.order_seed
-
-
-def pytest_report_header(config):
-    return f"Order of the tests: --order-seed={config.option.order_seed}"
-
-
-def pytest_terminal_summary(terminalreporter, config):
-    terminalreporter.write_line(pytest_report_header(config))
-
-
 def pytest_collection_modifyitems(config, items):
     folders = list(dict.fromkeys(map(folder_of, items)))
-    items.sort(key=lambda item: rank(item, folders, config.option.order_seed))
+    items.sort(key=lambda item: rank(item, folders, config.option.seed))
 
 
 def rank(item, folders, seed):

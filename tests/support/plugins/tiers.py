@@ -1,21 +1,35 @@
-"""A pytest plugin that divides the tests into a quick tier, which `make test` runs, and a slow one.
+"""A pytest plugin that chooses tests: the quick tier of `make test`, the slow tier, or those of `make check`.
 
 A test without a database is quick, unless it has the mark `slow`. Any other test is slow, unless it has the mark
 `quick`. The mark of a test counts before that of its file.
 """
 
+import random
+
 import pytest
 
+from tests.support import areas
 from tests.support.plugins.folders import WITHOUT_DATABASE, folder_of
+
+SAMPLED_SHARE = 0.25
+"""The part of the tests with the mark `repeats` that `--sample` keeps."""
+
+CHANGE = pytest.StashKey[areas.Change]()
 
 
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("quick", "slow"), help="run only the tests of `make test`, or only the others")
+    parser.addoption("--since", metavar="COMMIT", help="run the quick tests, and those of the areas that have changed")
+    parser.addoption("--sample", action="store_true", help="run only a quarter of the tests with the mark `repeats`")
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: `make test` leaves it out, because it takes over a second")
     config.addinivalue_line("markers", "quick: `make test` runs it on Cassandra, because it shows the usual case")
+    config.addinivalue_line("markers", "repeats: it varies another test, so `--sample` may leave it out")
+    config.addinivalue_line("markers", "area(name): it tests this area, in a file that tests all areas")
+    if config.option.since:
+        config.stash[CHANGE] = areas.find_change(config.rootpath, config.option.since)
 
 
 def pytest_ignore_collect(collection_path, config):
@@ -29,9 +43,27 @@ def pytest_ignore_collect(collection_path, config):
 
 @pytest.hookimpl(trylast=True)  # after `-k` and `-m`
 def pytest_collection_modifyitems(config, items):
-    if tier := config.option.tier:
-        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) != tier])
-        items[:] = [item for item in items if tier_of(item) == tier]
+    left_out = {item for item in items if not is_chosen(item, config)}
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
+
+
+def is_chosen(item, config):
+    tier = tier_of(item)
+    if config.option.tier not in (None, tier):
+        return False
+    if tier == "quick":
+        return True
+    if change := config.stash.get(CHANGE, None):
+        # A test that is marked with a changed area is not left to the sample.
+        marked_areas = {mark.args[0] for mark in item.iter_markers("area")}
+        if marked_areas & change.areas:
+            return True
+        if not change.needs(item.nodeid.partition("::")[0]):
+            return False
+    if config.option.sample and item.get_closest_marker("repeats"):
+        return random.Random(f"{config.option.seed} {item.nodeid}").random() < SAMPLED_SHARE
+    return True
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)  # below the list of failures

@@ -1,18 +1,47 @@
-"""The time of tests: `today` is the date, `travel` moves the store's clock, and no test runs into midnight."""
+"""The time of tests: `today` is the date, `travel` moves the store's clock, and no test runs into midnight.
+
+A test without a database starts at noon. Any other test has the machine's time, because Cassandra has it too.
+"""
 
 import time
 from contextlib import ExitStack
-from datetime import UTC, timedelta
+from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import pytest
 
 from store_manager import clocks
+from tests.support.plugins.folders import WITHOUT_DATABASE, folder_of
 
 ZONES = (UTC, ZoneInfo("America/Toronto"))
 """The zones in which the tests' shops count their days. A shop elsewhere takes `zone_at_noon`."""
 
 LONGEST_TEST = timedelta(minutes=2)
+
+
+def pytest_addoption(parser):
+    parser.addoption(
+        "--start-at",
+        type=_parse_time_of_day,
+        default="12:00",
+        metavar="HH:MM",
+        help="the store's time (UTC) when a test without a database starts",
+    )
+
+
+def _parse_time_of_day(text):
+    return datetime.strptime(text, "%H:%M").replace(tzinfo=UTC).time()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item):
+    """Set the clock before the fixtures read it. It keeps running."""
+    if folder_of(item) not in WITHOUT_DATABASE:
+        return (yield)
+    now = clocks.now()
+    start = datetime.combine(now.date(), item.config.option.start_at)
+    with Travel().by(milliseconds=(start - now) // clocks.TICK):
+        return (yield)
 
 
 class Travel:
@@ -49,8 +78,10 @@ def travel():
 
 
 @pytest.fixture
-def today():
+def today(request):
     """The date in UTC, which is the shop's zone by default. It stays the same until the test ends."""
+    if folder_of(request.node) in WITHOUT_DATABASE:
+        return clocks.now().date()
     wait_out_midnight()
     return clocks.system_time().date()
 

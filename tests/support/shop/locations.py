@@ -6,33 +6,41 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.models.locations import MAIN
 from store_manager.services.access import callers
 from store_manager.services.shop import locations, shop
 
 NORTH, SOUTH = "north", "south"
 
 
+def add_location(code):
+    """Add a location, unless the store has it."""
+    if not shop.read().find_location(code):
+        locations.create({"location": code, "name": code.title()})
+
+
 @contextmanager
 def chain_of_shops():
-    """Add the locations `north` and `south`."""
+    """Give the store the locations `north` and `south`."""
+    with locations_restored():
+        add_location(NORTH)
+        add_location(SOUTH)
+        yield
+
+
+@contextmanager
+def locations_restored():
+    """Remove the locations that the block adds, which no request can do. Their stocks and orders stay."""
+    former = shop.read()
+    former_codes = {location.location for location in former.all_locations}
+
+    def restore(present):
+        tills = tuple(till for till in present.tills if till.location in former_codes)
+        return replace(present, locations=former.locations, tills=tills)
+
     try:
-        for code in (NORTH, SOUTH):
-            if not shop.read().find_location(code):
-                locations.create({"location": code, "name": code.title()})
         yield
     finally:
-        remove_locations()
-
-
-def remove_locations():
-    """Leave the shop with one location, which no request can do. The stocks and orders of the others stay."""
-
-    def remove(before):
-        tills = tuple(one for one in before.tills if one.location == MAIN)
-        return replace(before, locations=(), tills=tills)
-
-    shop.update(remove)
+        shop.update(restore)
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from tests.support.shop import shops
 from tests.support.shop.ledgers import balance
 
-TOTAL = Decimal("11.50")
+TOTAL = Decimal("11.92")
 
 CASH = Tender(tendered=Decimal(50))
 
@@ -22,12 +22,12 @@ def new_key():
 
 
 class Shop:
-    """A till in Quebec, 1,000 units at 10.00, and a gift card of 1,000.00."""
+    """A till in Quebec, 1,000 units at 10.37, and a gift card of 1,000.00."""
 
     def __init__(self, till):
         self.till = till
         shifts.current(till)  # opens the first shift; that write would race with a sale's and move the crash point
-        self.product_id = shops.new_product(1000, price=Decimal("10.00")).product_id
+        self.product_id = shops.new_product(1000, price=Decimal(shops.AWKWARD_PRICE)).product_id
         self.basket = Basket([Item(self.product_id, 1)], "CAD")
         _, self.code = gift_cards.issue()
         sales.sell(Basket([], "CAD", gift_cards=[CardLoad(self.code, Decimal(1000))]), [Tender("CARD")])

@@ -11,7 +11,7 @@ from store_manager.services.stock import balances
 from tests.support.shop import shops
 
 
-def new_goods(quantity=None, cost="1.00", **values):
+def new_goods(quantity=None, cost=shops.AWKWARD_COST, **values):
     """Return the id of a new product with this cost, and these units at the main location."""
     return str(shops.new_product(quantity, cost=cost and Decimal(cost), **values).product_id)
 

@@ -12,7 +12,8 @@ from tests.support.shop.ledgers import balance
 CARD = {"method": "CARD"}
 
 
-def new_item(price="10.00", quantity=1, on_hand=50, **values):
+def new_item(price=shops.AWKWARD_PRICE, quantity=1, on_hand=50, **values):
+    """Return a line of a new product. A test that works amounts out by hand names the price."""
     product = shops.new_product(on_hand, price=Decimal(price), **values)
     return {"product_id": str(product.product_id), "quantity": quantity}
 

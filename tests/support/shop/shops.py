@@ -28,6 +28,9 @@ T = TypeVar("T")
 CURRENCY = "CAD"
 PATIENCE_S = 30.0
 
+AWKWARD_PRICE, AWKWARD_COST = "10.37", "1.13"
+"""Taxes, percentages and shares of them leave a remainder."""
+
 
 def new_key() -> str:
     return uuid.uuid4().hex

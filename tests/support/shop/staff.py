@@ -4,6 +4,7 @@ from uuid import uuid4
 
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys, staff
+from tests.support.shop.shops import AWKWARD_PRICE
 
 PIN, OTHER_PIN, WRONG_PIN = "2580", "1470", "9031"
 
@@ -61,7 +62,7 @@ class Team:
         return till
 
     def product(self, quantity=9, **values):
-        body = {"sku": uuid4().hex, "name": "Lamp", "price": 10} | values
+        body = {"sku": uuid4().hex, "name": "Lamp", "price": AWKWARD_PRICE} | values
         product_id = self.owner.post("/products", json=body).json["product_id"]
         assert self.owner.put(f"/stocks/{product_id}", json={"quantity": quantity}).status_code < 300
         return product_id

@@ -16,11 +16,12 @@ from tests.support.shop.sale_items import CARD
 def configured_shop(preset="quebec", **settings):
     """Configure the shop, and give the code of a new till."""
     till = uuid4().hex
+    locations = shop.read().locations
     shop.change(presets.expand({"preset": preset, "tills": [{"till": till}], **settings}, "CAD"))
     try:
         yield till
     finally:  # not by `change`, which keeps the tax classes that products have
-        empty = shop.Shop(version=shop.read().version + 1)
+        empty = shop.Shop(version=shop.read().version + 1, locations=locations)
         assert shop_versions.insert(empty.version, empty.encode())
         shop.read()
 
@@ -28,8 +29,8 @@ def configured_shop(preset="quebec", **settings):
 class TillClient:
     """Calls the API as a till does. `request` takes a body and headers; `send` and `call` take the body's fields."""
 
-    def __init__(self, app, till=None):
-        self.app, self.till = app, till
+    def __init__(self, app, till=None, price=shops.AWKWARD_PRICE):
+        self.app, self.till, self.price = app, till, price
 
     def _open(self, method, path, body, **headers):
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
@@ -75,8 +76,8 @@ class TillClient:
 
     @cached_property
     def product_id(self):
-        """A product that costs 10.00. Its first use creates it."""
-        return str(shops.new_product(999, price=Decimal("10.00")).product_id)
+        """A product at this client's price. Its first use creates it."""
+        return str(shops.new_product(999, price=Decimal(self.price)).product_id)
 
     def items(self, quantity=1):
         return [{"product_id": self.product_id, "quantity": quantity}]

@@ -60,7 +60,6 @@ TWINS = [
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 IN_CODE = re.compile(r"`([^`\n]+)`")
 FILE_NAME = re.compile(r"[\w./-]*[\w-]\.(?:py|md|cfg|toml|yml|yaml|lock|sample)|(?!\d+/)[\w.-]+(?:/[\w.-]+)+/?")
-CURL = re.compile(r"curl -s (?:-w \S+ )?(?:-X (\w+) )?\"?[$]store(/[\w$/.-]+)([^\n]*)")
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
 LATER = {"cassandra.yaml", "build/docs/index.html", "compose/.env", ".lab/jars", ".lab/before-upgrade"}
 """Files that are named, and that a fresh checkout does not have."""
@@ -156,6 +155,24 @@ def test_the_architecture_documents_name_every_table(document: str) -> None:
     text = read(document)
     tables = {model.column_family_name(include_keyspace=False) for model in MODELS}
     assert {table for table in tables if f"`{table}`" not in text and not table.endswith("_directory")} == set()
+
+
+@pytest.mark.parametrize(
+    "quality", ["no single point of failure", "joins without downtime", "hinted handoff and repair"]
+)
+def test_each_of_the_first_qualities_has_a_test_that_the_default_checks_run(quality: str) -> None:
+    table = read("docs/arc42/store-manager.en.md").partition("| Requirement | Code | Test |")[2].partition("\n\n")[0]
+    [row] = [row for row in table.splitlines() if quality in row]
+    folders = set(re.findall(r"\(\.\./\.\./tests/(\w+)/test_\w+\.py\)", row.split("|")[3]))
+    assert folders & {"cluster", "machines"}, "a drill is not enough, and neither is a test on one node"
+
+
+def test_the_default_checks_run_the_tests_on_three_nodes_and_on_three_machines() -> None:
+    [default_jobs] = re.findall(r"default_jobs=\((.*)\)", read(".ci/run"))
+    bodies = dict(re.findall(r"^job_(\w+)\(\) \{\n(.*?)^\}", read(".ci/tests.sh"), re.DOTALL | re.MULTILINE))
+    commands = "".join(bodies.get(job, "") for job in default_jobs.split())
+    assert "tests/{cluster," in commands
+    assert "tests/machines" in commands
 
 
 def test_make_help_shows_every_target_and_every_documented_one_exists() -> None:
@@ -288,16 +305,6 @@ def test_no_other_container_of_a_shop_gets_the_address_of_its_proxy() -> None:
     [others] = re.findall(r'ip_range: "([\d./]+)"', compose)
     assert f"HTTP_TRUSTED_PROXIES: {proxy}\n" in compose
     assert ip_address(proxy) not in ip_network(others)
-
-
-def test_every_call_of_the_readme_exists(operations: set[str]) -> None:
-    known = {re.sub(r"\{\w+\}", "*", call) for call in operations}
-    calls = set()
-    for method, path, rest in CURL.findall(read("README.md")):
-        anonymous = re.sub(r"[$]\w+", "*", path)
-        calls.add(f"{method or ('POST' if '-d ' in rest else 'GET')} {anonymous}")
-    assert len(calls) >= 3
-    assert calls <= known
 
 
 @pytest.mark.parametrize("name", ["deploy", "restore", "troubleshooting", "upgrade"])

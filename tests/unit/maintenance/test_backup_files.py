@@ -49,7 +49,7 @@ def test_a_full_disk_leaves_the_last_backup_and_nothing_else(path):
 
 @pytest.mark.parametrize(("hours_ago", "is_due"), [(23, False), (25, True), (-500, True)])
 def test_the_files_of_the_folder_decide_whether_a_backup_is_due(hours_ago, is_due):
-    name = f"store-{clocks.system_time() - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
+    name = f"store-{clocks.now() - timedelta(hours=hours_ago):%Y-%m-%dT%H%M%SZ}.backup"
     assert dated_backups.is_due([name], "store", timedelta(hours=24)) == is_due
 
 
