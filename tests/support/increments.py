@@ -22,7 +22,7 @@ class Chain:
         self.database, self.folder, self.names = database, folder, []
         self.settings = replace(settings, backup_increments="always", backup_public_keys=(PUBLIC,))
 
-    def save(self, on_progress=lambda *_: None, **changed):
+    def save(self, on_progress=lambda *_: None, margin_s=0, **changed):
         """Make the next backup, and return whether it is an increment."""
         finish_background_work()
         advance_feed()
@@ -31,7 +31,7 @@ class Chain:
                 lambda: clocks.now().replace(microsecond=0) > dated_backups.time_of(self.names[-1]), "the next second"
             )
         target = Target.at(str(self.folder), replace(self.settings, **changed))
-        with patch.object(saving, "MARGIN_S", 0):
+        with patch.object(saving, "MARGIN_S", margin_s):
             self.saved = saving.save(self.database, target, on_progress=on_progress)
         self.names.append(Path(self.saved.address).name)
         return bool(self.saved.manifest.previous)

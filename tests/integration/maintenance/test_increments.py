@@ -8,7 +8,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao import orders
-from store_manager.maintenance.backups import encryption, fetching, incremental_copy
+from store_manager.maintenance.backups import encryption, fetching, incremental_copy, saving
 from store_manager.maintenance.backups.errors import BackupInvalid
 from store_manager.models.parties import Party
 from store_manager.services.customers import erasures
@@ -19,7 +19,7 @@ from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records, restores
 from tests.support import backups, crashes
-from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.database.keyspaces import finish_background_work, own_keyspace, used
 from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER
@@ -93,6 +93,17 @@ def test_only_new_and_undone_deliveries_are_copied(chain, app):
     assert chain.compare() == {}
     copied = {key for key in (untouched, undone, new) if f"batches {key}" in chain.saved.manifest.editions}
     assert copied == {undone, new}
+
+
+def test_a_sale_of_a_server_whose_clock_is_behind_is_in_the_next_increment(chain, counter, database, travel):
+    product, behind_s = new_product(), 20
+    chain.save(margin_s=saving.MARGIN_S)
+    write_time_us = database.cluster.timestamp_generator
+    with pytest.MonkeyPatch.context() as patch, travel.by(seconds=-behind_s):
+        patch.setattr(database.cluster, "timestamp_generator", lambda: write_time_us() - behind_s * 1_000_000)
+        sell(product, counter)
+        finish_background_work()
+    assert chain.compare() == {}
 
 
 def test_a_change_without_an_intent_is_caught(chain, counter):

@@ -16,7 +16,7 @@ from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
 from store_manager.hosting.run.deployments import SingleMachine
 from store_manager.maintenance.audit import nightly, runs
-from store_manager.maintenance.backups import fetching, files, saving
+from store_manager.maintenance.backups import disk_marker, fetching, files, saving
 from store_manager.maintenance.backups.errors import BackupDiskMissing
 from tests.support.servers.mail_servers import with_settings
 from tests.support.servers.webhook_receivers import advance_feed
@@ -70,6 +70,15 @@ def test_nothing_is_written_to_a_bare_mount_point_and_disks_can_be_swapped(shop,
     first.rename(shop.disk)
     assert shop.save().exists()
     assert shop.alarms() == []
+
+
+def test_a_machine_that_has_joined_writes_nothing_until_the_shops_disk_is_mounted_on_it(shop):
+    disk_marker.expect_disk(str(shop.disk))
+    with pytest.raises(BackupDiskMissing):
+        shop.save()
+    assert list(shop.disk.iterdir()) == []
+    (shop.disk / disk_marker.MARK).touch()
+    assert shop.save().exists()
 
 
 def test_stray_backups_in_the_mount_point_do_not_pass_for_the_disk(shop, monkeypatch):

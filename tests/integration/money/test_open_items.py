@@ -235,3 +235,31 @@ def test_beside_servers_of_1_2_no_debt_passes_its_limit_and_no_write_off_is_paid
     assert trader.post(f"/gift-cards/{trader.card_id}/payouts", CARD | {"amount": 2}, status=409)["balance"] == "1.00"
     upgrades.finish()
     assert (trader.request("DELETE", undo).json["debt"], trader.audit(sale)) == ("-1.00", [])
+
+
+def import_debt(api, email, *invoices):
+    """Return the line of the batch."""
+    customer = {"name": "Ada", "email": email, "open_invoices": invoices}
+    return api.post("/batches/customers", {"lines": [customer]})["lines"][0]
+
+
+@pytest.mark.parametrize("other", [{"number": "F-3"}, {"due_on": "2020-02-01"}], ids=str)
+def test_a_debt_that_came_in_is_refused_with_another_invoice_of_the_same_amount(api, other):
+    email = f"{uuid4().hex}@example.ca"
+    first = {"number": "F-1", "due_on": "2020-01-31", "amount": "7.13"}
+    second = {"number": "F-2", "due_on": "2020-01-31", "amount": "4.99"}
+    assert import_debt(api, email, first, second)["outcome"] == "created"
+    assert import_debt(api, email, second, first)["outcome"] == "unchanged"
+    refusal = import_debt(api, email, first, second | other)
+    assert (refusal["outcome"], "other invoices or dates" in str(refusal)) == ("refused", True)
+
+
+def test_the_very_first_line_of_an_account_is_on_its_statement(api, trader):
+    assert statement(trader)["lines"] == []
+    trader.buy()
+    assert [pick(line, "kind debt") for line in statement(trader)["lines"]] == [["SALE", "11.50"]]
+
+    import_debt(api, email := f"{uuid4().hex}@example.ca", {"amount": "7.13"})
+    [customer] = api.get(f"/users?email={email}")["users"]
+    imported = api.get(f"/users/{customer['user_id']}/account/statement")
+    assert (imported["debt"], [line["debt"] for line in imported["lines"]]) == ("7.13", ["7.13"])

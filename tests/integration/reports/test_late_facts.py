@@ -136,3 +136,24 @@ def test_a_count_keeps_the_date_of_its_booking_while_older_servers_may_run(app):
     with on("01-02"):
         count(shop, 7)
     assert roll_forward(shop, JANUARY) == [600, -180, 420, 0]
+
+
+@pytest.mark.parametrize(("day", "booked_at", "is_late"), [("05", "05T23:59", False), ("15", "16T00:00", True)])
+@pytest.mark.parametrize("fact", ["sale", "count"])
+def test_a_fact_is_late_from_the_first_minute_of_the_next_day(app, fact, day, booked_at, is_late):
+    month = "2018-06" if fact == "sale" else "2018-07"
+    with at(datetime.fromisoformat(f"{month}-01T12:00")):
+        shop = Shop(app)
+        shop.buy(10, "6.13")
+    with at(datetime.fromisoformat(f"{month}-{booked_at}")):
+        if fact == "sale":
+            sell_offline(shop, sold_at=f"{month}-{day}T09:00:00Z")
+        else:
+            count(shop, 7, f"{month}-{day}T09:00:00Z")
+    journal = f"/orders/reports/journal?from={month}-{day}&to={month}-{day}&include=stock&per=day"
+    lines, late_lines = (
+        [pick(line, "account debit credit") for line in shop.get(url)["lines"]]
+        for url in (journal, f"{journal}&late_after={month}-01T00:00Z")
+    )
+    assert lines
+    assert late_lines == (lines if is_late else [])

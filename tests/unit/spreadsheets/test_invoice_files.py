@@ -84,6 +84,17 @@ def test_each_format_gives_the_same_lines_and_they_add_up_to_the_net_total(seed)
     assert len(digests) == 1
 
 
+@pytest.mark.parametrize("seed", range(25))
+def test_an_invoice_with_every_sign_reversed_takes_back_the_same_costs(seed):
+    def read_costs(invoice):
+        return [line.cost for line in invoices.find_invoice(io.BytesIO(invoice.ubl()), COMMAND_LIMITS, "CAD").lines]
+
+    invoice = random_invoice(seed)
+    lines = [line._replace(quantity=-line.quantity, amount=str(-Decimal(line.amount))) for line in invoice.lines]
+    reverse = SupplierInvoice(lines, charges=invoice.allowances, allowances=invoice.charges)
+    assert read_costs(reverse) == [-cost for cost in read_costs(invoice)]
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_a_damaged_invoice_is_refused_with_a_reason_or_still_adds_up(seed):
     dice, invoice, outcomes = random.Random(seed), random_invoice(seed), set()
