@@ -81,13 +81,20 @@ def test_an_owner_gets_in_by_the_two_codes_and_stays_in_while_the_certificate_is
             [code] = re.findall(rf"^{shop.store_url}/sign-in#([\w-]+)$", log.read_text(), re.MULTILINE)
             assert tablet.post(f"{shop.store_url}/session", json={"code": code}).json()["role"] == "owner"
 
+            cut_handshakes = []
+
             def is_renewed():
-                assert tablet.get(f"{shop.store_url}/products").status_code == 200
+                try:
+                    assert tablet.get(f"{shop.store_url}/products").status_code == 200
+                except requests.ConnectionError as error:  # a worker that ends drops a connection that is still opening
+                    cut_handshakes.append(str(error))
                 return "certificate_renewed" in log.read_text()
 
             shop_certificates.server_file_of(shop).unlink()
             shop_certificates.renew(shop)
             until(is_renewed)
+            assert len(cut_handshakes) <= shop.http_workers
+            assert "Connection refused" not in str(cut_handshakes), "some worker listens all the time"
             served = ssl.get_server_certificate(("127.0.0.1", shop.http_port))
             assert served in shop_certificates.server_file_of(shop).read_text()
         finally:
