@@ -2,6 +2,8 @@
 
 A change is listed among all of its kind, by its person, and by its thing. The changes of orders and stocks are many,
 and they are read by time. The other kinds are read whole, because a row may be added long after its time.
+
+Only the pulse of a drawer can leave the list again, so the partitions that may have lost one are copied whole.
 """
 
 from __future__ import annotations
@@ -11,11 +13,13 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import changes, listings
-from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK
+from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK, TILL
 from store_manager.models.orders import PENDING
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.batches import records
 from store_manager.services.indexes import change_log
+from store_manager.services.printers import drawers
+from store_manager.services.shop import shop
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -81,6 +85,15 @@ class IncrementChanges:
                 yield partition, rows
         for key, rows in parallel.read_each(lambda key: self._read_new(key, self._starts[key]), self._starts):
             yield key[:3], rows
+
+    def read_partitions_of_pulses(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
+        """Yield each partition from which a late sale may have removed its pulse, with all rows. Call `read` first."""
+        scopes = {scope for name in self._names for scope in change_log.scopes_of(TILL, name)}
+        scopes |= {str(drawers.key_of_pulses(till)) for till in shop.list_all_tills()}
+        oldest = listings.time_of(self._base.complete_until - drawers.MAX_DELAY - drawers.EXPLAINS_FOR)
+        until = listings.time_of(clocks.now() + timedelta(hours=1))
+        partitions = changes.list_partitions(sorted(scopes), after=oldest, before=until)
+        return parallel.read_each(lambda partition: list(self._copier.read(partition)), partitions)
 
     def _read_new(self, key: tuple[Any, ...], start: str | None) -> list[RowCopy]:
         return [row for row in self._copier.read(key, start=start) if row.written_us >= self._base.complete_until_us]

@@ -185,6 +185,9 @@ class IncrementCopy(StoreCopy):
         for key, rows in self._read_added(table):
             self._writer.add(table, key, rows)
             self._on_progress(table, done := done + len(rows))
+        if table == "changes":
+            for key, rows in self._changes.read_partitions_of_pulses():
+                self._writer.add(table, key, rows, replaces=True)
 
     def _read_added(self, table: str) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         readers: dict[str, Callable[[], Iterator[tuple[tuple[Any, ...], list[RowCopy]]]]] = {

@@ -89,7 +89,7 @@ def add(change: Change) -> None:
 
 
 def remove(change: Change) -> None:
-    """Take a change off the list. Idempotent. A restore from an incremental backup may bring it back."""
+    """Take a change off the list. Idempotent. Incremental backups follow that only for the pulses of drawers."""
     change_rows.remove(change, [*scopes_of(change.kind, change.made_by), str(change.key)])
 
 

@@ -67,11 +67,11 @@ def record_opening(till: str, at: datetime | None = None) -> None:
 def account_for_pulse(till: str, printer: str) -> None:
     """List a pulse that was sent, unless cash explains it. Without the database, only the log tells of it."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        if printer != till and leases.take_over(f"printer {printer}", _key_of_pulses(till), DRAWER_KEPT_S):
+        if printer != till and leases.take_over(f"printer {printer}", key_of_pulses(till), DRAWER_KEPT_S):
             record_opening(till)
             _claim_recent_cash(till)
         elif not _claim_recent_cash(till):
-            pulse = _describe_opening(till, _key_of_pulses(till), clocks.now())
+            pulse = _describe_opening(till, key_of_pulses(till), clocks.now())
             change_log.add(pulse)
             if _claim_recent_cash(till):  # a sale that has arrived meanwhile did not see the pulse
                 change_log.remove(pulse)
@@ -86,7 +86,7 @@ def account_for_late_sale(sale: Order) -> None:
         after, before = listings.time_of(first.at - EXPLAINS_FOR), listings.time_of(first.at + EXPLAINS_FOR)
         with suppress(DatabaseUnavailable, OutcomeUnknown):
             pulses = change_rows.find(
-                [str(_key_of_pulses(first.till))], after=after, before=before, limit=PULSES_EXAMINED
+                [str(key_of_pulses(first.till))], after=after, before=before, limit=PULSES_EXAMINED
             )
             if pulses and leases.claim(f"drawer {sale.head.order_id} {first.number}", CLAIM_S):
                 change_log.remove(min(pulses, key=lambda pulse: abs(pulse.at - first.at)))
@@ -96,7 +96,7 @@ def _describe_opening(till: str, key: UUID, at: datetime) -> Change:
     return change_log.describe(TILL, key, at, DRAWER_OPENED, made_by=callers.caller_name(), label=till)
 
 
-def _key_of_pulses(till: str) -> UUID:
+def key_of_pulses(till: str) -> UUID:
     """Return the key that the unexplained pulses of a till share. An opening that a clerk asked for has its own."""
     return uuid5(NAMESPACE_OID, f"pulses of {till}")
 

@@ -1,11 +1,13 @@
 """A full backup with its increments has the same rows as one full backup, whatever has written them."""
 
+from contextvars import copy_context
 from datetime import UTC, timedelta
 from decimal import Decimal
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import pytest
 
+from benchmarks.backup_comparisons import read_rows
 from store_manager import clocks
 from store_manager.dao import orders
 from store_manager.maintenance.backups import encryption, fetching, incremental_copy, saving
@@ -16,6 +18,7 @@ from store_manager.services.money import books, gift_cards, shifts
 from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
 from store_manager.services.orders.payment_entries import Tender
+from store_manager.services.printers import drawers
 from store_manager.services.shop import shop
 from store_manager.services.system import backup_records, restores
 from tests.support import backups, crashes
@@ -24,6 +27,7 @@ from tests.support.increments import PUBLIC, SECRET, Chain
 from tests.support.shop import shops
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.ledgers import balance
+from tests.support.shop.sale_items import as_clerk, new_item
 from tests.support.shop.tills import TillClient, configured_shop
 
 
@@ -104,6 +108,21 @@ def test_a_sale_of_a_server_whose_clock_is_behind_is_in_the_next_increment(chain
         sell(product, counter)
         finish_background_work()
     assert chain.compare() == {}
+
+
+def test_a_drawer_that_a_late_sale_has_explained_is_not_listed_again_by_a_restore(chain, counter, app, monkeypatch):
+    item, sold_at = new_item(), clocks.system_time().isoformat()
+    as_clerk(monkeypatch)
+    drawers.account_for_pulse(counter, counter)
+    drawers.record_opening(counter)
+    copy_context().run(chain.save)  # recovery would make the patched caller the lasting one
+    sale = TillClient(app).sell(item, payments=[{"method": "CASH"}], till=counter, sold_at=sold_at)
+    monkeypatch.undo()
+    drawers.account_for_late_sale(orders.find(UUID(sale["order_id"])))
+    assert chain.compare() == {}
+    with chain.fetch() as merged:
+        listed = [row for row in read_rows(merged)["changes"].values() if row.get("label") == counter]
+    assert [row["action"] for row in listed if row["scope"] == "TILL"] == ["DRAWER_OPENED"], "the clerk's own stays"
 
 
 def test_a_change_without_an_intent_is_caught(chain, counter):
