@@ -177,6 +177,8 @@ def _connection(settings: Settings, cassandra: Place) -> Iterator[Database]:
     """The connection of this process, in a keyspace with all tables and every statement prepared."""
     is_borrowed = settings.cassandra_keyspace.startswith(kept_node.PREFIX)
     with store_keyspace(settings, kept=cassandra.temporary or is_borrowed, is_new=not is_borrowed) as database:
+        if is_borrowed:
+            keyspaces.forget_deletions(database)
         yield database
 
 

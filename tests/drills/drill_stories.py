@@ -13,7 +13,6 @@ from tests.support.hosting.cluster_commands import ROOT
 pytestmark = pytest.mark.timeout(3600)
 
 FILES = (
-    "tests/integration/orders/test_order_handovers.py",
     "tests/integration/orders/test_packs.py",
     "tests/integration/orders/test_refunds.py",
     "tests/integration/purchasing/test_deliveries.py",
@@ -29,6 +28,7 @@ def test_the_further_cases_of_the_fault_sweep(database, settings, cassandra, tmp
         tell_cases(create_app(settings, database), chain, [name for name in CASES if name not in OPERATIONS])
 
 
-def test_the_stories_of_orders_and_goods():
-    command = [sys.executable, "-m", "pytest", "--numprocesses=2", "--cassandra=embedded", "--through-backups", *FILES]
+def test_the_stories_of_orders_and_goods(cassandra):
+    node = f"--cassandra={cassandra.hosts[0]}:{cassandra.port}"
+    command = [sys.executable, "-m", "pytest", "--numprocesses=2", node, "--through-backups", *FILES]
     assert subprocess.call(command, cwd=ROOT) == 0

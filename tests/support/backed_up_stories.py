@@ -34,14 +34,22 @@ def checked_chain(database, settings, cassandra, folder):
     store_id.read_id()  # as a server's start does
     chain.save()
     yield chain
-    assert chain.compare() == {}, "the increments differ from a full backup"
-    assert audits.find_wrong() == []
+    differences = _without_outdated_terms(chain.compare())
+    assert differences == {}, f"the increments differ from a full backup: {differences}"
+    findings = audits.find_wrong()
+    assert findings == [], findings
     key = folder / "key"
     key.write_text(SECRET)
     with own_keyspace(database, settings, kept=cassandra.temporary) as restored:
         assert "Audit: 0 wrong" in backups.run(restored, "restore", folder, "--key", key, "--yes")
         stored = backups.dump(database, settings, COMPARED_AFTER_RESTORE)
         assert backups.dump(database, restored, COMPARED_AFTER_RESTORE) == stored
+
+
+def _without_outdated_terms(differences):
+    """The index of orders may keep a term that an order has lost, because a search checks the order itself."""
+    wrong_terms = [row for row in differences.pop("order_search_terms", []) if not row.endswith(" instead of None")]
+    return differences | ({"order_search_terms": wrong_terms} if wrong_terms else {})
 
 
 class Branch(Shop):

@@ -3,6 +3,7 @@
 import threading
 from datetime import timedelta
 from decimal import Decimal
+from uuid import uuid4
 
 from store_manager import clocks
 from store_manager.utils import parallel
@@ -33,6 +34,16 @@ def test_a_row_that_is_dated_before_the_cleaning_is_found(app, database, travel)
         lamps = make_lamps()
     found = app.test_client().get("/products?search=lamp").json["products"]
     assert {one["product_id"] for one in found} == lamps
+
+
+def test_a_deletion_of_an_earlier_run_hides_no_row_with_the_same_id(database):
+    table, user_id = f"{database.keyspace}.users", uuid4()
+    keyspaces.reset(database)
+    database.raw.execute(f"DELETE FROM {table} WHERE user_id = {user_id}")
+    keyspaces.forget_deletions(database)
+    database.raw.execute(f"INSERT INTO {table} (user_id) VALUES ({user_id}) USING TIMESTAMP 1")
+    assert [row["user_id"] for row in database.raw.execute(f"SELECT user_id FROM {table}")] == [user_id]
+    keyspaces.reset(database)
 
 
 def test_what_a_background_thread_still_writes_is_gone_too(app, database):

@@ -77,7 +77,18 @@ def truncate(database: Database, keyspace: str, names: list[str]) -> None:
     raw, tables = database.raw, [f"{keyspace}.{name}" for name in names]
     first_rows = {table: raw.execute_async(f"SELECT * FROM {table} LIMIT 1") for table in tables}
     filled = [table for table, rows in first_rows.items() if list(rows.result())]
-    for truncation in [raw.execute_async(f"TRUNCATE {table}", timeout=PATIENCE_S) for table in filled]:
+    _truncate_all(raw, filled)
+
+
+def forget_deletions(database: Database) -> None:
+    """Also truncate the tables without rows. A deletion of an earlier run would hide a row of this one with its id."""
+    raw, keyspace = database.raw, get_session().keyspace
+    tables = [f"{keyspace}.{model.__table_name__}" for model in MODELS]
+    _truncate_all(raw, tables)
+
+
+def _truncate_all(raw: Any, tables: list[str]) -> None:
+    for truncation in [raw.execute_async(f"TRUNCATE {table}", timeout=PATIENCE_S) for table in tables]:
         truncation.result()
 
 

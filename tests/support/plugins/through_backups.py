@@ -5,6 +5,7 @@ It suits files that plant no damage, and that don't move the clock.
 
 import random
 import threading
+from contextvars import copy_context
 
 import pytest
 
@@ -36,7 +37,7 @@ def _through_backups(request):
     def back_up_and_send(client, method, *arguments, **headers):
         is_in_a_race = threading.current_thread() is not threading.main_thread()
         if method != "GET" and not is_in_a_race and dice.random() < BACKED_UP_SHARE:
-            save_increment(chain)
+            copy_context().run(save_increment, chain)  # recovery would make a patched caller the lasting one
         return send(client, method, *arguments, **headers)
 
     with checked_chain(*store, folder) as chain, pytest.MonkeyPatch.context() as patch:
