@@ -6,7 +6,7 @@ import tomllib
 from decimal import Decimal
 from pathlib import Path
 from unittest.mock import MagicMock, Mock
-from uuid import uuid4
+from uuid import UUID
 
 import decouple
 import flask_restx
@@ -23,7 +23,7 @@ from store_manager.settings import load
 from tests.support.database import containers
 
 ROOT = Path(__file__).parents[2]
-MOUSE = Product(product_id=uuid4(), sku="M", name="Mouse", price=Decimal("9.50"), state="ACTIVE", version=1)
+MOUSE = Product(product_id=UUID(int=101), sku="M", name="Mouse", price=Decimal("9.50"), state="ACTIVE", version=1)
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import tomllib
-from datetime import timedelta
+from datetime import datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -64,12 +64,13 @@ def new_key(role: str, secret: str, **values: Any) -> AccessKey:
 
 
 SECRETS = {role: make_secret() for role in ROLES}
+LONG_AGO = datetime.fromisoformat("2020-01-01")
 ENDED, REVOKED, BROWSERS, UNKNOWN = (make_secret() for _ in range(4))
 ALTERED = SECRETS["owner"][:-9] + ("0" if SECRETS["owner"][-9] != "0" else "1") + SECRETS["owner"][-8:]
 KEYS = [
     *(new_key(role, secret) for role, secret in SECRETS.items()),
-    new_key("owner", ENDED, ends_at=clocks.now()),
-    new_key("owner", REVOKED, revoked_at=clocks.now()),
+    new_key("owner", ENDED, ends_at=LONG_AGO),
+    new_key("owner", REVOKED, revoked_at=LONG_AGO),
     new_key("owner", BROWSERS, kind=SESSION),
 ]
 

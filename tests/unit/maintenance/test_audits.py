@@ -9,7 +9,7 @@ from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
-from uuid import UUID, uuid4
+from uuid import UUID
 
 import pytest
 from hypothesis import given
@@ -96,7 +96,7 @@ def entry(kind: int, **values: Any) -> StockRow:
         ([moved(3, 1), moved(1, 1)], [], 0, {"MISSING": "2 of its 3"}),
         ([moved(1, 1)], [], 0, {"MISSING": "2 to 3 of its 3"}),
         ([], [], 0, {"MISSING": "1 to 3 of its 3"}),
-        ([moved(3, 1), moved(2, 1), moved(2, 1, operation_id=uuid4()), moved(1, 1)], [], 0, {"DOUBLE": "2"}),
+        ([moved(3, 1), moved(2, 1), moved(2, 1, operation_id=UUID(int=101)), moved(1, 1)], [], 0, {"DOUBLE": "2"}),
         ([moved(3, 2), moved(2, 1), moved(1, 1)], [], 0, {"BALANCE": "add up to 4 and 0"}),
     ],
 )

@@ -5,7 +5,7 @@ import random
 import re
 from dataclasses import replace
 from decimal import Decimal
-from uuid import uuid4
+from uuid import UUID
 
 import pytest
 
@@ -19,8 +19,8 @@ from store_manager.services.spreadsheets.options import COMMAND_LIMITS
 from tests.support.shop.supplier_invoices import Billed, SupplierInvoice, pdf_with, with_scan
 from tests.support.spreadsheets import read, refusal_of, store_of, values_of
 
-MUG = Product(product_id=uuid4(), sku="A1", name="Mug", barcode="4006381333931", pack_size=6)
-TEA = Product(product_id=uuid4(), sku="T", name="Tea", unit="g", price_per=1000)
+MUG = Product(product_id=UUID(int=101), sku="A1", name="Mug", barcode="4006381333931", pack_size=6)
+TEA = Product(product_id=UUID(int=102), sku="T", name="Tea", unit="g", price_per=1000)
 STORE = store_of(MUG, TEA)
 MUGS = Billed("Mug", 200, "90.00", barcode=MUG.barcode)
 XML = SupplierInvoice([MUGS]).ubl()

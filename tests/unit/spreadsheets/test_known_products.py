@@ -2,7 +2,7 @@
 
 import random
 from decimal import Decimal
-from uuid import uuid4
+from uuid import UUID
 
 import pytest
 
@@ -12,8 +12,10 @@ from store_manager.models.suppliers import SupplierMatch
 from store_manager.services.spreadsheets import surprises
 from tests.support.spreadsheets import read, store_of, values_of, wrong_of
 
-COLA = Product(product_id=uuid4(), sku="A2", name="Cola", price=Decimal("1.50"), cost=Decimal("0.50"), pack_size=24)
-LEEKS = Product(product_id=uuid4(), sku="A3", name="Leeks", cost=Decimal("1.60"), unit="g", price_per=1000)
+COLA = Product(
+    product_id=UUID(int=101), sku="A2", name="Cola", price=Decimal("1.50"), cost=Decimal("0.50"), pack_size=24
+)
+LEEKS = Product(product_id=UUID(int=102), sku="A3", name="Leeks", cost=Decimal("1.60"), unit="g", price_per=1000)
 STORE = store_of(COLA, LEEKS)
 HEADER = "SKU,Name,Delivered,Unit cost¶"
 

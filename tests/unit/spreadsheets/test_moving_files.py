@@ -1,7 +1,7 @@
 """Files of a shop that moves in: nothing in them changes sides, merges or gets lost without a word."""
 
 from decimal import Decimal
-from uuid import uuid4
+from uuid import UUID
 
 import pytest
 
@@ -10,7 +10,7 @@ from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
 from tests.support.spreadsheets import read, store_of, values_of, workbook, wrong_of
 
-CAN = Product(product_id=uuid4(), sku="A2", name="Cola can", price=Decimal(2))
+CAN = Product(product_id=UUID(int=101), sku="A2", name="Cola can", price=Decimal(2))
 LOYVERSE = "Handle,SKU,Name,Track stock,Price,Cost,SKU of included item,Quantity of included item¶"
 
 

@@ -1,13 +1,13 @@
 """A row that names a pack becomes units of its base product."""
 
 from decimal import Decimal
-from uuid import uuid4
+from uuid import UUID
 
 from store_manager.models.products import Product
 from tests.support.spreadsheets import read, store_of, values_of, wrong_of
 
-CAN = Product(product_id=uuid4(), sku="CAN", name="Can", price=Decimal(2))
-SIX = Product(product_id=uuid4(), sku="SIX", name="Six", tracked=False, pack_of=CAN.product_id, pack_units=6)
+CAN = Product(product_id=UUID(int=101), sku="CAN", name="Can", price=Decimal(2))
+SIX = Product(product_id=UUID(int=102), sku="SIX", name="Six", tracked=False, pack_of=CAN.product_id, pack_units=6)
 STORE = store_of(CAN, SIX)
 
 
