@@ -19,7 +19,9 @@ from uuid import uuid4
 
 from benchmarks import catalogues
 from store_manager import logs
-from store_manager.dao import batches, changes, listings
+from store_manager.dao import batches as batch_rows
+from store_manager.dao import changes as change_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
 from store_manager.models import LedgerMovement, Stock
@@ -90,9 +92,9 @@ def write_stocktake(at: datetime, product_ids: list[UUID], stocks: int) -> None:
         some, batch_id = counted[first : first + MAX_LINES], uuid4()
         lines = [BatchLine(batch_id=batch_id, line=number, product_id=key) for number, key in enumerate(some)]
         lines[0] = lines[0].replace(kind=COUNTS, created_at=at, change_id=uuid4())
-        batches.insert(lines)
-        listed = [Change(kind=STOCK, key=key, position=listings.position_of(uuid4(), at)) for key in some]
-        changes.add(part for one in listed for part in changes.additions_of(one, [STOCK, str(one.key)]))
+        batch_rows.insert(lines)
+        listed = [Change(kind=STOCK, key=key, position=listing_rows.position_of(uuid4(), at)) for key in some]
+        change_rows.add(part for one in listed for part in change_rows.additions_of(one, [STOCK, str(one.key)]))
 
 
 def write_day(day: periods.Period, product_ids: list[UUID], codes: list[str]) -> None:
@@ -156,7 +158,7 @@ def write(products: int, location_count: int, months: int) -> None:
         low_stock = vars(vars(stock_lists)["low_stock"])
         if fill_lists := low_stock.get("fill_newer_lists") or low_stock.get("list_at_branches"):  # not in 1.1.0
             fill_lists(product_ids)
-        writer.add(listings.ORDERS, [(listings.ALL, uuid4(), day.start) for day in days])
+        writer.add(listing_rows.ORDERS, [(listing_rows.ALL, uuid4(), day.start) for day in days])
         for day in days:
             write_day(day, product_ids, codes)
         for day in days[-KEPT_DAYS + 1 :]:

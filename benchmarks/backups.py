@@ -21,7 +21,8 @@ import click
 from benchmarks import checkouts, harness
 from benchmarks.command_costs import measure_command
 from store_manager import logs
-from store_manager.dao import journal, table_copies
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import table_copies as table_rows
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
 from store_manager.maintenance.backups.saving import MARGIN_S
@@ -86,7 +87,7 @@ def seed(count: int) -> None:
     for number, product_id in enumerate(others):
         parts = _sell(sale, product_id, len(range(number, count, PRODUCTS)))
         while batch := list(islice(parts, ROWS_PER_BATCH)):
-            table_copies.write(batch)
+            table_rows.write(batch)
 
 
 def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
@@ -101,7 +102,7 @@ def _sell(sale: OrderRow, product_id: UUID, times: int) -> Iterator[BatchPart]:
         yield from (row.addition() for row in order_listings.INDEXED.rows_of(order))
         yield from change_log.additions_of_order(order_id, at, "Marie")
         [booking] = bookings.of_order(order)
-        day, shard = journal.partition_of(position := str(booking.position))
+        day, shard = journal_rows.partition_of(position := str(booking.position))
         yield _DOCUMENT.part(day=day, shard=shard, position=position, figures=booking.figures.encode())
         ids = {"order_id": order_id, "operation_id": reservations.operation_id_of(order_id, product_id)}
         moved.append(LedgerMovement(reason="RESERVED", delta=0, reserved_delta=1, **ids))

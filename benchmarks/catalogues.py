@@ -12,7 +12,11 @@ from uuid import UUID, uuid4
 from cassandra.concurrent import execute_concurrent
 from cassandra.query import UNSET_VALUE, BatchStatement, BatchType
 
-from store_manager.dao import listings, orders, products, stocks, users
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
+from store_manager.dao import users as user_rows
 from store_manager.models import Product, Stock, User
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import CONFIRMED, OrderRow
@@ -78,7 +82,7 @@ def write(
     if adjust:
         for place, row in enumerate(made):
             adjust(row, place)
-    writer.write(products.ROWS.insert_query, (products.ROWS.insert_query.bind(row) for row in made))
+    writer.write(product_rows.ROWS.insert_query, (product_rows.ROWS.insert_query.bind(row) for row in made))
     heads = (
         Stock(
             product_id=row.product_id,
@@ -93,8 +97,8 @@ def write(
         )
         for row in made
     )
-    writer.write(stocks._INSERT, (stocks._INSERT.bind(row) for row in heads))  # noqa: SLF001
-    writer.add(listings.PRODUCTS, [(listings.ALL, row.product_id, row.created_at) for row in made])
+    writer.write(stock_rows._INSERT, (stock_rows._INSERT.bind(row) for row in heads))  # noqa: SLF001
+    writer.add(listing_rows.PRODUCTS, [(listing_rows.ALL, row.product_id, row.created_at) for row in made])
     days_apart = (timedelta(0), timedelta(days=1), timedelta(0))
     return Catalogue(
         [row.product_id for row in made], *(_write_user(writer, made[0], today, apart) for apart in days_apart)
@@ -113,7 +117,7 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
         version=2,
         change_id=uuid4(),
     )
-    writer.write(users.ROWS.insert_query, [users.ROWS.insert_query.bind(user)])
+    writer.write(user_rows.ROWS.insert_query, [user_rows.ROWS.insert_query.bind(user)])
     placed = [
         OrderRow(
             order_id=uuid4(),
@@ -137,8 +141,8 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
         )
         for number in range(20)
     ]
-    writer.write(orders.ROWS.insert_query, (orders.ROWS.insert_query.bind(row) for row in placed))
-    writer.add(listings.USER_ORDERS, [(str(user_id), row.order_id, row.created_at) for row in placed])
+    writer.write(order_rows.ROWS.insert_query, (order_rows.ROWS.insert_query.bind(row) for row in placed))
+    writer.add(listing_rows.USER_ORDERS, [(str(user_id), row.order_id, row.created_at) for row in placed])
     return user_id
 
 
@@ -161,7 +165,12 @@ class Writer:
 
         def places() -> Iterator[tuple[str, Any, int, str, UUID]]:
             for scope, key, created_at in entries:
-                yield scope, *listings.bucket_of(table, key, created_at), listings.position_of(key, created_at), key
+                yield (
+                    scope,
+                    *listing_rows.bucket_of(table, key, created_at),
+                    listing_rows.position_of(key, created_at),
+                    key,
+                )
 
         self.write(table.announce, {place[:3]: list(place[:3]) for place in places()}.values())
         self.write(table.add, ([*place, UNSET_VALUE] for place in places()))

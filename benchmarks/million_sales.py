@@ -32,7 +32,7 @@ from benchmarks.buyers import Buyers, fulfilment_of
 from benchmarks.strategies import PLENTIFUL_UNITS, new_sale
 from benchmarks.thresholds import Threshold, quantile
 from store_manager import logs
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import connections
 from store_manager.hosting.server import memory
 from store_manager.maintenance.audit.findings import GracePeriod
@@ -123,9 +123,9 @@ class Stopwatch:
     def measure_once(self) -> None:
         """Measure a read, a serial read and a sale."""
         started_s = time.monotonic()
-        stocks.find(stock_id_of(self._product_id))
+        stock_rows.find(stock_id_of(self._product_id))
         read_s = time.monotonic()
-        stocks.find(stock_id_of(self._product_id), serial=True)
+        stock_rows.find(stock_id_of(self._product_id), serial=True)
         serial_read_s = time.monotonic()
         reservation = self._shop.reserve(self._product_id)
         sold_s = time.monotonic()
@@ -154,15 +154,17 @@ def compare(shop: Shop, hot: UUID, samples: int) -> tuple[Medians, Medians]:
 
 def trace_statements(shop: Shop, product_id: UUID) -> dict[str, Touched]:
     """Return what reads and a sale have to read; `older movements` is a page that also needs the ledger."""
-    head = stocks.find(stock_id_of(product_id))
+    head = stock_rows.find(stock_id_of(product_id))
     if head is None:
         raise LookupError(product_id)
     functions: dict[str, Callable[[], object]] = {
-        "read": partial(stocks.find, stock_id_of(product_id)),
-        "serial read": partial(stocks.find, stock_id_of(product_id), serial=True),
+        "read": partial(stock_rows.find, stock_id_of(product_id)),
+        "serial read": partial(stock_rows.find, stock_id_of(product_id), serial=True),
         "sale": lambda: shop.fulfil(product_id, shop.reserve(product_id)),
-        "movements": partial(stocks.list_movements, head, before=head.version + 1, limit=PAGE_SIZE),
-        "older movements": partial(stocks.list_movements, head, before=head.drained + PAGE_SIZE // 2, limit=PAGE_SIZE),
+        "movements": partial(stock_rows.list_movements, head, before=head.version + 1, limit=PAGE_SIZE),
+        "older movements": partial(
+            stock_rows.list_movements, head, before=head.drained + PAGE_SIZE // 2, limit=PAGE_SIZE
+        ),
     }
     return {name: partitions.trace(shop.database, function) for name, function in functions.items()}
 

@@ -23,8 +23,13 @@ from rich.console import Console
 from benchmarks import harness
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import changes, consignments, listings, low_stock, stocks, words
+from store_manager.dao import changes as change_rows
+from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import stocks as stock_rows
+from store_manager.dao import words as word_rows
 from store_manager.database import connections
 from store_manager.models import journal, orders, sales, tills
 from store_manager.models.batches import MAX_LINES
@@ -60,11 +65,11 @@ class Bound(NamedTuple):
     row_bytes: int = 0
 
 
-def _directory(table: listings.ListingTable) -> Bound:
+def _directory(table: listing_rows.ListingTable) -> Bound:
     return Bound(table.shards * DAYS, "100 years", 100)
 
 
-_MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // changes.SHARDS
+_MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // change_rows.SHARDS
 
 BOUNDS = {
     **dict.fromkeys(("products", "users", "claims", "order_numbers"), Bound(2, "one key")),
@@ -74,11 +79,11 @@ BOUNDS = {
     "confirmed_layouts": Bound(10, "each kind of file", 10_000),
     "former_costs": Bound(1_000, "the changes of one product's cost", 100),
     "product_photos": Bound(1, "one photo", 1_000_000),
-    "product_listing": Bound(PRODUCTS // listings.PRODUCTS.shards, "all products on one day"),
-    "category_listing": Bound(PRODUCTS // listings.CATEGORIES.shards, "all products in one category"),
+    "product_listing": Bound(PRODUCTS // listing_rows.PRODUCTS.shards, "all products on one day"),
+    "category_listing": Bound(PRODUCTS // listing_rows.CATEGORIES.shards, "all products in one category"),
     "category_names": Bound(100_000, "100,000 categories", 200),
     "product_lookups": Bound(1_000, "a SKU that was retired 1,000 times", 100),
-    "user_listing": Bound(CUSTOMERS // listings.USERS.shards, "all customers on one day"),
+    "user_listing": Bound(CUSTOMERS // listing_rows.USERS.shards, "all customers on one day"),
     "consignments": Bound(4_500, "the most items of one transfer or purchase order", 1_000),
     "consignment_listing": Bound(10_000, "10,000 transfers or purchase orders on one day", 200),
     "supplier_listing": Bound(10_000, "10,000 suppliers", 500),
@@ -89,21 +94,21 @@ BOUNDS = {
     "invoice_pins": Bound(200, "an order with 99 credit notes", 100),
     "invoice_series": Bound(600, "50 years", 100),
     "mail_listing": Bound(10_000, "10,000 mails a day", 500),
-    "order_listing": Bound(SALES_A_DAY // listings.ORDERS.shards, "a day"),
-    "open_order_listing": Bound(SALES_A_DAY // listings.OPEN_ORDERS.shards, "a day, all in one status"),
+    "order_listing": Bound(SALES_A_DAY // listing_rows.ORDERS.shards, "a day"),
+    "open_order_listing": Bound(SALES_A_DAY // listing_rows.OPEN_ORDERS.shards, "a day, all in one status"),
     "order_search_terms": Bound(500_000, "500,000 orders of a year with the same word in a note", 150),
     "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),
     "order_intents": Bound(2 * SALES_A_DAY // intent_rows.INTENTS.shards, "a day, two steps of each order"),
-    "product_listing_directory": _directory(listings.PRODUCTS),
-    "category_listing_directory": _directory(listings.CATEGORIES),
-    "user_listing_directory": _directory(listings.USERS),
-    "order_listing_directory": _directory(listings.ORDERS),
-    "open_order_listing_directory": _directory(listings.OPEN_ORDERS),
-    "user_order_listing_directory": _directory(listings.USER_ORDERS),
-    "consignment_listing_directory": _directory(consignments.LISTING),
+    "product_listing_directory": _directory(listing_rows.PRODUCTS),
+    "category_listing_directory": _directory(listing_rows.CATEGORIES),
+    "user_listing_directory": _directory(listing_rows.USERS),
+    "order_listing_directory": _directory(listing_rows.ORDERS),
+    "open_order_listing_directory": _directory(listing_rows.OPEN_ORDERS),
+    "user_order_listing_directory": _directory(listing_rows.USER_ORDERS),
+    "consignment_listing_directory": _directory(consignment_rows.LISTING),
     "order_intent_directory": _directory(intent_rows.INTENTS),
-    "low_stock": Bound(PRODUCTS // low_stock.SHARDS, "all products are low"),
-    "search_terms": Bound(80 * PRODUCTS // (words.BUCKETS * words.SHARDS), "80 terms for each product"),
+    "low_stock": Bound(PRODUCTS // low_stock_rows.SHARDS, "all products are low"),
+    "search_terms": Bound(80 * PRODUCTS // (word_rows.BUCKETS * word_rows.SHARDS), "80 terms for each product"),
     "words": Bound(0, "written only during an upgrade, then emptied", 100),
     # The tombstones of a million sales took 50 MiB in `million_sales`.
     "stocks": Bound(10 * HOT_SALES_A_DAY, "ten days of a best seller's tombstones", 53),
@@ -111,7 +116,7 @@ BOUNDS = {
     "orders": Bound(orders.MAX_ROWS, "the longest order"),
     "batches": Bound(MAX_LINES, "a batch", 50_000),
     "changes": Bound(
-        max(CHANGES_A_SALE * SALES_A_DAY // len(changes.DAY_SHARDS), _MONTH_OF_CHANGES),
+        max(CHANGES_A_SALE * SALES_A_DAY // len(change_rows.DAY_SHARDS), _MONTH_OF_CHANGES),
         "a day, four steps of each order",
     ),
     "planned_changes": Bound(1, "one plan", 5_000),
@@ -169,9 +174,9 @@ def run_shop(client: Any) -> None:
 
 def write_upkeep() -> None:
     """Write what the background would write later: the ledger, a sum of the journal, and a sum of many products."""
-    for entry in listings.walk(listings.PRODUCTS, listings.ALL, limit=SAMPLE).entries:
-        if head := stocks.find(stock_id_of(entry.key)):
-            stocks.copy_to_ledger(head, stocks.list_unarchived(head, limit=SAMPLE))
+    for entry in listing_rows.walk(listing_rows.PRODUCTS, listing_rows.ALL, limit=SAMPLE).entries:
+        if head := stock_rows.find(stock_id_of(entry.key)):
+            stock_rows.copy_to_ledger(head, stock_rows.list_unarchived(head, limit=SAMPLE))
     _, day, _ = periods.containing(clocks.now())
     figures, last_year = journal_sums.total(day.start, day.end), day.start - timedelta(days=400)
     large = type(figures)({name: amount * Decimal(SALES_A_DAY) for name, amount in figures.items()})

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from cassandra.query import TraceUnavailable
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -102,8 +102,8 @@ class Size:
 
 def measure(database: Database, cluster: Cluster, product_id: UUID) -> Size:
     """Measure a stock partition and its table."""
-    movements = sum(1 for _ in scans.scan_recent_movements(product_id, until=MAX_VERSION))
-    entries = sum(len(page.entries) for page in scans.scan_stock(product_id))
+    movements = sum(1 for _ in scanned_rows.scan_recent_movements(product_id, until=MAX_VERSION))
+    entries = sum(len(page.entries) for page in scanned_rows.scan_stock(product_id))
     files = [_data_files(node.directory, database.keyspace) for node in cluster.nodes]
     return Size(
         movements=movements,

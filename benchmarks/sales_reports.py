@@ -29,7 +29,8 @@ from rich.console import Console
 from benchmarks import harness
 from benchmarks.catalogues import Writer
 from store_manager import clocks
-from store_manager.dao import listings, orders
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
 from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
 from store_manager.hosting.server import memory
@@ -79,10 +80,10 @@ def write_orders(writer: Writer, made: Iterator[Order]) -> UUID:
     ids: list[UUID] = []
     while some := list(islice(made, ORDERS_AT_ONCE)):
         ids.append(some[0].head.order_id)
-        writer.write(orders.ROWS.insert_query, (orders.ROWS.insert_query.bind(order.head) for order in some))
-        more = (orders._INSERT_LINE.bind(line) for order in some for line in order.lines[1:])  # noqa: SLF001
-        writer.write(orders._INSERT_LINE, more)  # noqa: SLF001
-        writer.add(listings.ORDERS, [(listings.ALL, one.head.order_id, one.head.created_at) for one in some])
+        writer.write(order_rows.ROWS.insert_query, (order_rows.ROWS.insert_query.bind(order.head) for order in some))
+        more = (order_rows._INSERT_LINE.bind(line) for order in some for line in order.lines[1:])  # noqa: SLF001
+        writer.write(order_rows._INSERT_LINE, more)  # noqa: SLF001
+        writer.add(listing_rows.ORDERS, [(listing_rows.ALL, one.head.order_id, one.head.created_at) for one in some])
     return ids[0]
 
 
@@ -139,7 +140,7 @@ def run(options: argparse.Namespace) -> None:
         first = None
         if options.sums_only:
             days_ago = [now - timedelta(days=number) for number in range(1, DAYS)]
-            writer.add(listings.ORDERS, [(listings.ALL, uuid4(), day) for day in days_ago])
+            writer.add(listing_rows.ORDERS, [(listing_rows.ALL, uuid4(), day) for day in days_ago])
             write_sums(now, orders=options.orders, customers=options.customers, products=options.products)
         else:
             first = write_orders(writer, made)

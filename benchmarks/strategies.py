@@ -20,7 +20,8 @@ from typing import TYPE_CHECKING, Protocol
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional, stocks
+from store_manager.dao import conditional
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended
 from store_manager.models import Product
 from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
@@ -63,7 +64,7 @@ class CompareAndRetry(WithoutPrefetch):
 
     def _carry_out(self, product_id: UUID, operation: Operation) -> CompletedOperation:
         for _ in conditional.attempts():
-            attempt = try_once(product_id, operation, stocks.find(stock_id_of(product_id)))
+            attempt = try_once(product_id, operation, stock_rows.find(stock_id_of(product_id)))
             if attempt is not None:
                 return attempt.done
         raise Contended("Others were faster each time.")
@@ -91,7 +92,7 @@ class LockPerProduct(WithoutPrefetch):
         product = self._locks[product_id]
         with product.lock:
             for _ in conditional.attempts():
-                attempt = try_once(product_id, operation, product.head or stocks.find(stock_id_of(product_id)))
+                attempt = try_once(product_id, operation, product.head or stock_rows.find(stock_id_of(product_id)))
                 product.head = None if attempt is None else attempt.head
                 if attempt is not None:
                     return attempt.done
@@ -127,7 +128,9 @@ def try_once(product_id: UUID, operation: Operation, head: Stock | None) -> Atte
         drained=0 if head is None else head.drained,
     )
     return (
-        Attempt(CompletedOperation(decision, change.movement), after) if stocks.commit(head, after, [change]) else None
+        Attempt(CompletedOperation(decision, change.movement), after)
+        if stock_rows.commit(head, after, [change])
+        else None
     )
 
 

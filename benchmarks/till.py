@@ -31,7 +31,7 @@ from benchmarks.harness import create_keyspace, format_run, new_cluster
 from benchmarks.server_processes import ServerProcess, run_command
 from benchmarks.thresholds import quantile
 from store_manager import vendor
-from store_manager.dao import photos
+from store_manager.dao import photos as photo_rows
 from store_manager.database.connections import connect
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.shop import promotions
@@ -121,7 +121,7 @@ def write_shop(settings: Settings, products: int, promotion_count: int) -> None:
     with closing(connect(settings)) as database, ThreadPoolExecutor(8) as threads:
         database.prepare()
         catalogues.write(database, number=products, a_day=max(1, products // 100), adjust=adjust)
-        list(threads.map(photos.insert, rows))
+        list(threads.map(photo_rows.insert, rows))
         for number in range(promotion_count):
             promotions.create(plan_promotion(number))
 

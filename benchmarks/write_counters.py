@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from cassandra.query import BoundStatement
 
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.database.statements import Kind
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ class WriteCounter:
     def install(self, database: Database) -> None:
         """Count everything that this process sends from now on."""
         database.session.raw = _CountingSession(database.session.raw, self)
-        setattr(stocks, "commit", self._counting(stocks.commit))  # noqa: B010 - mypy knows the real one
+        setattr(stock_rows, "commit", self._counting(stock_rows.commit))  # noqa: B010 - mypy knows the real one
 
     def reset(self) -> dict[str, int]:
         """Return both counts, and begin again at zero."""

@@ -19,7 +19,7 @@ import pytest
 import structlog
 from xdist.scheduler import LoadScopeScheduling
 
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from tests.support.database import java_options, kept_node, keyspaces
 from tests.support.database.cassandra_fixtures import (
     SHARED_NODE_HEAP_MB,
@@ -123,7 +123,7 @@ def _no_line_for_each_statement() -> None:
 @pytest.fixture(scope="session", autouse=True)
 def _no_merge_by_chance() -> None:
     """One random id in some hundreds also merges its listing, whose statements would upset the tests that count."""
-    listings.MERGE_EVERY = 2**128
+    listing_rows.MERGE_EVERY = 2**128
 
 
 @pytest.fixture(autouse=True)

@@ -5,6 +5,6 @@ They contain no business rule. Nothing outside this package reads or writes the 
 
 from __future__ import annotations
 
-from store_manager.dao import claims, listings, orders, products, recovery, repairs, stocks, users
+from store_manager.dao import claims, listings, orders, products, recovery, repairs, stocks, users  # noqa: ICN001
 
 __all__ = ["claims", "listings", "orders", "products", "recovery", "repairs", "stocks", "users"]

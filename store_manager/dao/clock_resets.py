@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.caches import StoreCache
 
 _MAX_LEAD = timedelta(minutes=5)
@@ -21,7 +21,7 @@ def find_mark() -> str:
     Consistency: the read level, once a process. Idempotent. Partition: (name).
     """
     if _known.value is None:
-        _known.value = metadata.find(_METADATA_NAME) or ""
+        _known.value = metadata_rows.find(_METADATA_NAME) or ""
     return _known.value
 
 
@@ -38,9 +38,9 @@ def record(latest: datetime) -> None:
 
     Consistency: the write level. Safe to send again. Partition: (name).
     """
-    former = metadata.find(_METADATA_NAME)
+    former = metadata_rows.find(_METADATA_NAME)
     _known.value = (max(latest, datetime.fromisoformat(former) + clocks.TICK) if former else latest).isoformat()
-    metadata.record(_METADATA_NAME, _known.value)
+    metadata_rows.record(_METADATA_NAME, _known.value)
 
 
 def is_left_behind(moment: datetime) -> bool:

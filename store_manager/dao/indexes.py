@@ -11,7 +11,8 @@ from cassandra.cqlengine.connection import get_session
 from cassandra.query import UNSET_VALUE
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, shared_writes
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import shared_writes
 from store_manager.dao.write_times import NEVER, read_write_time
 from store_manager.database.queries import Query, param, params, prepare, run_batch
 from store_manager.database.statements import Statement
@@ -122,7 +123,7 @@ def microseconds_of(moment: datetime) -> int:
 
 @lru_cache(maxsize=64)  # the dozens of rows of a resource have the same time
 def _timestamp(as_of: datetime | None) -> Any:
-    return UNSET_VALUE if as_of is None or clock_resets.is_left_behind(as_of) else microseconds_of(as_of)
+    return UNSET_VALUE if as_of is None or clock_reset_rows.is_left_behind(as_of) else microseconds_of(as_of)
 
 
 def _by_table(given: Iterable[IndexRow]) -> dict[IndexTable, list[IndexRow]]:

@@ -10,7 +10,7 @@ from cassandra import ConsistencyLevel
 from cassandra.query import UNSET_VALUE
 
 from store_manager import clocks
-from store_manager.dao import indexes
+from store_manager.dao import indexes as index_rows
 from store_manager.dao.indexes import IndexRow
 from store_manager.dao.listings import Bucket, Entry, ListingTable, bucket_of, moment_of, position_of
 from store_manager.database import context
@@ -61,9 +61,9 @@ NOTHING = UUID(int=0)
 def note_intent(scope: str, order_id: UUID, at: datetime, call_id: UUID, *, others: Iterable[BatchPart] = ()) -> None:
     """Write a recovery intent and `others` in one batch. `at` is naive UTC.
 
-    Consistency: the write level. Idempotent: each call has its own row. Partitions: as `indexes.add`.
+    Consistency: the write level. Idempotent: each call has its own row. Partitions: as `index_rows.add`.
     """
-    indexes.add([_intent_row(scope, order_id, at, call_id)], others=others)
+    index_rows.add([_intent_row(scope, order_id, at, call_id)], others=others)
 
 
 def _intent_row(scope: str, order_id: UUID, at: datetime, call_id: UUID) -> IndexRow:
@@ -106,7 +106,7 @@ def note_versions(
     Consistency: the write level. Idempotent: each has its own row. Partition: one (kind, day, shard).
     """
     with context.deadline(WRITE_TIMEOUT_S):
-        indexes.add(_version_rows(kind, versions, location), others=others)
+        index_rows.add(_version_rows(kind, versions, location), others=others)
 
 
 def additions_of_versions(kind: str, versions: Sequence[tuple[UUID, int]]) -> list[BatchPart]:
@@ -120,7 +120,7 @@ def repeat(intent: OrderIntent) -> None:
     Consistency: the write level. Idempotent: each has its own row. Partition: one (kind, day, shard).
     """
     repeats = (intent.repeats or 0) + 1
-    indexes.add(_version_rows(intent.scope, [(intent.key, intent.version)], intent.location, repeats))
+    index_rows.add(_version_rows(intent.scope, [(intent.key, intent.version)], intent.location, repeats))
 
 
 def _version_rows(

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, listings
+from store_manager.dao import conditional
+from store_manager.dao import listings as listing_rows
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.models.invoices import NO_BOOKING, Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
 
@@ -26,7 +27,7 @@ _INSERT_BOOKING = prepare(InvoicedBooking.objects.if_not_exists().insert())
 _LIST_PINS = prepare(InvoicePin.objects.filter(order_id=param(), entry__gt=0))
 _PIN = prepare(InvoicePin.objects.if_not_exists().insert())
 
-_LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listings.ALL))
+_LIST_SERIES = prepare(InvoiceSeries.objects.filter(scope=listing_rows.ALL))
 _ADD_SERIES = prepare(InvoiceSeries.objects.insert())
 
 
@@ -123,4 +124,4 @@ def add_series(series: str) -> None:
 
     Consistency: the write level. Idempotent. Partition: (scope).
     """
-    _ADD_SERIES.run(scope=listings.ALL, series=series)
+    _ADD_SERIES.run(scope=listing_rows.ALL, series=series)

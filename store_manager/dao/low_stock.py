@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from cassandra import ConsistencyLevel
 from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import chunks, indexes, shared_writes
+from store_manager.dao import chunks, shared_writes
+from store_manager.dao import indexes as index_rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow, IndexTable, microseconds_of
 from store_manager.dao.listings import Entry, Walk, position_of
 from store_manager.database.queries import param, params, prepare
@@ -56,7 +57,7 @@ def add(rows: list[IndexRow]) -> None:
     a hint: a sale shall not fail for want of a list. Idempotent. Partitions: (scope, shard) of each.
     """
     try:
-        indexes.add(rows)
+        index_rows.add(rows)
     except (DatabaseUnavailable, OutcomeUnknown):
         for row in rows:
             TABLE.add.run(**row.primary_key, key=row.key, timestamp=UNSET_VALUE, level=ConsistencyLevel.LOCAL_ONE)

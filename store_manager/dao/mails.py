@@ -8,7 +8,8 @@ from uuid import uuid4
 
 from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import conditional, listings
+from store_manager.dao import conditional
+from store_manager.dao import listings as listing_rows
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, params, prepare
 from store_manager.models.mails import KEPT, Mail, MailListing
@@ -56,7 +57,7 @@ def change(mail: Mail, values: Mapping[str, Any], now: datetime) -> Mail | None:
 
 def position_of(mail: Mail) -> str:
     """Return where a mail stands in the listing."""
-    return f"{listings.time_of(mail.queued_at)}/{mail.mail_id}"
+    return f"{listing_rows.time_of(mail.queued_at)}/{mail.mail_id}"
 
 
 def add_to_listing(mail: Mail, scopes: Iterable[str]) -> None:
@@ -68,12 +69,12 @@ def add_to_listing(mail: Mail, scopes: Iterable[str]) -> None:
         _LIST.run(scope=scope, day=mail.queued_at.date(), position=position_of(mail), key=mail.mail_id)
 
 
-def walk(scope: str, since: datetime, until: datetime, before: str = listings.AFTER_ALL) -> Iterator[MailListing]:
+def walk(scope: str, since: datetime, until: datetime, before: str = listing_rows.AFTER_ALL) -> Iterator[MailListing]:
     """Yield the entries from `since` to the end of the day of `until` that lie before a position, newest first.
 
     Consistency: the read level. Idempotent. Partitions: (scope, day), one after the other.
     """
     day = min(until.date(), date.fromisoformat(before[:10]))
     while day >= since.date():
-        yield from _ENTRIES.all(scope=scope, day=day, after=listings.time_of(since), before=before)
+        yield from _ENTRIES.all(scope=scope, day=day, after=listing_rows.time_of(since), before=before)
         day -= timedelta(days=1)

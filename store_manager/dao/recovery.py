@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager.dao import intents as intent_rows
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.database.queries import param, prepare
 from store_manager.models.orders import RecoveryCheckpoint
 
@@ -44,7 +44,7 @@ def find_finished_until(purpose: str) -> datetime:
     """
     shards = range(intent_rows.INTENTS.shards)
     found = [row.position for row in _FIND_ALL.all(purpose=purpose, shards=shards)]
-    return listings.moment_of(min(found)) if len(found) == len(shards) else datetime.min  # noqa: DTZ901 - naive UTC
+    return listing_rows.moment_of(min(found)) if len(found) == len(shards) else datetime.min  # noqa: DTZ901 - naive UTC
 
 
 def save_checkpoint(purpose: str, shard: int, position: str) -> None:

@@ -7,7 +7,9 @@ from itertools import count, groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.dao import chunks, listings, orders
+from store_manager.dao import chunks
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
 from store_manager.dao.indexes import microseconds_of
 from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.orders import Order, OrderListing, OrderListingDirectory, OrderRow
@@ -80,16 +82,16 @@ _NOTE_CHANGE = prepare(
     SalesSum.objects.timestamp(param()).insert("length", "span", "dimension", "start", "changed_at", part=0)
 )
 _ORDER_IDS = prepare(
-    OrderListing.objects.filter(scope=listings.ALL, day__in=param("days"), shard__in=param("shards"))
+    OrderListing.objects.filter(scope=listing_rows.ALL, day__in=param("days"), shard__in=param("shards"))
     .filter(position__gte=param("start"), position__lt=param("end"))
     .only(["position", "key"])
     .limit(param())
 )
 _SALES = prepare(
-    OrderRow.objects.filter(order_id__in=param("ids")).only(SALE_COLUMNS).per_partition_limit(orders.FIRST_ROWS)
+    OrderRow.objects.filter(order_id__in=param("ids")).only(SALE_COLUMNS).per_partition_limit(order_rows.FIRST_ROWS)
 )
 _DAYS = prepare(
-    OrderListingDirectory.objects.filter(scope=listings.ALL, day__gte=param("first"), day__lte=param("last"))
+    OrderListingDirectory.objects.filter(scope=listing_rows.ALL, day__gte=param("first"), day__lte=param("last"))
     .only(["day"])
     .group_by("scope", "day")
 )
@@ -272,8 +274,8 @@ def list_orders(days: Iterable[date], start: datetime, end: datetime, limit: int
     All times are naive UTC. If there are more than `limit`, it returns any `limit` of them.
     Consistency: the read level. Idempotent. Partitions: the listing's (scope, day, shard), all shards of each day.
     """
-    shards = list(range(listings.ORDERS.shards))
-    first, after = listings.time_of(start), listings.time_of(end)
+    shards = list(range(listing_rows.ORDERS.shards))
+    first, after = listing_rows.time_of(start), listing_rows.time_of(end)
     rows = _ORDER_IDS.rows(days=list(days), shards=shards, start=first, end=after, limit=limit)
     return [(row["key"], datetime.fromisoformat(row["position"][:TIME_LENGTH])) for row in rows]
 
@@ -284,7 +286,7 @@ def find_orders(order_ids: Iterable[UUID]) -> list[Order]:
     Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
     """
     return [
-        orders.complete(tuple(lines))
+        order_rows.complete(tuple(lines))
         for ids in chunks.split(order_ids, MAX_KEYS)
         for _, lines in groupby(_SALES.all(ids=ids), key=attrgetter("order_id"))
     ]

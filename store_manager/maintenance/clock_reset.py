@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, journal, listings
-from store_manager.dao import recovery as checkpoints
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao import webhooks as webhook_rows
 from store_manager.models import LargeSalesSum, LocationSum, SalesSum
 from store_manager.models.access_keys import ENROLMENT, LINK
@@ -30,17 +32,17 @@ def reset_derived_data(database: Database, latest: datetime) -> None:
     No server may run, and no write time may be in the future.
     """
     latest += 2 * clocks.USUAL_SKEW
-    clock_resets.record(latest)
+    clock_reset_rows.record(latest)
     now = clocks.now()
     # Recovery would reach the intents of the future only when their time has come.
     list(recovery.recover(recovery.Limits(pending=now - latest - clocks.WORST_SKEW, unpaid=None)))
-    position = listings.time_of(now - clocks.USUAL_SKEW)
-    checkpoints.move_back_to(position)
+    position = listing_rows.time_of(now - clocks.USUAL_SKEW)
+    checkpoint_rows.move_back_to(position)
     for row in webhook_rows.list_all():
         webhook_rows.change(row, position=position, has_gap=True, **webhooks.HEALTHY)
     for model in (LocationSum, LargeSalesSum, SalesSum):
         database.raw.execute(f"TRUNCATE {model.table_name().format(keyspace=database.keyspace)}")
-    journal.forget_sums(FIRST_TIME, latest)
+    journal_rows.forget_sums(FIRST_TIME, latest)
     supplier_names.read_again()
     backup_records.announce_repair(0)
     with callers.as_service():
@@ -51,10 +53,15 @@ def reset_derived_data(database: Database, latest: datetime) -> None:
 
 def flag_sales(first: datetime, last: datetime) -> None:
     """Put the sales between two times (naive UTC) on the list of sales to review. Idempotent."""
-    after: str | None = listings.time_of(first)
+    after: str | None = listing_rows.time_of(first)
     while after:
-        entries, after = listings.walk(
-            listings.ORDERS, listings.ALL, after=after, before=listings.time_of(last), limit=100, oldest_first=True
+        entries, after = listing_rows.walk(
+            listing_rows.ORDERS,
+            listing_rows.ALL,
+            after=after,
+            before=listing_rows.time_of(last),
+            limit=100,
+            oldest_first=True,
         )
         with callers.as_service():
             for entry in entries:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from cassandra.cqlengine import columns
 from cassandra.metadata import protect_name
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.schema import fills
 from store_manager.schema.backfills import PAGE_ROWS, execute
 from store_manager.schema.errors import TRANSIENT_ERRORS
@@ -82,7 +82,7 @@ def _search(database: Database, table: str, column: str = "") -> tuple[bool | No
 
     Consistency: the read level. Idempotent. Partitions: those before the first value, up to `MAX_ROWS` rows.
     """
-    selected, size = (protect_name(column), scans.limit_page(table, PAGE_ROWS)) if column else ("*", 1)
+    selected, size = (protect_name(column), scanned_rows.limit_page(table, PAGE_ROWS)) if column else ("*", 1)
     cql = f"SELECT {selected} FROM {{keyspace}}.{protect_name(table)}"  # noqa: S608 - the schema's names
     try:
         rows = iter(execute(database, cql, {}, fetch_size=size))

@@ -17,7 +17,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias
 from uuid import uuid4
 
-from store_manager.dao import conditional, scans
+from store_manager.dao import conditional
+from store_manager.dao import scans as scanned_rows
 from store_manager.database.statements import Statement
 from store_manager.errors import OutcomeUnknown
 from store_manager.schema.errors import TRANSIENT_ERRORS, MigrationFailed, MigrationInvalid
@@ -208,7 +209,7 @@ class Backfill:
         yield from self._read_pages(cql, {"first": first, "last": last - 1})
 
     def _read_pages(self, cql: str, values: dict[str, Any] | None = None) -> Iterator[list[Row]]:
-        size = scans.limit_page(self.table, PAGE_ROWS)
+        size = scanned_rows.limit_page(self.table, PAGE_ROWS)
         page: Rows | None = execute_until_response(self._database, cql, values or {}, fetch_size=size)
         while page is not None:
             yield page.current_rows

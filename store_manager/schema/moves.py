@@ -14,7 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 from cassandra.metadata import protect_names
 
-from store_manager.dao import conditional, metadata, products, words
+from store_manager.dao import conditional
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import words as word_rows
 from store_manager.dao.indexes import IndexTable, microseconds_of
 from store_manager.models.claims import ACTIVE
 from store_manager.schema import fills, own_tables
@@ -78,8 +81,8 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
     if one["state"] != ACTIVE or None in (one["created_at"], one["updated_at"]):
         return []  # a draft gets its words when it is finished, and the audit names a row that lacks a column
     return [
-        put(words.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one["updated_at"]))
-        for term in indexed.rows_of(one, words.TABLE)
+        put(word_rows.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one["updated_at"]))
+        for term in indexed.rows_of(one, word_rows.TABLE)
     ]
 
 
@@ -90,8 +93,8 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
     """
 
     def copy() -> None:
-        if product := products.find(row["product_id"]):
-            products.copy_details(product)
+        if product := product_rows.find(row["product_id"]):
+            product_rows.copy_details(product)
 
     conditional.retry_until_response(copy, TRANSIENT_ERRORS)
 
@@ -99,7 +102,7 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
 def index_product(row: Mapping[str, Any]) -> None:
     """Write those index rows of a row of `products` that version 1.3.0 does not know."""
     conditional.retry_until_response(
-        lambda: complete_indexes(products.find_many([row["product_id"]]).values()), TRANSIENT_ERRORS
+        lambda: complete_indexes(product_rows.find_many([row["product_id"]]).values()), TRANSIENT_ERRORS
     )
 
 
@@ -186,7 +189,7 @@ class Migrating:
     def record_fact(self, name: str, value: str) -> None:
         """Record a metadata entry for the servers to read. A migration that is resumed keeps the first value."""
         if not self.checkpoints.is_done(step := f"fact {name}"):
-            conditional.retry_until_response(partial(metadata.record, name, value), TRANSIENT_ERRORS)
+            conditional.retry_until_response(partial(metadata_rows.record, name, value), TRANSIENT_ERRORS)
             self.checkpoints.add(step)
 
     def confirm(self, name: str, sentence: str) -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.services.access import keys
 from store_manager.services.system import restores
 from store_manager.services.till_records import uploads
@@ -28,7 +28,7 @@ def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site,
         page.driver.execute_script("localStorage.setItem('/till/code', arguments[0])", here)
         sell(page, tea, 2, sell_card(page, "40"))
         take_back(page, booked(site, tea))
-        request.addfinalizer(lambda: metadata.record(restores.RESTORED, ""))
+        request.addfinalizer(lambda: metadata_rows.record(restores.RESTORED, ""))
         restores.record()
         as_safari = {"source": "navigator.standalone = false"}  # the sales of an iPad may be in its installed app
         script = page.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", as_safari)
@@ -57,7 +57,7 @@ def app(site):
     """The till on the home screen of the tablet whose browser is `page`. It has its own data."""
     with start_chrome(program=HEADLESS_SHELL) as driver:
         yield Visitor(driver, site)
-    metadata.record(restores.RESTORED, "")
+    metadata_rows.record(restores.RESTORED, "")
     reopen(site.app)
 
 

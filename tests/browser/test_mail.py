@@ -2,7 +2,7 @@
 
 import pytest
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.services.mail.sending import Sender
 from store_manager.services.system import restores
 from tests.support.browser.sites import unique_word
@@ -13,10 +13,10 @@ from tests.support.shop.tills import configured_shop
 
 @pytest.fixture
 def restored():
-    before = metadata.find(restores.RESTORED)
+    before = metadata_rows.find(restores.RESTORED)
     restores.record()
     yield
-    metadata.record(restores.RESTORED, before or "")
+    metadata_rows.record(restores.RESTORED, before or "")
 
 
 @pytest.mark.usefixtures("restored")

@@ -8,7 +8,7 @@ from flask import Flask
 
 from store_manager.app import WEB
 from store_manager.controllers.access import first_page
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.hosting.network import shop_certificates
 from store_manager.http.contexts import EXTENSION
 from store_manager.services.access import keys, staff
@@ -24,7 +24,7 @@ from tests.support.shop.tills import configured_shop
 def reopened(page, site):
     yield
     page.driver.get("about:blank")
-    metadata.record(restores.RESTORED, "")
+    metadata_rows.record(restores.RESTORED, "")
     reopen(site.app)
 
 
@@ -45,7 +45,7 @@ def choose_pin_and_keep_code(page, pin):
 
 
 def answer_as(store_id):
-    metadata.record(identity.STORE_ID, store_id)
+    metadata_rows.record(identity.STORE_ID, store_id)
     identity.read_id()
 
 

@@ -3,7 +3,7 @@
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import webhooks
+from store_manager.dao import webhooks as webhook_rows
 from store_manager.services.events import http_sender
 from tests.support.servers.webhook_receivers import receiving
 
@@ -20,8 +20,8 @@ def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypat
         page.click(f"Send a test {receiver.url}")
         page.see("The test was delivered.")
         assert len(receiver.requests) == 1
-    row = webhooks.find(UUID(site.call("GET", "/webhooks")["webhooks"][-1]["webhook_id"]))
-    webhooks.change(row, is_paused=True, last_error="The endpoint responded with 410", last_error_at=clocks.now())
+    row = webhook_rows.find(UUID(site.call("GET", "/webhooks")["webhooks"][-1]["webhook_id"]))
+    webhook_rows.change(row, is_paused=True, last_error="The endpoint responded with 410", last_error_at=clocks.now())
     page.open("/office#/webhooks", language="fr")
     page.see("En pause après des échecs", "a répondu par le code 410")
     page.check("webhooks")
@@ -30,4 +30,4 @@ def test_an_owner_adds_tests_resumes_and_deletes_a_webhook(page, site, monkeypat
     page.click(f"Supprimer {receiver.url}")
     page.click("Le supprimer")
     page.see_no(receiver.url)
-    assert webhooks.find(row.webhook_id) is None
+    assert webhook_rows.find(row.webhook_id) is None

@@ -6,7 +6,9 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from decimal import Decimal
 
-from store_manager.dao import consignments, orders, scans
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.database.connections import connect
 from store_manager.errors import StoreError
 from store_manager.models.orders import FULFILMENT
@@ -66,17 +68,17 @@ class Clerk:
     def check_restored(self, before):
         """Check that the steps from `before` the backup are there, and that no unit and no cent is lost or doubled."""
         for key, document in before.items():
-            assert rows_of(consignments.find(key))[: len(document.rows)] == rows_of(document)
+            assert rows_of(consignment_rows.find(key))[: len(document.rows)] == rows_of(document)
         stocks = [balances.get(self.product_id, location) for location in ("main", "north")]
         came, are = [(UNITS, Decimal(UNITS))], [(stock.on_hand, stock.value) for stock in stocks]
-        for document in consignments.find_many(self.done).values():
+        for document in consignment_rows.find_many(self.done).values():
             line = document.lines[self.product_id]
             if document.head.supplier_id:
                 came.append(line.arrived)
                 are.append(line.returned)
             else:
                 are += [line.outstanding, line.lost]
-        sold = (one for page in scans.scan_orders() for one in page.items if one.head.status == "FULFILLED")
+        sold = (one for page in scanned_rows.scan_orders() for one in page.items if one.head.status == "FULFILLED")
         given = [one.head.stock_values[FULFILMENT] for one in sold if self.product_id in one.demand]
         are += [(1, values[self.product_id]) for values in given]
         assert [sum(column) for column in zip(*are, strict=True)] == [sum(column) for column in zip(*came, strict=True)]
@@ -127,8 +129,10 @@ def test_a_store_moves_from_three_nodes_to_one_and_back(cassandra, tmp_path, mon
         with closing(connect(again)) as database:
             assert backups.dump(database, again) == on_one
             assert audits.find_wrong() == []
-            assert [orders.find(key).head.status for key in before] == ["FULFILLED"] * len(before)
-            sold = sum(order.head.status == "FULFILLED" for page in scans.scan_orders() for order in page.items) - 1
+            assert [order_rows.find(key).head.status for key in before] == ["FULFILLED"] * len(before)
+            sold = (
+                sum(order.head.status == "FULFILLED" for page in scanned_rows.scan_orders() for order in page.items) - 1
+            )
             assert [balance(product) for product in products] == [(UNITS - sold, 0)] * 2
             assert gift_cards.get_by_code(code).balance == UNITS - sold
             assert sum(shifts.current(till).last_number for till in TILLS) == sold

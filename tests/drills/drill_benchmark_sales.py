@@ -22,7 +22,8 @@ from benchmarks.partitions import Touched, touched_in
 from benchmarks.strategies import CompareAndRetry, LockPerProduct, WithoutPrefetch, sell
 from benchmarks.thresholds import Threshold, quantile
 from benchmarks.write_counters import WriteCounter
-from store_manager.dao import conditional, stocks
+from store_manager.dao import conditional
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended, DatabaseUnavailable
 from store_manager.models import MODELS, Stock
 
@@ -125,7 +126,7 @@ def test_buyers_fulfil_what_they_have_reserved_and_stop_when_enough_was_sold() -
 
 
 def test_a_refused_sale_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stocks, "find", lambda _: None)
+    monkeypatch.setattr(stock_rows, "find", lambda _: None)
     with pytest.raises(Contended, match=Refusal.SHORT):
         sell(CompareAndRetry(), uuid4())
 
@@ -143,8 +144,8 @@ def test_every_strategy_sells_each_unit_once_although_others_are_faster(
         return bool(before.version >= 5)
 
     monkeypatch.setattr(conditional, "FIRST_PAUSE_S", 0.0)
-    monkeypatch.setattr(stocks, "find", lambda _: heads.pop(0))
-    monkeypatch.setattr(stocks, "commit", commit)
+    monkeypatch.setattr(stock_rows, "find", lambda _: heads.pop(0))
+    monkeypatch.setattr(stock_rows, "commit", commit)
     sell(strategy(), product_id)
     assert committed == [(1, 2), (5, 6)]
 
@@ -154,7 +155,7 @@ def _head(product_id: UUID, version: int) -> Stock:
 
 
 def test_conditional_writes_are_counted_and_serial_reads_are_not(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stocks, "commit", lambda *_: True)
+    monkeypatch.setattr(stock_rows, "commit", lambda *_: True)
     counts, sent = WriteCounter(), []
     raw = SimpleNamespace(execute_async=lambda query, **_: sent.append(query), keyspace="shop")
     database: Any = SimpleNamespace(session=SimpleNamespace(raw=raw))
@@ -163,7 +164,7 @@ def test_conditional_writes_are_counted_and_serial_reads_are_not(monkeypatch: py
     read.prepared_statement = SimpleNamespace(query_string='SELECT "version" FROM stocks')
     for query, profile in ((read, "conditional"), (BatchStatement(), "conditional"), (BatchStatement(), "write")):
         database.session.raw.execute_async(query, execution_profile=profile)
-    stocks.commit(None, None, [])  # type: ignore[arg-type]
+    stock_rows.commit(None, None, [])  # type: ignore[arg-type]
     assert len(sent) == 3
     assert database.session.raw.keyspace == "shop"
     assert counts.reset() == {"conditional": 1, "stock": 1}

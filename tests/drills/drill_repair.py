@@ -14,7 +14,7 @@ import pytest
 from cassandra import ConsistencyLevel
 
 from store_manager import clocks
-from store_manager.dao import repairs as records
+from store_manager.dao import repairs as repair_rows
 from store_manager.database.keyspace_ages import KeyspaceAge
 from store_manager.maintenance.cluster import management, replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed
@@ -128,7 +128,7 @@ def test_a_read_mends_the_row_that_it_meets_and_a_repair_all_of_them(
 
 
 def noted(kind: str) -> Any:
-    repair = records.find_repair(kind)
+    repair = repair_rows.find_repair(kind)
     assert repair is not None
     assert repair.nodes == 3
     return repair

@@ -5,7 +5,7 @@ from datetime import UTC
 
 import pytest
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
 from store_manager.models.consignments import PURCHASE_ORDER
@@ -34,7 +34,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         next(line for line in interrupted if "catalogue" in line)
         backups.run(own, "sample", "--full")
 
-        orders = [order for page in scans.scan_orders() for order in page.items]
+        orders = [order for page in scanned_rows.scan_orders() for order in page.items]
         assert len(Counter(order.head.created_at.date() for order in orders)) > full_shop.DAYS
         assert {(order.head.status, order.terms.flags) for order in orders} == {("FULFILLED", ())}
         assert any(row.pricing and "QST" in row.pricing for order in orders for row in order.lines)
@@ -63,7 +63,7 @@ def test_the_full_sample_is_loaded_once_and_never_into_a_real_shop(database, set
         assert supplier_rows.find(suppliers.id_of("Bureau Nord"))
 
         backups.run(own, "sample", "--chain")
-        orders = [order for page in scans.scan_orders() for order in page.items]
+        orders = [order for page in scanned_rows.scan_orders() for order in page.items]
         assert {(order.location, order.terms.flags) for order in orders} == {
             ("main", ()),
             ("laval", ()),

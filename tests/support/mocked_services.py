@@ -9,7 +9,7 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.models import OrderRow, Product
 from store_manager.models.orders import CONFIRMED, Order
 from store_manager.services.orders import queries
@@ -53,5 +53,5 @@ def serve(monkeypatch: pytest.MonkeyPatch, service: ModuleType, name: str, retur
 
 def serve_orders(monkeypatch: pytest.MonkeyPatch, page: Any) -> Mock:
     """Let the list of orders be this page. None of them waits for its goods."""
-    serve(monkeypatch, stocks, "find_many", {})
+    serve(monkeypatch, stock_rows, "find_many", {})
     return serve(monkeypatch, queries, "find_page", page)

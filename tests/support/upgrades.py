@@ -5,7 +5,7 @@ from contextlib import contextmanager
 import pytest
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.database.statements import Statement
 from store_manager.schema.own_tables import APPLIED, BOOK, NOT_NEEDED
 from store_manager.services.shop import currencies
@@ -33,7 +33,7 @@ def open_gates():
 def _record(closed, outcome):
     for upgrade in closed:
         get_session().execute(_SET_OUTCOME, [outcome, BOOK, upgrade.migration])
-        metadata.record(upgrade.fact, "")
+        metadata_rows.record(upgrade.fact, "")
     upgrades.read()
 
 

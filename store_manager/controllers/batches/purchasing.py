@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.controllers.batches.batches import (
+    BATCH_ANSWERS,
     EXPECTED_FIELD,
+    PREVIEW_QUERY,
     PRODUCT_NAMES,
-    contract_of,
     input_of,
     ns,
     run_batch,
@@ -18,7 +19,7 @@ from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import FieldError, RequestInvalid, UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, FlagField, TextField, UnitCostField, WholeField
-from store_manager.http.operations import StoreResource, operation
+from store_manager.http.operations import StoreResource, endpoint
 from store_manager.http.representations import Fields, Input, given_field
 from store_manager.models import Supplier
 from store_manager.models.base import MAX_QUANTITY
@@ -118,7 +119,15 @@ ARRIVAL_BATCH = input_of(
 class SupplierBatches(StoreResource):
     """Batches of suppliers and their offers."""
 
-    @operation(ns, contract_of("batch_suppliers", SUPPLIER_BATCH, MANAGER, UpgradeUnfinished))
+    @endpoint(
+        ns,
+        "batch_suppliers",
+        BATCH_ANSWERS,
+        body=SUPPLIER_BATCH,
+        query=PREVIEW_QUERY,
+        needs=MANAGER,
+        refuses=(UpgradeUnfinished,),
+    )
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Create or change up to 100 suppliers and offers.
 
@@ -141,7 +150,15 @@ class SupplierBatches(StoreResource):
 class PurchaseBatches(StoreResource):
     """Batches of purchase orders."""
 
-    @operation(ns, contract_of("batch_purchases", PURCHASE_BATCH, MANAGER, UpgradeUnfinished))
+    @endpoint(
+        ns,
+        "batch_purchases",
+        BATCH_ANSWERS,
+        body=PURCHASE_BATCH,
+        query=PREVIEW_QUERY,
+        needs=MANAGER,
+        refuses=(UpgradeUnfinished,),
+    )
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Import up to 100 purchase orders from another program.
 
@@ -154,7 +171,7 @@ class PurchaseBatches(StoreResource):
 class ArrivalBatches(StoreResource):
     """Batches of deliveries against purchase orders."""
 
-    @operation(ns, contract_of("batch_arrivals", ARRIVAL_BATCH, MANAGER))
+    @endpoint(ns, "batch_arrivals", BATCH_ANSWERS, body=ARRIVAL_BATCH, query=PREVIEW_QUERY, needs=MANAGER)
     def post(self, body: dict[str, Any], query: dict[str, Any], key: IdempotencyKey | None) -> Response:
         """Book up to 100 deliveries, each against a purchase order that was sent."""
         return run_batch(ARRIVALS, body, query, key)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING
 
 from flask_restx import Namespace
@@ -10,7 +9,14 @@ from flask_restx import Namespace
 from store_manager.errors import UserNotFound
 from store_manager.http.contexts import store
 from store_manager.http.fields import IdField, StaffField, TextField, TimeField, WholeField
-from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.operations import (
+    READS_OTHER,
+    Answer,
+    StoreResource,
+    answer,
+    endpoint,
+    path_id,
+)
 from store_manager.http.representations import Representation
 from store_manager.http.shared_fields import amount, collection_of, text
 from store_manager.models.orders import number_of
@@ -59,15 +65,15 @@ CHANGE = Representation(
 )
 HISTORY = collection_of("PointsHistory", "changes", CHANGE, "Every change, newest first")
 
-_contract = partial(Contract, needs=CLERK, refuses=(UserNotFound,), reads=READS_OTHER)
-
 
 @ns.route("/<user_id>/points")
 @ns.doc(params=path_id("user_id", "The customer's id"))
 class Points(StoreResource):
     """The points of a customer."""
 
-    @operation(ns, _contract("get_points", {200: Answer("The balance", BALANCE)}))
+    @endpoint(
+        ns, "get_points", {200: Answer("The balance", BALANCE)}, needs=CLERK, refuses=(UserNotFound,), reads=READS_OTHER
+    )
     def get(self, user_id: UUID) -> Response:
         """Read a customer's loyalty points.
 
@@ -84,7 +90,14 @@ class Points(StoreResource):
 class PointsHistory(StoreResource):
     """What has changed the points of a customer."""
 
-    @operation(ns, _contract("list_point_changes", {200: Answer("The changes", HISTORY)}))
+    @endpoint(
+        ns,
+        "list_point_changes",
+        {200: Answer("The changes", HISTORY)},
+        needs=CLERK,
+        refuses=(UserNotFound,),
+        reads=READS_OTHER,
+    )
     def get(self, user_id: UUID) -> Response:
         """List what a customer has earned, spent and lost, and who booked it."""
         users.get(user_id)

@@ -23,7 +23,14 @@ from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, fi
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField, TimeField, WholeField
 from store_manager.http.html import read_texts
-from store_manager.http.operations import READS_OTHER, Answer, Contract, StoreResource, answer, operation, path_id
+from store_manager.http.operations import (
+    READS_OTHER,
+    Answer,
+    StoreResource,
+    answer,
+    endpoint,
+    path_id,
+)
 from store_manager.http.representations import Query, Representation, shown_fields
 from store_manager.http.shared_fields import RateField, amount, list_of, text, write_rate
 from store_manager.models.order_money import read_pricing
@@ -175,7 +182,6 @@ _BUYER = text("The buyer to name on this print, such as a business. It is not st
 _GIFT = FlagField(description="Only for a sale: leave out all prices and payments", default=False)
 PRINT_QUERY = Query("ReceiptPrintQuery", {**_ENTRY, **COPY_OPTIONS, "buyer": _BUYER, "gift": _GIFT})
 SLIP_QUERY = Query("OrderSlipQuery", COPY_OPTIONS)
-_contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, OrderStateConflict), reads=READS_OTHER)
 
 
 @ns.route("/<order_id>/receipt")
@@ -183,7 +189,15 @@ _contract = partial(Contract, needs=CLERK, refuses=(OrderNotFound, NotFound, Ord
 class OrderReceipt(StoreResource):
     """A receipt as data."""
 
-    @operation(ns, _contract("get_receipt", {200: Answer("The receipt", RECEIPT)}, query=RECEIPT_QUERY))
+    @endpoint(
+        ns,
+        "get_receipt",
+        {200: Answer("The receipt", RECEIPT)},
+        query=RECEIPT_QUERY,
+        needs=CLERK,
+        refuses=(OrderNotFound, NotFound, OrderStateConflict),
+        reads=READS_OTHER,
+    )
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
         """Read the receipt of a sale, a deposit or a refund.
 
@@ -197,7 +211,16 @@ class OrderReceipt(StoreResource):
 class PrintedReceipt(StoreResource):
     """A receipt as a page."""
 
-    @operation(ns, _contract("print_receipt", {200: Answer("The page")}, query=PRINT_QUERY, media_type="text/html"))
+    @endpoint(
+        ns,
+        "print_receipt",
+        {200: Answer("The page")},
+        query=PRINT_QUERY,
+        needs=CLERK,
+        refuses=(OrderNotFound, NotFound, OrderStateConflict),
+        reads=READS_OTHER,
+        media_type="text/html",
+    )
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
         """Show a receipt as a page to print, with a barcode of the order number."""
         receipt = receipts.build(lifecycle.get(order_id), query["entry"])
@@ -211,7 +234,16 @@ class PrintedReceipt(StoreResource):
 class PrintedOrder(StoreResource):
     """An order that is not fully paid, as a page."""
 
-    @operation(ns, _contract("print_order", {200: Answer("The page")}, query=SLIP_QUERY, media_type="text/html"))
+    @endpoint(
+        ns,
+        "print_order",
+        {200: Answer("The page")},
+        query=SLIP_QUERY,
+        needs=CLERK,
+        refuses=(OrderNotFound, NotFound, OrderStateConflict),
+        reads=READS_OTHER,
+        media_type="text/html",
+    )
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
         """Show a confirmed order as a page to print, with what is paid and due."""
         return respond_with_page(receipts.build_slip(lifecycle.get(order_id)), query)

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error
 from store_manager.http.fields import CostField, DayField, IdField, TextField, WholeField
-from store_manager.http.operations import Contract
 from store_manager.http.representations import Fields, Input, Representation, shown_fields
 from store_manager.http.shared_fields import list_of
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.consignments import MAX_LINES, STATUSES, ConsignmentRow
-from store_manager.services.access.roles import MANAGER
 from store_manager.services.indexes.consignment_listings import OPEN
 from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import queries
@@ -44,8 +41,6 @@ FILTERS = {
     "location": LocationField("Only those that concern this location"),
     "number": TextField(description="Only the one with this number", limits={"minLength": 1, "maxLength": 100}),
 }
-
-step_contract = partial(Contract, needs=MANAGER, writes=True, if_match=True, keyed=True)
 
 
 def items_field(item: Input, description: str, *, required: bool = True) -> Fields:

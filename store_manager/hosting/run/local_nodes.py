@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager.dao import table_copies
+from store_manager.dao import table_copies as table_rows
 from store_manager.database import connections
 from store_manager.errors import NodeError, StoreError
 from store_manager.hosting.high_availability import member_state
@@ -185,5 +185,5 @@ def _note_if_unsold(cluster: LocalCluster, settings: Settings) -> None:
     with suppress(StoreError, OSError), closing(connections.connect(settings)) as database:
         keyspaces = database.cluster.metadata.keyspaces
         shops = [name for name, keyspace in keyspaces.items() if "orders" in keyspace.tables]
-        if shops == [settings.cassandra_keyspace] and not table_copies.has_rows("orders"):
+        if shops == [settings.cassandra_keyspace] and not table_rows.has_rows("orders"):
             (cluster.directory / _NO_SALES).touch()

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
-from store_manager.dao import repairs
+from store_manager.dao import repairs as repair_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.hosting.high_availability import member_state, peer_api
@@ -110,7 +110,7 @@ def has_rows_from_before_growth(membership: Membership) -> bool:
     """Tell whether the copy has the rows from before the growth. The third machine gets them by its last repair."""
     if membership.roster.step != FACTOR_3 or membership.member != membership.roster.members[-1]:
         return True
-    return (repair := repairs.find_repair(FULL)) is not None and repair.nodes == FULL_COUNT
+    return (repair := repair_rows.find_repair(FULL)) is not None and repair.nodes == FULL_COUNT
 
 
 def _require_new_file(address: str, settings: Settings) -> Path:

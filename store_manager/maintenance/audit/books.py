@@ -8,7 +8,8 @@ from uuid import UUID
 
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
-from store_manager.dao import orders, scans
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.maintenance.audit import liabilities
 from store_manager.maintenance.audit.checksums import Checksums
@@ -67,7 +68,7 @@ class BookingCheck(Check[OrderRow, UUID]):
 
     def select_suspects(self, items: list[OrderRow]) -> list[UUID]:
         """Return the orders for which something is missing."""
-        found = orders.find_many(row.order_id for row in items)
+        found = order_rows.find_many(row.order_id for row in items)
         booked = {key: _list_bookings(order) for key, order in found.items() if order.head.settled}
         stored = journal_rows.find_many(str(one.position) for some in booked.values() for one in some)
         return [
@@ -78,7 +79,7 @@ class BookingCheck(Check[OrderRow, UUID]):
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is missing for an order."""
-        order = orders.find(key, serial=True)
+        order = order_rows.find(key, serial=True)
         if order is None or not order.head.settled:
             return []
         booked = _list_bookings(order)
@@ -122,7 +123,7 @@ def booked_figures_of(posting: Posting) -> Figures:
 def find_bookings(positions: list[Position]) -> dict[Position, Booking]:
     """Return the bookings of the orders and cards that these positions name."""
     order_ids, card_ids = ({UUID(one.source_id) for one in positions if one.source == kind} for kind in (ORDER, CARD))
-    found = [one for order in orders.find_many(order_ids).values() for one in _list_bookings(order)]
+    found = [one for order in order_rows.find_many(order_ids).values() for one in _list_bookings(order)]
     for card in filter(None, map(card_rows.find, card_ids)):
         found += card_bookings.list_bookings(card)
     return {one.position: one for one in found}
@@ -172,7 +173,7 @@ class JournalCheck(Check[JournalDocument, Position]):
 
     def pages(self) -> Iterator[ScanPage[JournalDocument]]:
         """Yield the positions."""
-        return scans.scan_table(JournalDocument, ("position",))
+        return scanned_rows.scan_table(JournalDocument, ("position",))
 
     def select_suspects(self, items: list[JournalDocument]) -> list[Position]:
         """Return the closings, the bookings without a source, and one booking of each day that readers skip."""
@@ -218,7 +219,7 @@ class JournalSumCheck(Check[JournalSum, Period]):
 
     def pages(self) -> Iterator[ScanPage[JournalSum]]:
         """Yield the periods."""
-        return scans.scan_table(JournalSum, ("length", "start"))
+        return scanned_rows.scan_table(JournalSum, ("length", "start"))
 
     def select_suspects(self, items: list[JournalSum]) -> list[Period]:
         """Return every day."""

@@ -12,7 +12,7 @@ from uuid import UUID
 
 from store_manager import clocks
 from store_manager.dao import changes as change_rows
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.models import Product
 from store_manager.models.changes import KEPT_DAYS
@@ -37,7 +37,7 @@ class ChangeCheck(Check[Any, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the rows, in any state."""
-        return scans.scan_products() if self._resource.model is Product else scans.scan_users()
+        return scanned_rows.scan_products() if self._resource.model is Product else scanned_rows.scan_users()
 
     def select_suspects(self, items: list[UniqueModel]) -> Iterator[UUID]:
         """Return the rows whose last change is not listed."""

@@ -16,7 +16,7 @@ from collections import Counter
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao.scans import ScanPage
 from store_manager.models import OrderRow
 
@@ -80,7 +80,7 @@ class Checksums:
         """Pass each row of these tables to the function that subtracts it. Then yield the orders that differ."""
         steps = len(tables) + 1
         for step, (model, subtract) in enumerate(tables if self.has_all_orders else ()):
-            for page in scans.scan_table(model):
+            for page in scanned_rows.scan_table(model):
                 for row in page.items:
                     subtract(row)
                 self._counts[model] += len(page.items)
@@ -91,7 +91,7 @@ class Checksums:
 
     def select_orders(self) -> Iterator[ScanPage[OrderRow]]:
         """Yield the ids of the orders that differ."""
-        return self.select(OrderRow, scans.scan_keys(OrderRow), lambda row: row.order_id)
+        return self.select(OrderRow, scanned_rows.scan_keys(OrderRow), lambda row: row.order_id)
 
     def select(
         self, model: type[StoreModel], pages: Iterable[ScanPage[T]], order_id_of: Callable[[T], UUID | None]

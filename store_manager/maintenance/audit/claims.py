@@ -12,8 +12,9 @@ from uuid import UUID
 
 from store_manager.dao import claims as claim_rows
 from store_manager.dao import products as product_rows
-from store_manager.dao import scans, write_times
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import users as user_rows
+from store_manager.dao import write_times as write_time_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED, SKU, Claim
 from store_manager.models.products import RETIRED, Product
@@ -66,7 +67,7 @@ class Holders:
 PRODUCTS = Holders(
     resource=products.PRODUCTS,
     table="products",
-    scan=scans.scan_products,
+    scan=scanned_rows.scan_products,
     find_many=product_rows.find_many,
     required=("sku", "name", "price", "created_at", "version"),
     ended=(REFUSED, RETIRED),
@@ -74,7 +75,7 @@ PRODUCTS = Holders(
 USERS = Holders(
     resource=users.USERS,
     table="users",
-    scan=scans.scan_users,
+    scan=scanned_rows.scan_users,
     find_many=user_rows.find_many,
     required=("name", "created_at", "version"),
     ended=(REFUSED, DELETED),
@@ -228,7 +229,7 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
 
     def pages(self) -> Iterator[ScanPage[Claim]]:
         """Yield the claims, including those of idempotency keys."""
-        return scans.scan_claims()
+        return scanned_rows.scan_claims()
 
     def select_suspects(self, items: list[Claim]) -> Iterator[tuple[str, str]]:
         """Return the claims whose holder neither has nor wants the value."""
@@ -255,7 +256,7 @@ class ClaimCheck(Check[Claim, tuple[str, str]]):
                 Code.CLAIM_DEAD,
                 f"Its holder, {claim.holder_id}, does not have {claim.value}",
                 f"claims {claim.kind} {claim.value}",
-                self.grace.judge_severity(write_times.find_claim_time(claim), changed_at),
+                self.grace.judge_severity(write_time_rows.find_claim_time(claim), changed_at),
                 repair=partial(claim_rows.release, claim),
                 shows_loss=holder is None,  # a row is written before its claims, and is never deleted
             )

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from store_manager import clocks
-from store_manager.dao import clock_resets
+from store_manager.dao import clock_resets as clock_reset_rows
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable, Iterator
@@ -150,7 +150,7 @@ class GracePeriod:
 
     def judge_severity(self, *changed_at: datetime | None) -> Severity:
         """Return the severity of an error in rows that were last changed at these times (naive UTC)."""
-        known = [moment for moment in changed_at if moment is not None and not clock_resets.is_left_behind(moment)]
+        known = [moment for moment in changed_at if moment is not None and not clock_reset_rows.is_left_behind(moment)]
         return Severity.IN_FLIGHT if known and max(known) >= self.start() else Severity.WRONG
 
     def with_recovery(self) -> GracePeriod:

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.dao import orders, scans
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit import books
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.models.gift_cards import ACCOUNT, Card, GiftCard
@@ -31,7 +32,7 @@ class CardCheck(Check[GiftCard, UUID]):
 
     def pages(self) -> Iterator[ScanPage[GiftCard]]:
         """Yield the ids of the cards."""
-        return scans.scan_keys(GiftCard, size=CARDS_PER_PAGE)
+        return scanned_rows.scan_keys(GiftCard, size=CARDS_PER_PAGE)
 
     def select_suspects(self, items: list[GiftCard]) -> list[UUID]:
         """Return every card."""
@@ -52,7 +53,7 @@ class CardCheck(Check[GiftCard, UUID]):
             yield Finding(Code.CARD_BALANCE_WRONG, f"It holds {card.balance}; its operations add up to {total}", where)
         if (held := sum(one.held or 0 for one in operations)) != (card.held or 0):
             yield Finding(Code.CARD_BALANCE_WRONG, f"{card.held} is held; its operations add up to {held}", where)
-        found = orders.find_many({one.order_id for one in operations if one.order_id})
+        found = order_rows.find_many({one.order_id for one in operations if one.order_id})
         for one in operations:
             order, key = found.get(one.order_id), (card.card_id, one.operation)
             if one.order_id and one.amount < 0 and not one.owed_since and (one.balance_after or 0) < 0:

@@ -6,7 +6,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
-from store_manager.dao import indexes, listings, scans, words, write_times
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import words as word_rows
+from store_manager.dao import write_times as write_time_rows
 from store_manager.dao.indexes import IndexRow, IndexTable
 from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_unchanged
@@ -51,7 +55,7 @@ def plan(grace: GracePeriod, checksums: IndexChecksums) -> Iterator[Check[Any, A
                 tables.setdefault(index.table, []).append(indexed)
     for table, of_table in tables.items():
         yield DeadRowCheck(grace, table, of_table, checksums if table in checksums.tables else None)
-    yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listings.ListingTable))
+    yield from (BucketCheck(grace, table) for table in tables if isinstance(table, listing_rows.ListingTable))
 
 
 class MissingRowCheck(Check[Any, UUID]):
@@ -65,7 +69,7 @@ class MissingRowCheck(Check[Any, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the ids of the resources."""
-        return self._checksums.compare_tables() if self._checksums else scans.scan_keys(self._indexed.model)
+        return self._checksums.compare_tables() if self._checksums else scanned_rows.scan_keys(self._indexed.model)
 
     def select_suspects(self, items: list[Any]) -> list[UUID]:
         """Return the resources that lack a row."""
@@ -74,7 +78,7 @@ class MissingRowCheck(Check[Any, UUID]):
 
     def _find_missing(self, found: Iterable[Any]) -> list[IndexRow]:
         settled = [one for one in found if one is not None and self._indexed.can_check(one)]
-        return indexes.find_missing(row for one in settled for row in self._indexed.rows_of(one))
+        return index_rows.find_missing(row for one in settled for row in self._indexed.rows_of(one))
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return a finding for each missing row; one for all missing search terms."""
@@ -90,7 +94,7 @@ class MissingRowCheck(Check[Any, UUID]):
             table = rows[0].table
             is_exact = any(index.is_exact for index in indexed.indexes if index.table is table)
             yield Finding(
-                Code.WORD_MISSING if table is words.TABLE else Code.LISTING_MISSING,
+                Code.WORD_MISSING if table is word_rows.TABLE else Code.LISTING_MISSING,
                 "The index lacks a row, so readers miss the resource",
                 where,
                 Severity.WRONG if is_exact else self.grace.judge_severity(indexed.head_of(resource).updated_at),
@@ -115,7 +119,7 @@ class DeadRowCheck(Check[Any, IndexRow]):
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the rows."""
-        table, pages = self._table, scans.scan_table(self._table.model)
+        table, pages = self._table, scanned_rows.scan_table(self._table.model)
         if self._checksums is None:
             return pages
         return self._checksums.select(table.model, pages, lambda stored: table.row_from(stored).key)
@@ -132,7 +136,7 @@ class DeadRowCheck(Check[Any, IndexRow]):
 
     def inspect(self, key: IndexRow) -> list[Finding]:
         """Return a finding if a row does not belong in the index."""
-        row, written_at, changed_at = key, indexes.find_write_time(key), None
+        row, written_at, changed_at = key, index_rows.find_write_time(key), None
         if written_at is None:
             return []
         for indexed in self._of_table if row.key else ():
@@ -141,34 +145,34 @@ class DeadRowCheck(Check[Any, IndexRow]):
                 if not indexed.can_check(resource) or row in indexed.rows_of(resource, self._table):
                     return []
                 changed_at = indexed.find_change_time(row.key)
-        written_before = None if written_at == write_times.NEVER else self.grace.start()
+        written_before = None if written_at == write_time_rows.NEVER else self.grace.start()
         return [
             Finding(
-                Code.WORD_DEAD if self._table is words.TABLE else Code.LISTING_DEAD,
+                Code.WORD_DEAD if self._table is word_rows.TABLE else Code.LISTING_DEAD,
                 f"The row names {row.key}, which does not exist, has ended, or belongs elsewhere",
                 self._table.describe(row),
                 self.grace.judge_severity(written_at, changed_at),
-                repair=partial(indexes.remove_old, row, written_before=written_before),
+                repair=partial(index_rows.remove_old, row, written_before=written_before),
             )
         ]
 
 
-class BucketCheck(Check[Any, listings.Partition]):
+class BucketCheck(Check[Any, listing_rows.Partition]):
     """Checks that the directory of a listing has every bucket with rows."""
 
-    def __init__(self, grace: GracePeriod, table: listings.ListingTable) -> None:
+    def __init__(self, grace: GracePeriod, table: listing_rows.ListingTable) -> None:
         super().__init__(grace)
         self.name, self._table = f"{table.name} buckets", table
 
     def pages(self) -> Iterator[ScanPage[Any]]:
         """Yield the buckets."""
-        return scans.scan_keys(self._table.model)
+        return scanned_rows.scan_keys(self._table.model)
 
-    def select_suspects(self, items: list[Any]) -> list[listings.Partition]:
+    def select_suspects(self, items: list[Any]) -> list[listing_rows.Partition]:
         """Return every bucket, because an inspection is only one read."""
         return [(item.scope, item.day, item.shard) for item in items]
 
-    def inspect(self, key: listings.Partition) -> list[Finding]:
+    def inspect(self, key: listing_rows.Partition) -> list[Finding]:
         """Return a finding if the directory lacks a bucket, which is always announced before its first row."""
         scope, day, shard = key
         if self._table.announcement.one(scope=scope, day=day, shard=shard):

@@ -6,8 +6,8 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from store_manager.dao import invoices as rows
-from store_manager.dao import scans
+from store_manager.dao import invoices as invoice_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding
 from store_manager.models.invoices import Invoice
 from store_manager.services.money import bookings
@@ -27,7 +27,7 @@ class InvoiceCheck(Check[Invoice, str]):
 
     def pages(self) -> Iterator[ScanPage[Invoice]]:
         """Yield the keys of the series."""
-        return scans.scan_keys(Invoice, size=1)
+        return scanned_rows.scan_keys(Invoice, size=1)
 
     def select_suspects(self, items: list[Invoice]) -> list[str]:
         """Return all series."""
@@ -36,16 +36,16 @@ class InvoiceCheck(Check[Invoice, str]):
     def inspect(self, key: str) -> list[Finding]:
         """Return what is wrong with a series."""
         found, where, present = list[Finding](), f"invoices {key}", set[int]()
-        marked = rows.list_bookings(key)  # first, so that each of these has its invoice by now
+        marked = invoice_rows.list_bookings(key)  # first, so that each of these has its invoice by now
         listed = invoices.walk_series(key)
-        while some := list(islice(listed, scans.MAX_KEYS)):
-            orders = scans.find_orders({one.order_id for one in some})
+        while some := list(islice(listed, scanned_rows.MAX_KEYS)):
+            orders = scanned_rows.find_orders({one.order_id for one in some})
             found += [finding for one in some for finding in _judge(one, orders.get(one.order_id))]
             present |= {one.sequence for one in some}
         if missing := sorted(set(range(1, max([0, *present, *marked.values()]) + 1)) - present):
             found.append(Finding(Code.INVOICE_NUMBER_WRONG, f"It lacks the numbers {missing[:20]}", where))
-        if key not in rows.list_series():
-            repair = partial(rows.add_series, key)
+        if key not in invoice_rows.list_series():
+            repair = partial(invoice_rows.add_series, key)
             found.append(Finding(Code.LISTING_MISSING, "The list of invoices lacks this series", where, repair=repair))
         return found
 

@@ -8,7 +8,8 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import intents, listings
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.audit.verdicts import Verdict
@@ -74,5 +75,5 @@ def _audit(settings: Settings, *, repair: bool) -> tuple[Verdict, float]:
 
 
 def _are_tills_busy() -> bool:
-    after, until = listings.time_of(clocks.now() - BUSY_FOR), listings.time_of(clocks.now())
-    return bool(intents.list_between([Scope.PLACING], after=after, until=until, limit=1))
+    after, until = listing_rows.time_of(clocks.now() - BUSY_FOR), listing_rows.time_of(clocks.now())
+    return bool(intent_rows.list_between([Scope.PLACING], after=after, until=until, limit=1))

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import listings, scans
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.models.intents import Scope
@@ -36,7 +37,7 @@ class OrderCheck(Check[Order, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Order]]:
         """Yield the orders."""
-        for page in scans.scan_orders():
+        for page in scanned_rows.scan_orders():
             self._count += len(page.items)
             yield page
 
@@ -80,7 +81,7 @@ class OrderCheck(Check[Order, UUID]):
         head, grace = order.head, self.grace.with_recovery()
         return Finding(
             Code.ORDER_LEFT,
-            f"The order is {head.status} since {listings.time_of(head.updated_at)}, but not settled",
+            f"The order is {head.status} since {listing_rows.time_of(head.updated_at)}, but not settled",
             f"orders {head.order_id}",
             grace.judge_severity(head.updated_at),
             repair=partial(_finish, head.order_id, grace),

@@ -7,7 +7,10 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, consignments, scans, stocks
+from store_manager.dao import chunks
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_unchanged
 from store_manager.models.consignments import ARRIVAL, CLOSED, COST, FREIGHT, PURCHASE_ORDER, ConsignmentRow
 from store_manager.models.intents import Scope
@@ -30,17 +33,17 @@ class ConsignmentCheck(Check[ConsignmentRow, UUID]):
 
     def pages(self) -> Iterator[ScanPage[ConsignmentRow]]:
         """Yield the ids of the consignments."""
-        return scans.scan_keys(ConsignmentRow, size=consignments.MAX_KEYS)
+        return scanned_rows.scan_keys(ConsignmentRow, size=consignment_rows.MAX_KEYS)
 
     def select_suspects(self, items: list[ConsignmentRow]) -> list[UUID]:
         """Return the consignments in which a plain read shows something wrong."""
-        found = consignments.find_many(row.consignment_id for row in items)
+        found = consignment_rows.find_many(row.consignment_id for row in items)
         return [key for key, one in found.items() if any(self._judge(one))]
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with a consignment."""
         return inspect_unchanged(
-            partial(consignments.find, key, serial=True),
+            partial(consignment_rows.find, key, serial=True),
             lambda one: (one.head.version, one.head.settled),
             lambda one: list(self._judge(one)),
         )
@@ -95,7 +98,7 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
             stock_id_of(item.product_id, step.row.location),
             f"{where}, step {item.step}, line {item.line}",
         )
-        movement = stocks.find_movement(stock_id, item.stock_version) if item.stock_version else None
+        movement = stock_rows.find_movement(stock_id, item.stock_version) if item.stock_version else None
         said = f"It moved {item.quantity} units worth {item.value}"
         if movement is None or movement.operation_id != settling.operation_id_of(step, item):
             repair = None if step.is_outflow else partial(_add_arrival, step._replace(items=(item,)))
@@ -116,8 +119,8 @@ def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
 def _add_arrival(step: Step) -> None:
     """Add an arrival that its stock lacks. A backup has such arrivals, because it reads the stocks first."""
     Intent(Scope.CONSIGNING, step.row.consignment_id, clocks.now()).write()  # for the event feed
-    if consignment := consignments.find(step.row.consignment_id, serial=True):
-        consignments.record_movements(consignment, settling.move_stock(step, consignment))
+    if consignment := consignment_rows.find(step.row.consignment_id, serial=True):
+        consignment_rows.record_movements(consignment, settling.move_stock(step, consignment))
 
 
 def judge_stock_movements(stock_id: UUID, movements: Iterable[ScannedMovement]) -> Iterator[Finding]:
@@ -126,12 +129,12 @@ def judge_stock_movements(stock_id: UUID, movements: Iterable[ScannedMovement]) 
     for one in movements:
         if one.consignment_id:
             named.setdefault(one.consignment_id, []).append(one)
-    for keys in chunks.split(named, consignments.MAX_KEYS):
-        found = consignments.find_many(keys)
+    for keys in chunks.split(named, consignment_rows.MAX_KEYS):
+        found = consignment_rows.find_many(keys)
         for key, one in [(each, movement) for each in keys for movement in named[each]]:
             if not (
                 _accounts_for(found.get(key), stock_id, one)
-                or _accounts_for(consignments.find(key, serial=True), stock_id, one)
+                or _accounts_for(consignment_rows.find(key, serial=True), stock_id, one)
             ):
                 text = f"The stock has changed by {one.delta} units for consignment {key}, which has no such item"
                 yield Finding(Code.CONSIGNMENT_MOVEMENT_WRONG, text, f"stocks {stock_id}, version {one.version}")

@@ -12,7 +12,8 @@ from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 from uuid import UUID
 
-from store_manager.dao import conditional, scans
+from store_manager.dao import conditional
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod
@@ -125,13 +126,13 @@ class ReservationCheck(Check[OrderRow, UUID]):
 
     def select_suspects(self, items: list[OrderRow]) -> Iterator[UUID]:
         """Return the orders with an operation that seems wrong."""
-        sold = scans.find_orders(row.order_id for row in items).values()
+        sold = scanned_rows.find_orders(row.order_id for row in items).values()
         yield from (order.head.order_id for order in sold if _has_put_back(order))
         by_stock: dict[StockId, list[Expected]] = {}
         for expected in chain.from_iterable(map(_expect, sold)):
             by_stock.setdefault(expected.stock_id, []).append(expected)
         for stock_id, of_stock in by_stock.items():
-            found = scans.find_reservations(stock_id, [expected.operation_id for expected in of_stock])
+            found = scanned_rows.find_reservations(stock_id, [expected.operation_id for expected in of_stock])
             for expected in of_stock:
                 if self._judge_operation(expected, found.get(expected.operation_id)):
                     yield expected.order.head.order_id
@@ -245,8 +246,8 @@ def _find_unmoved(stock_id: StockId, wanted: dict[UUID, tuple[str, int]]) -> lis
 def _scan_movements(stock_id: StockId, *, since: int = 0) -> Iterator[ScannedMovement]:
     """Yield the movements after a version, newest first; one that is being moved to the ledger comes again."""
     if stock := conditional.retry_until_response(partial(stock_rows.find, stock_id, serial=True)):
-        yield from scans.scan_recent_movements(stock_id, since=max(since, stock.drained), until=stock.version)
-        yield from scans.scan_ledger(stock_id, since=since, until=stock.version)
+        yield from scanned_rows.scan_recent_movements(stock_id, since=max(since, stock.drained), until=stock.version)
+        yield from scanned_rows.scan_ledger(stock_id, since=since, until=stock.version)
 
 
 def _has_put_back(order: Order) -> bool:

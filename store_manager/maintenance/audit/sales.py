@@ -7,7 +7,8 @@ from datetime import date
 from functools import partial
 from typing import TYPE_CHECKING, TypeAlias
 
-from store_manager.dao import listings, scans
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao.scans import ScanPage
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
 from store_manager.models.locations import ALL
@@ -34,7 +35,7 @@ class SalesSumCheck(Check[SumGroup, SumGroup]):
     def pages(self) -> Iterator[ScanPage[SumGroup]]:
         """Yield each day that may have sums at any location, then the months of each location."""
         days, months = set[date](), list[SumGroup]()
-        for row in (row for page in scans.scan_keys(LocationSum) for row in page.items):
+        for row in (row for page in scanned_rows.scan_keys(LocationSum) for row in page.items):
             self._locations.add(row.location)
             if row.length == Length.MONTH:
                 months.append((row.location, row.length, row.span))
@@ -62,7 +63,7 @@ class SalesSumCheck(Check[SumGroup, SumGroup]):
             Finding(
                 Code.SALES_SUM_WRONG,
                 "The stored sum differs from the sum of its orders",
-                f"sales_sums of {code} by {dimension}, {period.length} from {listings.time_of(period.start)}",
+                f"sales_sums of {code} by {dimension}, {period.length} from {listing_rows.time_of(period.start)}",
                 repair=partial(sales_sums.note_change, period.start),
             )
             for (code, dimension), period in wrong

@@ -16,8 +16,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, products, scans, stocks
+from store_manager.dao import chunks
+from store_manager.dao import products as product_rows
 from store_manager.dao import sales_sums as sum_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import (
     Check,
     Code,
@@ -160,7 +163,7 @@ class StockBooksCheck(Check[Product, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Product]]:
         """Yield the products."""
-        return scans.scan_products()
+        return scanned_rows.scan_products()
 
     def select_suspects(self, items: list[Product]) -> Iterable[UUID]:
         """Return the products whose books don't close by the transfers that were read first."""
@@ -180,7 +183,7 @@ class StockBooksCheck(Check[Product, UUID]):
     def _read(self, product_id: UUID) -> list[Stock]:
         """Return a product's stocks, also at a location that only orders still name."""
         locations = sorted({*Scope(ALL).locations, *self.margins.locations})
-        found = stocks.find_many(stock_ids := [stock_id_of(product_id, location) for location in locations])
+        found = stock_rows.find_many(stock_ids := [stock_id_of(product_id, location) for location in locations])
         return [one for one in map(found.get, stock_ids) if one and one.version and one.drained is not None]
 
     def _judge(
@@ -189,7 +192,7 @@ class StockBooksCheck(Check[Product, UUID]):
         if not heads or self.grace.judge_severity(*(one.updated_at for one in heads)) is Severity.IN_FLIGHT:
             return []
         histories = [History(one, list(balances.read_back(one, since=None))) for one in heads]
-        product = products.find(product_id)
+        product = product_rows.find(product_id)
         if product is None or not all(one.is_whole for one in histories):
             return []
         found = [
@@ -322,7 +325,7 @@ def _compare_margins(product_id: UUID, histories: list[History], scanned: Margin
         return
     margins, judged = MarginSums(), 0
     for some in chunks.split(known, sum_rows.MAX_KEYS):
-        for key, order in scans.find_orders(some).items():
+        for key, order in scanned_rows.find_orders(some).items():
             if order.head.settled and not any(find_missing_data(order)) and product_id in margins.add(order):
                 in_stock, judged = in_stock + known[key], judged + 1
     if margins.explains(product_id, in_stock):

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager.dao import orders as order_rows
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_repeatedly
 from store_manager.maintenance.audit.purchasing import judge_stock_movements
@@ -57,11 +57,13 @@ class StockCheck(Check[Stock, UUID]):
 
     def pages(self) -> Iterator[ScanPage[Stock]]:
         """Yield the balances."""
-        return scans.scan_stocks()
+        return scanned_rows.scan_stocks()
 
     def select_suspects(self, items: list[Stock]) -> Iterable[UUID]:
         """Return the stocks that seem wrong, or are too large to be read at once."""
-        sound = {one.stock.stock_id: one for rows in scans.find_small_stocks(items) if (one := self._clear(*rows))}
+        sound = {
+            one.stock.stock_id: one for rows in scanned_rows.find_small_stocks(items) if (one := self._clear(*rows))
+        }
         suspects = [one for one in items if one.stock_id not in sound]
         if self._books:
             self._books.note(list(sound.values()), suspects)
@@ -74,7 +76,10 @@ class StockCheck(Check[Stock, UUID]):
             return None
         rows: list[StockMovement | LedgerMovement] = [*(one for one in entries if one.kind == MOVEMENT), *ledger]
         rows = sorted((one for one in rows if 0 < one.sequence <= head.version), key=lambda one: -one.sequence)
-        movements, operations = list(map(scans.make_movement, rows)), [one for one in entries if one.kind == OPERATION]
+        movements, operations = (
+            list(map(scanned_rows.make_movement, rows)),
+            [one for one in entries if one.kind == OPERATION],
+        )
         held: list[StockRow] = [one for one in operations if one.operation_state == HELD]
         if (
             any(_check_head(_Reading(stock_id, held=sum(one.held or 0 for one in held)), head))
@@ -116,7 +121,7 @@ class StockCheck(Check[Stock, UUID]):
 
     def _check_reservations(self, stock_id: StockId, held: list[StockRow]) -> Iterator[Finding]:
         """Yield a finding for each reservation that no order needs."""
-        found = scans.find_orders(one.order_id for one in held if one.order_id is not None)
+        found = scanned_rows.find_orders(one.order_id for one in held if one.order_id is not None)
         for one in held:
             if _why_dead(None if one.order_id is None else found.get(one.order_id), stock_id, one):
                 yield from self._confirm_dead(stock_id, one)
@@ -196,7 +201,7 @@ class _Reading:
 
     def read(self) -> Iterator[list[StockRow]]:
         """Read the partition, and yield the reservations of each page."""
-        for page in scans.scan_stock(self.stock_id):
+        for page in scanned_rows.scan_stock(self.stock_id):
             if self.proofs:
                 for row in page.entries:
                     self.proofs.subtract_operation(row)
@@ -295,8 +300,8 @@ def _check_movements(
 
 def _scan_movements(stock_id: StockId, head: _Head, *, since: int = 0) -> Iterator[ScannedMovement]:
     """Yield the movements after version `since`, newest first; one that is being moved to the ledger comes twice."""
-    recent = scans.scan_recent_movements(stock_id, since=since, until=head.version)
-    older = scans.scan_ledger(stock_id, since=since, until=head.version) if head.drained > since else iter(())
+    recent = scanned_rows.scan_recent_movements(stock_id, since=since, until=head.version)
+    older = scanned_rows.scan_ledger(stock_id, since=since, until=head.version) if head.drained > since else iter(())
     return heapq.merge(recent, older, key=lambda one: -one.version)
 
 

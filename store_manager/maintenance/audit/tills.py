@@ -7,7 +7,8 @@ from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from store_manager.dao import journal, scans
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.maintenance.audit import books
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
@@ -37,7 +38,7 @@ class ShiftCheck(Check[Shift, tuple[str, int]]):
 
     def pages(self) -> Iterator[ScanPage[Shift]]:
         """Yield the keys of the shifts."""
-        return scans.scan_keys(Shift, size=SHIFTS_PER_PAGE)
+        return scanned_rows.scan_keys(Shift, size=SHIFTS_PER_PAGE)
 
     def select_suspects(self, items: list[Shift]) -> list[tuple[str, int]]:
         """Return the shifts that seem wrong. Only the orders that differ are read for that."""
@@ -108,10 +109,10 @@ def _judge_closing(shift: Shift) -> Iterator[Finding]:
     # Until the next shift exists, the till's next use still writes the closing to the journal.
     if shift.closed_at and shift_rows.find(shift.till, shift.shift + 1):
         position, figures = shifts.closing_document(shift)
-        yield from books.judge_copy(position, figures, journal.find_many([str(position)]))
+        yield from books.judge_copy(position, figures, journal_rows.find_many([str(position)]))
 
 
 def _judge_recounts(shift: Shift, grace: GracePeriod) -> Iterator[Finding]:
     for position, figures in shifts.list_recount_documents(shift):
-        for finding in books.judge_copy(position, figures, journal.find_many([str(position)])):
+        for finding in books.judge_copy(position, figures, journal_rows.find_many([str(position)])):
             yield replace(finding, severity=grace.with_recovery().judge_severity(position.at))

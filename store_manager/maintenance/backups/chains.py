@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import __version__, clocks
-from store_manager.dao import backup_chains, intents, listings
+from store_manager.dao import backup_chains as backup_chain_rows
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.maintenance.backups import dated_backups, tables
 from store_manager.models import BackupChain
 from store_manager.models.intents import Scope
@@ -31,21 +33,21 @@ def begin(database: Database, target: Target, name: str, since_us: int, margin: 
     if not _is_chained(database, target) or not (position := watermark.find()):
         return None
     now = clocks.now()
-    until = min(listings.moment_of(position), now)
+    until = min(listing_rows.moment_of(position), now)
     chain = BackupChain(
         last_file=name,
         basis=_read_basis(database, target),
         complete_until=until - margin,
         complete_until_us=since_us - (now - until) // timedelta(microseconds=1),
     )
-    intents.note_intent(Scope.BACKUP, intents.NOTHING, chain.complete_until, UUID(int=0))
+    intent_rows.note_intent(Scope.BACKUP, intent_rows.NOTHING, chain.complete_until, UUID(int=0))
     return chain
 
 
 def find_last(database: Database, target: Target, existing: list[str]) -> BackupChain | None:
     """Return the record of the newest of the `existing` backups, which are given newest first, or None."""
     file_end = target.storage.read_end(existing[0]) if existing and _is_chained(database, target) else ""
-    last = backup_chains.find(file_end) if file_end else None
+    last = backup_chain_rows.find(file_end) if file_end else None
     return last if last and last.last_file == existing[0] else None
 
 
@@ -81,8 +83,10 @@ def _is_chained(database: Database, target: Target) -> bool:
 
 
 def _has_gap(last: BackupChain) -> bool:
-    start = listings.time_of(last.complete_until)
-    return feed.has_expired(start) or not intents.list_between([Scope.BACKUP], after=start, until=f"{start}~", limit=1)
+    start = listing_rows.time_of(last.complete_until)
+    return feed.has_expired(start) or not intent_rows.list_between(
+        [Scope.BACKUP], after=start, until=f"{start}~", limit=1
+    )
 
 
 def _read_basis(database: Database, target: Target) -> str:

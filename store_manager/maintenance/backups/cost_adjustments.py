@@ -10,7 +10,7 @@ from itertools import chain, takewhile
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.maintenance.backups import recent_intents
 from store_manager.models.intents import Scope
 from store_manager.models.stocks import LEDGER_SPAN, StockId, stock_id_of
@@ -42,7 +42,7 @@ class RecentAdjustments:
             self._orders_of_stock.setdefault(StockId(key), set())
         corrected = read(Scope.REVALUING) - self._order_ids
         self._order_ids |= corrected
-        for order in orders.find_many(corrected).values():
+        for order in order_rows.find_many(corrected).values():
             for product_id in order.stock_demand:
                 self._orders_of_stock[stock_id_of(product_id, order.location)].add(order.head.order_id)
         return {

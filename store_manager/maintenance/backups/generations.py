@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import dated_backups
 from store_manager.maintenance.backups.dated_backups import generation_of, position_of
 from store_manager.maintenance.backups.errors import StorageFailed
@@ -104,7 +104,7 @@ def find_unrecorded() -> Generation:
 
 def read() -> Generation:
     """Return the store's recorded generation."""
-    return Generation.parse(metadata.find(ENTRY) or "")
+    return Generation.parse(metadata_rows.find(ENTRY) or "")
 
 
 def record(keyspace: str) -> Generation:
@@ -118,7 +118,7 @@ def record(keyspace: str) -> Generation:
         by_time = dated_backups.name_of(keyspace, backup_records.find_time() or clocks.now(), (), present.id)
         fork = dated_backups.select(present.select_own([*begun.forks, last_file, by_time]), keyspace)[0]
         present = Generation(begun.id if begun.id > present.id else _choose_id(present.id), (*present.forks, fork))
-        metadata.record(ENTRY, str(present))
+        metadata_rows.record(ENTRY, str(present))
     announce(present.id)
     alarms.write_note(UNRECORDED, None)
     return present

@@ -12,7 +12,8 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import changes, listings
+from store_manager.dao import changes as change_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK, TILL
 from store_manager.models.orders import PENDING
 from store_manager.services.access import callers, keys, staff
@@ -39,8 +40,8 @@ class IncrementChanges:
 
     def __init__(self, copier: TableCopier, base: BackupChain) -> None:
         self._copier, self._base = copier, base
-        self._start = listings.time_of(base.complete_until)
-        self._start_of_stocks = listings.time_of(base.complete_until - LATE_REPEAT)
+        self._start = listing_rows.time_of(base.complete_until)
+        self._start_of_stocks = listing_rows.time_of(base.complete_until - LATE_REPEAT)
         self._names: set[str | None] = {callers.SERVICE.name, callers.LOCKED_TILL}
         self._starts: dict[tuple[Any, ...], str | None] = {}
         """What is to be read: a partition from a position on, or a single row."""
@@ -53,31 +54,31 @@ class IncrementChanges:
             *(one.by for one in order.entries),
             *(one.by for one in order.handovers),
         }
-        if (position := listings.position_of(head.order_id, head.created_at)) < self._start:
-            for key in changes.list_partitions_of(
+        if (position := listing_rows.position_of(head.order_id, head.created_at)) < self._start:
+            for key in change_rows.list_partitions_of(
                 change_log.scopes_of(ORDER, order.name_for(PENDING)), head.order_id, position
             ):
                 self._starts[*key, position] = None
 
     def note_batch(self, head: dict[str, Any]) -> None:
         """Take note of a batch that has changed. The first counts of its products are listed at its time."""
-        self._start_of_stocks = min(self._start_of_stocks, listings.time_of(head["created_at"]))
-        position = listings.position_of(head["batch_id"], head["created_at"])
+        self._start_of_stocks = min(self._start_of_stocks, listing_rows.time_of(head["created_at"]))
+        position = listing_rows.position_of(head["batch_id"], head["created_at"])
         self._want(records.scopes_of(head.get("reference"))[1:], head["batch_id"], position)
 
     def _want(self, scopes: Iterable[str], key: UUID, position: str) -> None:
-        for partition in changes.list_partitions_of(scopes, key, position):
+        for partition in change_rows.list_partitions_of(scopes, key, position):
             self._starts[partition] = min(self._starts.get(partition) or position, position)
 
     def read(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         """Yield the new rows, by partition."""
         self._names |= {*(one.name for one in keys.list_all()), *(one.name for one in staff.list_all())}
-        until = listings.time_of(clocks.now() + timedelta(hours=1))
-        oldest = listings.time_of(clocks.now() - timedelta(days=KEPT_DAYS))
+        until = listing_rows.time_of(clocks.now() + timedelta(hours=1))
+        oldest = listing_rows.time_of(clocks.now() - timedelta(days=KEPT_DAYS))
         of_orders = {scope for name in self._names for scope in change_log.scopes_of(ORDER, name)}
         rare = {*KINDS, records.SCOPE} - {ORDER, STOCK}
         for scopes, start in ((of_orders, self._start), ({STOCK}, self._start_of_stocks), (rare, oldest)):
-            for partition in changes.list_partitions(sorted(scopes), after=start, before=until):
+            for partition in change_rows.list_partitions(sorted(scopes), after=start, before=until):
                 rows = self._read_new(partition, start)
                 for one in (row.values for row in rows if "kind" in row.values):
                     others = {*change_log.scopes_of(one["kind"], one.get("made_by")), str(one["key"])} - scopes
@@ -90,9 +91,9 @@ class IncrementChanges:
         """Yield each partition from which a late sale may have removed its pulse, with all rows. Call `read` first."""
         scopes = {scope for name in self._names for scope in change_log.scopes_of(TILL, name)}
         scopes |= {str(drawers.key_of_pulses(till)) for till in shop.list_all_tills()}
-        oldest = listings.time_of(self._base.complete_until - drawers.MAX_DELAY - drawers.EXPLAINS_FOR)
-        until = listings.time_of(clocks.now() + timedelta(hours=1))
-        partitions = changes.list_partitions(sorted(scopes), after=oldest, before=until)
+        oldest = listing_rows.time_of(self._base.complete_until - drawers.MAX_DELAY - drawers.EXPLAINS_FOR)
+        until = listing_rows.time_of(clocks.now() + timedelta(hours=1))
+        partitions = change_rows.list_partitions(sorted(scopes), after=oldest, before=until)
         return parallel.read_each(lambda partition: list(self._copier.read(partition)), partitions)
 
     def _read_new(self, key: tuple[Any, ...], start: str | None) -> list[RowCopy]:

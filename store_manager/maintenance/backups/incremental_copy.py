@@ -11,7 +11,12 @@ from functools import partial
 from itertools import chain, product
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import consignments, intents, journal, listings, orders, shifts
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import shifts as shift_rows
 from store_manager.dao.table_copies import TableCopier
 from store_manager.maintenance.backups import incremental_changes, recent_intents, tables
 from store_manager.maintenance.backups.full_copy import CopiedStock, StoreCopy
@@ -77,7 +82,7 @@ class IncrementCopy(StoreCopy):
             {name: copiers[name] for name in copiers if name not in tables.SUMS}, writer, since_us, on_progress
         )
         writer.manifest.kept_tables = sorted(INCREMENTAL | tables.SUMS)
-        self._base, self._start = base, listings.time_of(base.complete_until)
+        self._base, self._start = base, listing_rows.time_of(base.complete_until)
         self._days = recent_intents.list_days_since(base.complete_until)
         self._first_shifts = dict(base.open_shifts)
         self._keys: defaultdict[str, set[tuple[Any, ...]]] = defaultdict(set)
@@ -108,13 +113,13 @@ class IncrementCopy(StoreCopy):
 
     def _list_subjects(self, table: str) -> set[UUID]:
         scopes = intent_kinds.scopes_of(table)
-        return {one.get("withdrawn_key") or one["key"] for one in self._list_intents(*scopes)} - {intents.NOTHING}
+        return {one.get("withdrawn_key") or one["key"] for one in self._list_intents(*scopes)} - {intent_rows.NOTHING}
 
     def _is_new(self, row: RowCopy) -> bool:
         return bool(row.written_us >= self._base.complete_until_us)
 
     def _plan_documents(self) -> None:
-        for order in orders.find_many(self._list_subjects("orders")).values():
+        for order in order_rows.find_many(self._list_subjects("orders")).values():
             if order.head.product_id:  # a VOID may have no line
                 self._plan_stocks_at(
                     order.stock_demand, {order.location, *(one.location or MAIN for one in order.handovers)}
@@ -122,7 +127,7 @@ class IncrementCopy(StoreCopy):
                 self._keys["gift_cards"] |= {(one.card_id,) for one in effects.credits_of(order)}
                 self._plan_bookings(one.booking.position for one in effects.books_of(order))
                 self._changes.note_order(order)
-        for one in consignments.find_many(self._list_subjects("consignments")).values():
+        for one in consignment_rows.find_many(self._list_subjects("consignments")).values():
             self._plan_stocks_at(one.product_ids, one.locations)
 
     def _plan_stocks_at(self, product_ids: Iterable[UUID], locations: Iterable[str]) -> None:
@@ -158,8 +163,8 @@ class IncrementCopy(StoreCopy):
         """Name the shifts that were open, and the last closings, which the journal may get much later."""
         for till in self._first_shifts.keys() | shop.list_all_tills():
             number = first = self._first_shifts.get(till, 1)
-            found = [*shifts.find_many(till, range(first - 2, first)).values()]
-            while shift := shifts.find(till, number):
+            found = [*shift_rows.find_many(till, range(first - 2, first)).values()]
+            while shift := shift_rows.find(till, number):
                 found.append(shift)
                 self._keys["shifts"].add((till, number))
                 number += 1
@@ -204,7 +209,7 @@ class IncrementCopy(StoreCopy):
     def _read_journal(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         read = self._tables["journal"].read
         recent = ((key, read(key, start=self._start)) for key in product(self._days, range(JOURNAL_SHARDS)))
-        late = ((key := journal.partition_of(one), read((*key, one))) for one in self._late_bookings)
+        late = ((key := journal_rows.partition_of(one), read((*key, one))) for one in self._late_bookings)
         for key, found in chain(recent, late):
             rows = list(found)
             self._booked_at |= {_quarter_of(bookings.Position.parse(row.values["position"]).at) for row in rows}
@@ -252,17 +257,17 @@ class IncrementCopy(StoreCopy):
         head, keys = order.head, self._keys
         self._sold_at.add(_quarter_of(head.created_at))
 
-        def partition_of(table: listings.ListingTable, scope: str) -> tuple[Any, ...]:
-            return scope, *listings.bucket_of(table, head.order_id, head.created_at)
+        def partition_of(table: listing_rows.ListingTable, scope: str) -> tuple[Any, ...]:
+            return scope, *listing_rows.bucket_of(table, head.order_id, head.created_at)
 
-        keys["order_listing"].add(partition_of(listings.ORDERS, listings.ALL))
+        keys["order_listing"].add(partition_of(listing_rows.ORDERS, listing_rows.ALL))
         keys["open_order_listing"] |= {
-            partition_of(listings.OPEN_ORDERS, one) for one in (*STATUSES_LISTED_APART, FLAGGED)
+            partition_of(listing_rows.OPEN_ORDERS, one) for one in (*STATUSES_LISTED_APART, FLAGGED)
         }
         keys["order_numbers"] |= {(one,) for one in (order.number.upper(), order.terms.slip_number) if one}
         keys["order_search_terms"] |= {row.values[:2] for row in order_search.rows_of(order)}
         if head.user_id:
-            keys["user_order_listing"].add(partition_of(listings.USER_ORDERS, str(head.user_id)))
+            keys["user_order_listing"].add(partition_of(listing_rows.USER_ORDERS, str(head.user_id)))
             keys["user_order_listing_directory"].add((str(head.user_id),))
 
     def _copy_stock(self, stock_id: UUID) -> None:

@@ -7,7 +7,8 @@ from itertools import product
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import intents, listings
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -27,5 +28,5 @@ def read(
     copier: TableCopier, scopes: Iterable[str], since: datetime
 ) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
     """Yield the intents of these scopes since a moment, by partition."""
-    keys = product(scopes, list_days_since(since), range(intents.INTENTS.shards))
-    return parallel.read_each(lambda key: list(copier.read(key, start=listings.time_of(since))), keys)
+    keys = product(scopes, list_days_since(since), range(intent_rows.INTENTS.shards))
+    return parallel.read_each(lambda key: list(copier.read(key, start=listing_rows.time_of(since))), keys)

@@ -17,7 +17,8 @@ import orjson
 from cassandra.metadata import protect_name
 
 from store_manager import clocks
-from store_manager.dao import metadata, table_copies
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import table_copies as table_rows
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import OutcomeUnknown
 from store_manager.maintenance import clock_reset
@@ -92,7 +93,7 @@ class Restore:
         self._truncate(sorted(self._list_present() - {"schema_migrations"}, key=lambda name: name == "store_facts"))
         syncs.sync(self._database, self._settings, options=options)
         self._truncate(["schema_migrations", "schema_marks", "store_facts"])  # the backup says what was migrated
-        metadata.record(RESTORING, self.manifest.began_at)
+        metadata_rows.record(RESTORING, self.manifest.began_at)
         self._write_rows(on_progress)
         on_progress("migrations", 0)
         syncs.sync(self._database, self._settings, options=options)
@@ -115,7 +116,7 @@ class Restore:
         backup_records.record_backup(began_at, str(self.backup))
         restores.record(began_at)
         uploads.await_tills()
-        metadata.record(RESTORING, "")
+        metadata_rows.record(RESTORING, "")
         return Restored(valid, members, wrong)
 
     def _require_known_schema(self, skipped: set[str], confirmed: Collection[str]) -> None:
@@ -145,10 +146,10 @@ class Restore:
 
     def _require_empty(self) -> None:
         present = self._list_present()
-        if "store_facts" in present and metadata.find(RESTORING):
+        if "store_facts" in present and metadata_rows.find(RESTORING):
             return
         if used := [
-            name for name in self._tables if name in present - tables.MAINTENANCE and table_copies.has_rows(name)
+            name for name in self._tables if name in present - tables.MAINTENANCE and table_rows.has_rows(name)
         ]:
             raise KeyspaceInUse(
                 f"Keyspace {self._settings.cassandra_keyspace} is not empty: table {used[0]} has rows. Nothing was "
@@ -166,7 +167,7 @@ class Restore:
         pending, done = deque[Future[None]](), 0
         with ThreadPoolExecutor(PARALLEL_BATCHES, thread_name_prefix="restore") as pool:
             for batch in self._read_batches():
-                pending.append(pool.submit(table_copies.write, batch))
+                pending.append(pool.submit(table_rows.write, batch))
                 if len(pending) > PARALLEL_BATCHES:
                     pending.popleft().result()
                 on_progress("rows", done := done + len(batch))

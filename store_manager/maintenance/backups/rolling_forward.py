@@ -13,7 +13,7 @@ from datetime import datetime
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, ShiftNotFound
 from store_manager.models.orders import PENDING, Order
 from store_manager.models.stocks import StockPlace
@@ -37,7 +37,7 @@ def outdate_sums(sold_at: Iterable[str], booked_at: Iterable[str]) -> None:
 
 def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
-    recent = sorted(filter(None, map(orders.find, order_ids)), key=attrgetter("head.created_at"))
+    recent = sorted(filter(None, map(order_rows.find, order_ids)), key=attrgetter("head.created_at"))
     decided = [order for order in recent if order.head.status != PENDING]
     for order in _apply_to_stocks(decided):
         _apply_returns_and_cards(order)

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import backup_chains
+from store_manager.dao import backup_chains as backup_chain_rows
 from store_manager.maintenance.backups import (
     chains,
     dated_backups,
@@ -182,7 +182,7 @@ def _save(
         chain.file_end, chain.began_at, chain.open_shifts = writer.file_end, began_at, copy.list_open_shifts()
         chain.duration_s = duration.total_seconds() if base else 0.0
         chain.files_digest = chains.digest_files(target, [name], base.files_digest if base else "")
-        backup_chains.save(chain)
+        backup_chain_rows.save(chain)
     if not target.name:
         _delete_old(target, keyspace, name, [one for one in existing if one != name])
     return Saved(address, manifest, writer.size_bytes, list_unsaved(database))

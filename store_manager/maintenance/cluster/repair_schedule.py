@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta, tzinfo
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import repairs as records
+from store_manager.dao import repairs as repair_rows
 from store_manager.maintenance.cluster import management, repairs, replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed
 from store_manager.services.shop import regions, shop
@@ -43,7 +43,7 @@ def repair_if_due(database: Database, settings: Settings, report: Report = lambd
 
 def find_due(timezone: tzinfo) -> str | None:
     """Return the kind of repair that is due now, if any."""
-    last = {kind: record.started_at for kind in (FULL, PAXOS) if (record := records.find_repair(kind))}
+    last = {kind: record.started_at for kind in (FULL, PAXOS) if (record := repair_rows.find_repair(kind))}
     return choose_due(last, clocks.now(), timezone)
 
 
@@ -61,7 +61,9 @@ def repair(database: Database, settings: Settings, kind: str, report: Report = l
     started_at = clocks.now()
     run(settings, _list_keyspaces(database), repairs.FULL_OPTIONS if kind == FULL else repairs.PAXOS_OPTIONS, report)
     for done in {kind, PAXOS}:
-        records.note_repair(done, started_at=started_at, finished_at=clocks.now(), nodes=database.replication_factor())
+        repair_rows.note_repair(
+            done, started_at=started_at, finished_at=clocks.now(), nodes=database.replication_factor()
+        )
 
 
 def repair_survivors(database: Database, settings: Settings) -> None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import conditional
-from store_manager.dao import repairs as repair_records
+from store_manager.dao import repairs as repair_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.maintenance.cluster import replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
@@ -110,7 +110,7 @@ def repair_and_record(
     if has_every_row:  # so the ranges of one node are the whole ring
         options, addresses = options | {"primaryRange": "false"}, [one.address for one in database.health().nodes]
     for kind in kinds:
-        repair_records.find_repair(kind)  # if the table for the record is missing, fail before the repair
+        repair_rows.find_repair(kind)  # if the table for the record is missing, fail before the repair
     started_at = clocks.now()
     with showing_progress as update:
         for progress in repair(nodes, (str(database.keyspace), *replication.SYSTEM_KEYSPACES), options):
@@ -123,5 +123,5 @@ def repair_and_record(
 def record(kinds: Iterable[str], started_at: datetime, nodes: int) -> None:
     """Record a repair; it may have taken hours, so try until the database responds."""
     for kind in kinds:
-        write = partial(repair_records.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
+        write = partial(repair_rows.note_repair, kind, started_at=started_at, finished_at=clocks.now(), nodes=nodes)
         conditional.retry_until_response(write, (DatabaseUnavailable, OutcomeUnknown))

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import approvals, clock_resets
+from store_manager.dao import approvals as approval_rows
+from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.errors import ApprovalInvalid
 from store_manager.models.staff import Approval
 from store_manager.services.access import callers, staff
@@ -38,20 +39,20 @@ def create(approver: StaffMember, request_digest: str) -> Approval:
         ends_at=clocks.now() + timedelta(minutes=MINUTES),
     )
     with outcomes.preparing():  # nobody was told its id
-        approvals.insert(approval)
+        approval_rows.insert(approval)
     return approval
 
 
 def use(approval_id: UUID, request_digest: str, *, is_repeatable: bool) -> tuple[StaffMember, datetime]:
     """Return who has approved this request, and when (naive UTC). Raises `ApprovalInvalid`."""
-    approval = approvals.find(approval_id)
+    approval = approval_rows.find(approval_id)
     if approval is None or approval.request_digest != request_digest:
         raise ApprovalInvalid("This approval was not given for this request.")
     approver = next((member for member in staff.list_all() if member.pin_id == approval.pin_id), None)
     if approver is None or approval.ends_at <= clocks.now():
         raise ApprovalInvalid("This approval has ended.")
     with outcomes.preparing():
-        if not is_repeatable and not approvals.use(approval):
+        if not is_repeatable and not approval_rows.use(approval):
             raise ApprovalInvalid("This approval was used already.")
     return approver, approval.ends_at - timedelta(minutes=MINUTES)
 
@@ -63,6 +64,6 @@ def require_unchanged(thing: str, changed_at: datetime) -> None:
         caller
         and caller.approved_at
         and caller.approved_at < changed_at
-        and not clock_resets.is_left_behind(changed_at)
+        and not clock_reset_rows.is_left_behind(changed_at)
     ):
         raise ApprovalInvalid(f"The {thing} was changed after this approval was given.")

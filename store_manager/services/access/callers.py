@@ -25,7 +25,8 @@ from uuid import UUID
 import structlog
 
 from store_manager import clocks, logs
-from store_manager.dao import access_keys, staff
+from store_manager.dao import access_keys as access_key_rows
+from store_manager.dao import staff as staff_rows
 from store_manager.database import context
 from store_manager.errors import (
     AccessKeyNeeded,
@@ -231,9 +232,9 @@ class AccessKeys:
         self._began_s = time.monotonic()
         try:
             with context.statements(stats=None):  # what the request itself costs is counted, not this
-                keys = access_keys.list_all()
+                keys = access_key_rows.list_all()
                 # The staff is read second, so that it has the PIN of every session that was read.
-                self.hold(keys, staff.read()[0] if any(key.pin_id for key in keys) else ())
+                self.hold(keys, staff_rows.read()[0] if any(key.pin_id for key in keys) else ())
         except StoreError:
             self._has_failed = True
             raise

@@ -10,7 +10,8 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import access_keys, conditional
+from store_manager.dao import access_keys as access_key_rows
+from store_manager.dao import conditional
 from store_manager.errors import AccessKeyNotFound, Contended
 from store_manager.models.access_keys import DEVICE, ENROLMENT
 from store_manager.services.access import callers, keys
@@ -79,6 +80,6 @@ def start_session(device_id: UUID, member: StaffMember, hours: int) -> str:
         if device is None:
             raise callers.device_not_enrolled_error()
         outcomes.locate("/session")
-        if access_keys.set_session(device, device.replace(**session)):
+        if access_key_rows.set_session(device, device.replace(**session)):
             return secret
     raise Contended("Other requests kept signing in on this device.")

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import access_keys
+from store_manager.dao import access_keys as access_key_rows
 from store_manager.errors import (
     AccessKeyLimit,
     AccessKeyNotFound,
@@ -72,7 +72,7 @@ def create_link(name: str, role: str, locations: Collection[str] = (), *, is_clo
 
     Raises Conflict while there is no key, and so nobody has to sign in, unless the store `is_closed` by its settings.
     """
-    if not is_closed and not any(key.kind in LASTING for key in access_keys.list_all()):
+    if not is_closed and not any(key.kind in LASTING for key in access_key_rows.list_all()):
         raise Conflict("This store has no access key yet, so nobody has to sign in. Create a key first.")
     return insert(LINK, name, role, clocks.now() + timedelta(minutes=LINK_MINUTES), locations)
 
@@ -117,7 +117,7 @@ def redeem(link_id: UUID, link_kind: str, kind: str, lifetime: timedelta) -> New
             "ends_at": now + lifetime,
         }
     )
-    if link.kind != link_kind or link.ends_at <= now or not access_keys.exchange(link, session, _ttl_s(session)):
+    if link.kind != link_kind or link.ends_at <= now or not access_key_rows.exchange(link, session, _ttl_s(session)):
         raise sign_in_link_spent_error()
     return NewKey(session, secret)
 
@@ -143,7 +143,7 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations:
         ends_at=ends_at,
         locations=set(locations),
     )
-    change_plans.make(_describe(key, CREATED, key.created_at), partial(access_keys.insert, key, _ttl_s(key)))
+    change_plans.make(_describe(key, CREATED, key.created_at), partial(access_key_rows.insert, key, _ttl_s(key)))
     return NewKey(key, secret, code)
 
 
@@ -160,12 +160,12 @@ def _ttl_s(key: AccessKey) -> int:
 
 def list_all() -> list[AccessKey]:
     """Return all keys, newest first, also those that have ended or were revoked."""
-    return sorted(access_keys.list_all(), key=lambda key: key.created_at, reverse=True)
+    return sorted(access_key_rows.list_all(), key=lambda key: key.created_at, reverse=True)
 
 
 def get(key_id: UUID) -> AccessKey:
     """Return a key. Raises AccessKeyNotFound."""
-    for key in access_keys.list_all():
+    for key in access_key_rows.list_all():
         if key.key_id == key_id:
             return key
     raise AccessKeyNotFound(f"There is no access key {key_id}.")
@@ -179,7 +179,7 @@ def end_session(key: AccessKey) -> None:
         # A new digest, which no secret has. The write is refused only if this session has been replaced or revoked.
         ended = key.replace(session_digest=uuid4().hex, session_ends_at=clocks.now(), pin_id=None)
         outcomes.locate("/session")
-        access_keys.set_session(key, ended)
+        access_key_rows.set_session(key, ended)
 
 
 def end_former_session(key_id: UUID) -> None:
@@ -196,7 +196,7 @@ def revoke_if_possible(key_id: UUID) -> None:
 
 def remove(key: AccessKey) -> None:
     """Remove a key, and that there ever was one. Without any, a store on loopback opens at its next start."""
-    access_keys.delete(key)
+    access_key_rows.delete(key)
 
 
 def revoke(key: AccessKey) -> None:
@@ -207,6 +207,6 @@ def revoke(key: AccessKey) -> None:
     while key.revoked_at is None:
         at = clocks.now()
         outcomes.locate("/keys")
-        if change_plans.make(_describe(key, REVOKED, at), partial(access_keys.revoke, key, at, _ttl_s(key))):
+        if change_plans.make(_describe(key, REVOKED, at), partial(access_key_rows.revoke, key, at, _ttl_s(key))):
             return
         key = get(key.key_id)  # a link that was used since it was read is a session now

@@ -12,7 +12,7 @@ from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import Conflict, RequestInvalid, StoreError, field_error
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.models.consignments import PURCHASE_ORDER
@@ -63,7 +63,7 @@ class Receipts:
     """Finds deliveries. It reads each purchase order once, however many products it has, so use it only briefly."""
 
     def __init__(self) -> None:
-        self._find_order = cache(consignments.find)
+        self._find_order = cache(consignment_rows.find)
 
     def list_at(self, place: StockPlace, since: datetime | None = None) -> Iterator[Receipt]:
         """Yield the deliveries to a stock since a time (naive UTC), newest first."""

@@ -9,7 +9,8 @@ import hashlib
 import json
 from typing import TYPE_CHECKING
 
-from store_manager.dao import confirmed_layouts, metadata
+from store_manager.dao import confirmed_layouts as confirmed_layout_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.models.imports import ConfirmedLayout
 
 if TYPE_CHECKING:
@@ -23,7 +24,7 @@ def recall(headers: Sequence[str]) -> dict[int, str]:
 
 def remember(headers: Sequence[str], assigned: Mapping[int, str]) -> None:
     """Store the choices for these headers, in the place of earlier ones."""
-    metadata.record(_name_of(headers), json.dumps(assigned))
+    metadata_rows.record(_name_of(headers), json.dumps(assigned))
 
 
 def recall_codes(headers: Sequence[str], supplier: str) -> dict[int, str] | None:
@@ -40,16 +41,16 @@ def remember_codes(headers: Sequence[str], supplier: str, codes: Mapping[int, st
 
 def find_confirmed(headers: Sequence[str]) -> dict[str, dict[int, str]]:
     """Return the assigned fields of each kind that was confirmed for these headers."""
-    return {one.kind: dict(one.assigned or {}) for one in confirmed_layouts.list_for(_digest_of(headers))}
+    return {one.kind: dict(one.assigned or {}) for one in confirmed_layout_rows.list_for(_digest_of(headers))}
 
 
 def confirm(headers: Sequence[str], kind: str, assigned: Mapping[int, str]) -> None:
     """Store that a file with these headers is of this kind, with these choices."""
-    confirmed_layouts.save(ConfirmedLayout(headers_digest=_digest_of(headers), kind=kind, assigned=dict(assigned)))
+    confirmed_layout_rows.save(ConfirmedLayout(headers_digest=_digest_of(headers), kind=kind, assigned=dict(assigned)))
 
 
 def _find(headers: Sequence[str]) -> dict[int, str] | None:
-    stored = metadata.find(_name_of(headers))
+    stored = metadata_rows.find(_name_of(headers))
     return {int(column): field for column, field in json.loads(stored).items()} if stored else None
 
 

@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import drafts
+from store_manager.dao import drafts as draft_rows
 from store_manager.models.batches import CREATED, UNKNOWN
 from store_manager.models.claims import ACTIVE, DRAFT
 from store_manager.models.locations import MAIN
@@ -52,7 +52,7 @@ class _Claimed(NamedTuple):
 def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
     """Create the products of these planned lines, and note their outcomes. Return the lines to do one by one."""
     # A server of 1.0.0 that resumes a batch would activate a draft that only one replica has.
-    if not (lines and upgrades.TO_1_1.is_finished() and drafts.are_possible()):
+    if not (lines and upgrades.TO_1_1.is_finished() and draft_rows.are_possible()):
         return lines
     claimed: dict[int, _Claimed] = {}
 
@@ -94,7 +94,7 @@ def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
             return None
     count = None if units is None else stock_lines.build_first_count(batch, line, draft, units)
     # Also if the draft was found, because it may be on only one replica.
-    draft = drafts.write(draft, None if count is None else (count.head, count.change))
+    draft = draft_rows.write(draft, None if count is None else (count.head, count.change))
     if not (line.was_tried and PRODUCTS.has_claims(draft)):
         PRODUCTS.claim_or_refuse(draft)
     return _Claimed(draft, count)

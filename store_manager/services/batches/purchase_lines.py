@@ -17,7 +17,8 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
-from store_manager.dao import conditional, consignments
+from store_manager.dao import conditional
+from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import (
     Conflict,
     ConsignmentStateConflict,
@@ -79,7 +80,7 @@ def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment 
     waiting = {number: derive_id("purchase import", normalization.normalize_code(number)) for number in numbers}
     found: dict[str, tuple[UUID, Consignment | None]] = {}
     while waiting:
-        stored = consignments.find_many(set(waiting.values()))
+        stored = consignment_rows.find_many(set(waiting.values()))
         found |= {number: (key, stored.get(key)) for number, key in waiting.items()}
         ended = {key for key, one in stored.items() if one.head.status == VOID or _steps_with(one, WITHDRAWN)}
         waiting = {number: uuid5(key, "again") for number, key in waiting.items() if key in ended}
@@ -96,7 +97,7 @@ class _OrderKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Send the units of a line back with their own value. Close the order if the line has created it."""
-        if (found := consignments.find(line.planned_id, serial=True)) is None or found.head.status == VOID:
+        if (found := consignment_rows.find(line.planned_id, serial=True)) is None or found.head.status == VOID:
             return UNCHANGED
         mark, is_new = _mark_of(batch, line), line.before is None
         undo_mark = f"{mark} {WITHDRAWN if is_new else UNDONE}"

@@ -11,7 +11,9 @@ from typing import Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import batches, changes, clock_resets
+from store_manager.dao import batches as batch_rows
+from store_manager.dao import changes as change_rows
+from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, RequestInvalid
 from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
@@ -42,15 +44,15 @@ def begin(batch: Batch, lines: list[Line], *, is_new: bool) -> bool:
     head, until = batch.head, clocks.now() + timedelta(seconds=context.require_time()) + LATE
     if not is_new:
         is_busy = head.busy_until is not None and clocks.now() < head.busy_until
-        is_busy = is_busy and not clock_resets.is_left_behind(head.busy_until)
+        is_busy = is_busy and not clock_reset_rows.is_left_behind(head.busy_until)
         return not is_busy and _change(batch, lines, busy_until=until)
     head.change_id, head.busy_until = uuid4(), until
     # Listed first: readers skip a batch that was never written, but a missing one could not be looked up.
-    changes.add(changes.additions_of_key(head.batch_id, head.created_at, scopes_of(head.reference)))
+    change_rows.add(change_rows.additions_of_key(head.batch_id, head.created_at, scopes_of(head.reference)))
     first, *others = _rows_of(batch, lines)
-    batch.filled.update(batches.list_filled([first, *others]))
-    of_line = {name: getattr(first, name) for name in ("line", *batches.LINE_COLUMNS)}
-    return batches.insert([BatchLine(**(vars(head) | of_line)), *others])
+    batch.filled.update(batch_rows.list_filled([first, *others]))
+    of_line = {name: getattr(first, name) for name in ("line", *batch_rows.LINE_COLUMNS)}
+    return batch_rows.insert([BatchLine(**(vars(head) | of_line)), *others])
 
 
 def replace_plans(batch: Batch, lines: list[Line]) -> None:
@@ -87,13 +89,13 @@ def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
         )
         is_final = row.taken_back_at or (line.problem and line.problem.code == RequestInvalid.code)
         lines.append(sent.lines[row.line] if sent and line.outcome == REFUSED and not is_final else line)
-    return Batch(recorded[0], lines, sent.currency if sent else "", filled=batches.list_filled(recorded))
+    return Batch(recorded[0], lines, sent.currency if sent else "", filled=batch_rows.list_filled(recorded))
 
 
 def _change(batch: Batch, lines: list[Line], *, busy_until: datetime | None) -> bool:
     rows = _rows_of(batch, lines)
-    batch.filled.update(batches.list_filled(rows))
-    return batches.change(batch.head, rows, filled=batch.filled, busy_until=busy_until)
+    batch.filled.update(batch_rows.list_filled(rows))
+    return batch_rows.change(batch.head, rows, filled=batch.filled, busy_until=busy_until)
 
 
 def _rows_of(batch: Batch, lines: list[Line]) -> list[BatchLine]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import product_lookups
+from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import OperationNotAllowed, UpgradeUnfinished
 from store_manager.models.batches import CHANGED, UNCHANGED
 from store_manager.models.claims import ACTIVE
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 def find(lines: Iterable[dict[str, Any]]) -> dict[str, Product]:
     """Return the products that lines with unknown SKUs restore, by the given SKU. The last retired one wins."""
     wanted = {normalize_code(one["sku"]): one for one in lines if one.get("name")}
-    found = products.PRODUCTS.rows.find_many(product_lookups.find(product_lookups.RETIRED_SKU, wanted))
+    found = products.PRODUCTS.rows.find_many(product_lookup_rows.find(product_lookup_rows.RETIRED_SKU, wanted))
     retired = [one for one in found.values() if one.state == RETIRED and normalize_code(one.sku) in wanted]
     used = _find_used([one.product_id for one in retired]) if retired else set()
     restored = {}

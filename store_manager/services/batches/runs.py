@@ -22,9 +22,9 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import batches as rows
+from store_manager.dao import batches as batch_rows
 from store_manager.dao import changes as change_rows
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.database import context
 from store_manager.errors import BatchNotFound, Contended, KeyInUse, KeySpent, StoreError
 from store_manager.models.batches import (
@@ -221,7 +221,7 @@ def _preview(batch: Batch) -> Batch:
 
 def _find_first_call(head: BatchLine, key: IdempotencyKey | None) -> list[BatchLine]:
     """Return the record of the first call with this key. Raises `KeyReused` if that was another request."""
-    recorded = rows.find(key.resource_id, serial=True) if key else []
+    recorded = batch_rows.find(key.resource_id, serial=True) if key else []
     if key and recorded:
         key.digest = head.request_digest  # the same for the API and the command line
         key.require_same_request(recorded[0].request_digest, by=recorded[0].created_by)
@@ -283,7 +283,7 @@ def _refuse_problems(lines: list[Line]) -> None:
 
 def get(batch_id: UUID) -> Batch:
     """Return a batch with its lines. Raises `BatchNotFound`, and `OperationNotAllowed` as `run`."""
-    recorded = rows.find(batch_id)
+    recorded = batch_rows.find(batch_id)
     if not recorded:
         raise _not_found_error(batch_id)
     return _read_allowed(recorded)
@@ -293,7 +293,7 @@ def is_readable(batch_id: UUID) -> bool:
     """Tell whether the caller may work at all locations of a batch."""
     if locations.is_allowed(ALL):
         return True
-    recorded = rows.find(batch_id)
+    recorded = batch_rows.find(batch_id)
     return bool(recorded) and all(map(locations.is_allowed, _locations_of(records.read(recorded))))
 
 
@@ -317,13 +317,13 @@ def find_page(*, limit: int, cursor: str | None, reference: str | None = None) -
     now = clocks.now()
     return read_page(
         partial(change_rows.walk, scopes_of(reference)[-1]),
-        rows.find_heads,
+        batch_rows.find_heads,
         cursor=cursor,
         limit=limit,
         keep=lambda _: True,
         between=(now - timedelta(days=KEPT_DAYS), now + timedelta(days=1)),
         # A call that was sent again may have listed the batch twice: only one of the times is that of the batch.
-        position_of=lambda head: listings.position_of(head.batch_id, head.created_at),
+        position_of=lambda head: listing_rows.position_of(head.batch_id, head.created_at),
     )
 
 
@@ -336,7 +336,7 @@ def undo(batch_id: UUID) -> Batch:
     Raises `BatchNotFound`, `OperationNotAllowed` as `run`, and `Contended` while another call works on the batch.
     """
     with context.deadline(LEASE_S):
-        recorded = rows.find(batch_id, serial=True)
+        recorded = batch_rows.find(batch_id, serial=True)
         if not recorded:
             raise _not_found_error(batch_id)
         batch = _read_allowed(recorded)

@@ -13,7 +13,10 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, conditional, orders, stocks
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import conditional
+from store_manager.dao import orders as order_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
     Conflict,
     Contended,
@@ -137,7 +140,7 @@ def _place_of(line: Line) -> StockPlace:
 
 
 def _find_stocks(lines: list[Line]) -> dict[StockId, Stock]:
-    return stocks.find_many(_place_of(line).stock_id for line in lines)
+    return stock_rows.find_many(_place_of(line).stock_id for line in lines)
 
 
 def change_units(batch: Batch, line: Line) -> UnitsChange:
@@ -205,7 +208,7 @@ def _read_change(line: Line, operation_id: UUID, seen: dict[StockId, Stock] | No
     if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
     stock, dated_later = _read_since(_place_of(line), counted_at, seen)
-    later = without_undone([one for one in dated_later if not clock_resets.is_left_behind(one.created_at)])
+    later = without_undone([one for one in dated_later if not clock_reset_rows.is_left_behind(one.created_at)])
     moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
     quantity = given["quantity"] + sum(one.delta - sold_ahead_of(one).units for one in moved)
     if stock is not None and quantity != stock.on_hand - stock.units_sold_ahead:
@@ -223,7 +226,7 @@ def _read_since(
     long_before = since - clocks.USUAL_SKEW  # the last movement may come from a clock that is behind
     if seen is not None and ((stock := seen.get(place.stock_id)) is None or stock.updated_at <= long_before):
         return stock, []
-    stock = stocks.find(place.stock_id, serial=True)  # otherwise the next read may miss the last movement
+    stock = stock_rows.find(place.stock_id, serial=True)  # otherwise the next read may miss the last movement
     return stock, [one for one in balances.read_back(stock, since=since) if one.created_at > since]
 
 
@@ -235,7 +238,7 @@ def _without_earlier_sales(movements: Sequence[MovementColumns], counted_at: dat
     """
     sold = {one.order_id for one in movements if one.order_id and one.reason == Action.FULFIL}
     movements = [one for one in movements if one.reason != Action.RELEASE or one.order_id in sold]
-    found = orders.find_many(sold)
+    found = order_rows.find_many(sold)
     earlier = {key for key, order in found.items() if order.terms.received_at and order.head.created_at < counted_at}
     return [one for one in movements if one.order_id not in earlier or one.reason == Action.RETURN]
 

@@ -15,7 +15,9 @@ from __future__ import annotations
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import intents, planned_changes, shared_writes
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import planned_changes as planned_change_rows
+from store_manager.dao import shared_writes
 from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.services.batches import steps
@@ -36,7 +38,7 @@ SHARE_OF_PREPARING, SHARE_OF_WRITING = 0.5, 0.9
 def run(lines: list[Line], prepare: Callable[[list[Line]], None], do: Callable[[Line], str]) -> None:
     """Do these planned lines, and note their outcomes. `prepare` fills their `prepared`. Raises no `StoreError`."""
     try:
-        with steps.share_of_time(SHARE_OF_PREPARING), context.deadline(intents.WRITE_TIMEOUT_S), _sharing_writes():
+        with steps.share_of_time(SHARE_OF_PREPARING), context.deadline(intent_rows.WRITE_TIMEOUT_S), _sharing_writes():
             prepare(lines)
     except StoreError:  # recovery deletes the plans that were stored
         for line in lines:
@@ -67,7 +69,7 @@ def _finish(changes: list[PreparedChange[Any]]) -> None:
     with _sharing_writes():
         for change in changes:
             if change.is_made is not None and change.plan_id:
-                planned_changes.delete(change.plan_id)
+                planned_change_rows.delete(change.plan_id)
 
 
 @contextmanager

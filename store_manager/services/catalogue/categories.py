@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.dao import product_lookups
+from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.services.catalogue import packs, products
 from store_manager.services.requests.paging import MAX_EXAMINED, Page, decode_cursor, encode_cursor
 from store_manager.utils import parallel
@@ -22,7 +22,7 @@ def find_page(*, limit: int, cursor: str | None) -> Page[Product]:
     after = bytes.fromhex(decode_cursor(cursor, _CURSOR) or "").decode(errors="replace")
     found, examined = list["Product"](), 0
     while (missing := limit - len(found)) and examined < MAX_EXAMINED:
-        names = product_lookups.list_categories(after=after, limit=missing + 1)
+        names = product_lookup_rows.list_categories(after=after, limit=missing + 1)
         found += _find_members(names[:missing])
         if len(names) <= missing:
             return Page(found, None)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import products as product_rows
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import field_error
 from store_manager.models.changes import KEPT_DAYS, PRODUCT
 from store_manager.models.locations import MAIN
@@ -84,7 +84,9 @@ def find_availability(product_ids: list[UUID], location: str = MAIN) -> Availabi
     A pack has the whole packs that the stock of its base product fills. The result includes that product.
     """
     stock_ids = {key: stock_id_of(key, location) for key in product_ids}
-    (on_sale, retired), heads = parallel.run(partial(_read, product_ids), partial(stocks.find_many, stock_ids.values()))
+    (on_sale, retired), heads = parallel.run(
+        partial(_read, product_ids), partial(stock_rows.find_many, stock_ids.values())
+    )
     found = {key: heads[stock_id] for key, stock_id in stock_ids.items() if stock_id in heads}
     tracked = [product.product_id for product in on_sale if product.tracked]
     available = [Available(key, found[key].available if key in found else 0, key in found) for key in tracked]

@@ -10,7 +10,7 @@ from base64 import b64encode
 from dataclasses import replace
 from uuid import UUID, uuid4
 
-from store_manager.dao import photos as rows
+from store_manager.dao import photos as photo_rows
 from store_manager.errors import NotFound
 from store_manager.models.photos import ProductPhoto
 from store_manager.services.catalogue import photos
@@ -25,7 +25,7 @@ MAX_SIDE = 480
 def get() -> ProductPhoto:
     """Return the present logo. Raises `NotFound`."""
     logo_id = shop.read().logo_id
-    logo = rows.find(logo_id) if logo_id else None
+    logo = photo_rows.find(logo_id) if logo_id else None
     if logo is None:
         raise NotFound("The shop has no logo.")
     return logo
@@ -33,7 +33,7 @@ def get() -> ProductPhoto:
 
 def embed(logo_id: UUID) -> str | None:
     """Return a logo as a `data:` address. A backup that was made during its upload may lack it."""
-    logo = rows.find(logo_id)
+    logo = photo_rows.find(logo_id)
     return f"data:image/jpeg;base64,{b64encode(logo.jpeg).decode()}" if logo else None
 
 
@@ -42,7 +42,7 @@ def store(file: bytes) -> shop.Shop:
     upgrades.TO_1_3.require_finished("A logo")
     logo = ProductPhoto(photo_id=uuid4(), jpeg=photos.resize(file, MAX_SIDE))
     with outcomes.preparing():
-        rows.insert(logo)
+        photo_rows.insert(logo)
     return assign(logo.photo_id)
 
 

@@ -23,8 +23,10 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import low_stock as rows
-from store_manager.dao import products, shared_writes, stocks
+from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import shared_writes
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
 from store_manager.models.claims import ACTIVE, DRAFT
@@ -95,11 +97,13 @@ def _branches_of(settings: shop.Shop) -> list[str]:
 def _rows_of(product: Product, location: str, available: int | None, *, unless: int | None = None) -> list[IndexRow]:
     """Return the rows that a product needs with these available units, and would not need with those of `unless`."""
     names = (name for name in _lists_at(location) if belongs(product, name, available))
-    return rows.rows_of(product, [scope_of(name, location) for name in names if not belongs(product, name, unless)])
+    return low_stock_rows.rows_of(
+        product, [scope_of(name, location) for name in names if not belongs(product, name, unless)]
+    )
 
 
 def _short_rows_of(product: Product, locations: Iterable[str]) -> list[IndexRow]:
-    return rows.rows_of(product, [scope_of(SHORT, location) for location in locations if _has_stock(product)])
+    return low_stock_rows.rows_of(product, [scope_of(SHORT, location) for location in locations if _has_stock(product)])
 
 
 class _Stocked(NamedTuple):
@@ -130,15 +134,15 @@ def _list_complete() -> list[str]:
 
 
 def _find(key: UUID, *, serial: bool = False) -> _Stocked | None:
-    product = products.find(key, serial=serial)
-    found = (stocks.find(stock_id_of(key, location), serial=serial) for location in _list_complete())
+    product = product_rows.find(key, serial=serial)
+    found = (stock_rows.find(stock_id_of(key, location), serial=serial) for location in _list_complete())
     return None if product is None else _join(product, list(filter(None, found)))
 
 
 def _find_many(keys: Iterable[UUID], locations: list[str] | None = None) -> dict[UUID, _Stocked]:
-    found, locations = products.find_many(keys), locations or _list_complete()
+    found, locations = product_rows.find_many(keys), locations or _list_complete()
     counted: dict[UUID, list[Stock]] = {key: [] for key in found}
-    for stock in stocks.find_many(stock_id_of(key, location) for key in found for location in locations).values():
+    for stock in stock_rows.find_many(stock_id_of(key, location) for key in found for location in locations).values():
         counted[stock.place.product_id].append(stock)
     return {key: _join(product, counted[key]) for key, product in found.items()}
 
@@ -151,7 +155,7 @@ INDEXED = IndexedResource[_Stocked](
     is_settled=lambda one: one.product.state == ACTIVE,
     head_of=lambda one: one.product,
 )
-INDEXED.index(rows.TABLE, _Stocked.list_rows, is_exact=False)
+INDEXED.index(low_stock_rows.TABLE, _Stocked.list_rows, is_exact=False)
 
 
 def fill_newer_lists(product_ids: Iterable[UUID]) -> None:
@@ -179,7 +183,7 @@ def additions_of_new(product: Product, units: int = 0) -> Iterable[BatchPart]:
 
 def removals_of_retired(product: Product, at: datetime) -> Iterable[BatchPart]:
     """Return the statements that remove a product from the main location's lists for good, for a batch."""
-    return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in rows.rows_of(product, (OWN, *STEPS))]
+    return [row.removal(at + timedelta(seconds=SETTLED_S)) for row in low_stock_rows.rows_of(product, (OWN, *STEPS))]
 
 
 def add_before_fall(place: StockPlace, product: Product | None, before: int | None, after: int) -> None:
@@ -188,27 +192,27 @@ def add_before_fall(place: StockPlace, product: Product | None, before: int | No
     `before` is None for the first version of a branch's stock. Raises `DatabaseUnavailable`: then they must not fall.
     """
     if product is None:
-        product = products.find(place.product_id)
+        product = product_rows.find(place.product_id)
     if product is not None and (needed := _rows_of(product, place.location, after, unless=before)):
         with outcomes.preparing():
-            rows.add(needed)
+            low_stock_rows.add(needed)
 
 
 def add_before_shortage(place: StockPlace, product: Product | None) -> None:
     """List a product whose stock is about to be short. Reads and raises as `add_before_fall`."""
-    product = product or products.find(place.product_id)
+    product = product or product_rows.find(place.product_id)
     if product is not None and (needed := _short_rows_of(product, [place.location])):
         with outcomes.preparing():
-            rows.add(needed)
+            low_stock_rows.add(needed)
 
 
 def add_before_raise(product: Product, low_stock_at: int | None) -> None:
     """List a product if its minimum is about to be raised, however many units it has. Raises `DatabaseUnavailable`."""
     if minimum_of(product.replace(low_stock_at=low_stock_at)) > minimum_of(product):
         with outcomes.preparing():
-            rows.add(rows.rows_of(product, [OWN]))
+            low_stock_rows.add(low_stock_rows.rows_of(product, [OWN]))
         scopes = [scope_of(OWN, location) for location in _branches_of(shop.read())]
-        _send([row.addition() for row in rows.rows_of(product, scopes)])
+        _send([row.addition() for row in low_stock_rows.rows_of(product, scopes)])
 
 
 def add_before_return(before: Product, after: Product) -> None:
@@ -225,9 +229,9 @@ def remove_after_rise(product: Product, location: str, before: int, after: int, 
     """Remove a product, in the background, from the lists in which it belonged until its available units rose."""
     outdated = _rows_of(product, location, before, unless=after)
     if shared_writes.is_collecting():
-        rows.remove(outdated, known_at=at)
+        low_stock_rows.remove(outdated, known_at=at)
     elif outdated:
-        parallel.run_in_background(partial(rows.remove, outdated, known_at=at))
+        parallel.run_in_background(partial(low_stock_rows.remove, outdated, known_at=at))
 
 
 def remove_outdated(found: list[Product], scope: str, at: datetime) -> None:
@@ -236,6 +240,6 @@ def remove_outdated(found: list[Product], scope: str, at: datetime) -> None:
     Nothing is done if the read may have missed a change.
     """
     stats = context.current().stats
-    outdated = [row for product in found for row in rows.rows_of(product, [scope])]
+    outdated = [row for product in found for row in low_stock_rows.rows_of(product, [scope])]
     if outdated and stats is not None and not stats.may_miss:
-        parallel.run_in_background(partial(rows.remove, outdated, known_at=at))
+        parallel.run_in_background(partial(low_stock_rows.remove, outdated, known_at=at))

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import product_lookups, products
+from store_manager.dao import product_lookups as product_lookup_rows
+from store_manager.dao import products as product_rows
 from store_manager.errors import FieldError
 from store_manager.models.claims import ACTIVE
 from store_manager.models.products import RETIRED, Product
@@ -37,7 +38,7 @@ def find_errors(product: Product, before: Product | None) -> Iterator[FieldError
     if before is None:
         upgrades.TO_1_2.require_finished("A pack")  # a server of 1.1.0 would sell it without taking stock
         locations.require_everywhere()  # its price sells the stock of every location
-        base = products.find(product.pack_of)
+        base = product_rows.find(product.pack_of)
         if base is None or base.state != ACTIVE:
             yield FieldError("pack_of", f"no such product, or it is retired: {product.pack_of}")
         elif base.pack_of or base.unit or base.open_price:
@@ -49,24 +50,24 @@ def find_for_sale(product_ids: Iterable[UUID]) -> dict[UUID, Product]:
 
     A pack has the tax class, the cost and the `tracked` of its base, and counts as retired with it.
     """
-    found: dict[UUID, Product] = products.find_many(product_ids)
+    found: dict[UUID, Product] = product_rows.find_many(product_ids)
     packs = [product for product in found.values() if product.pack_of]
     if missing := {pack.pack_of for pack in packs} - found.keys():
-        found |= products.find_many(missing)
+        found |= product_rows.find_many(missing)
     return found | {pack.product_id: _with_base(pack, found.get(pack.pack_of)) for pack in packs}
 
 
 def drop_unsellable(found: Iterable[Product]) -> list[Product]:
     """Return these products without the packs whose base product is retired."""
     found = list(found)
-    bases = products.find_many({one.pack_of for one in found if one.pack_of})
+    bases = product_rows.find_many({one.pack_of for one in found if one.pack_of})
     on_sale = {None, *(key for key, base in bases.items() if base.state == ACTIVE)}
     return [one for one in found if one.pack_of in on_sale]
 
 
 def list_of(base_ids: Iterable[UUID]) -> list[UUID]:
     """Return the ids of the packs of these products."""
-    return product_lookups.find(product_lookups.PACK_OF, map(str, base_ids))
+    return product_lookup_rows.find(product_lookup_rows.PACK_OF, map(str, base_ids))
 
 
 def _with_base(pack: Product, base: Product | None) -> Product:

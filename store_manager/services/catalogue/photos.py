@@ -9,7 +9,8 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
-from store_manager.dao import conditional, photos
+from store_manager.dao import conditional
+from store_manager.dao import photos as photo_rows
 from store_manager.errors import (
     Contended,
     DatabaseUnavailable,
@@ -49,7 +50,7 @@ def _photo_error(message: str) -> RequestInvalid:
 def get(product_id: UUID) -> ProductPhoto:
     """Return the photo of a product. Raises `ProductNotFound`, and `NotFound` if it has none."""
     photo_id = products.get(product_id).photo_id
-    photo = photos.find(photo_id) if photo_id else None
+    photo = photo_rows.find(photo_id) if photo_id else None
     if photo is None:
         raise NotFound(f"Product {product_id} has no photo.")
     return photo
@@ -60,7 +61,7 @@ def store(product_id: UUID, file: bytes) -> Product:
     products.get(product_id)
     photo = ProductPhoto(photo_id=uuid4(), jpeg=resize(file))
     with outcomes.preparing():
-        photos.insert(photo)
+        photo_rows.insert(photo)
     return assign(product_id, photo.photo_id)
 
 
@@ -74,6 +75,6 @@ def assign(product_id: UUID, photo_id: UUID | None) -> Product:
             after = products.change(product_id, {"photo_id": photo_id}, before.version)
             if before.photo_id:
                 with suppress(DatabaseUnavailable, OutcomeUnknown):
-                    photos.expire(before.photo_id)
+                    photo_rows.expire(before.photo_id)
             return after
     raise Contended("Other requests keep changing this product; nothing was changed.")

@@ -7,7 +7,12 @@ from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import conditional, former_costs, indexes, listings, product_lookups, products
+from store_manager.dao import conditional
+from store_manager.dao import former_costs as former_cost_rows
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import product_lookups as product_lookup_rows
+from store_manager.dao import products as product_rows
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
@@ -68,23 +73,27 @@ _UNIQUE_DETAILS = (
 )
 
 
-def _lookups_of(product: Product) -> list[indexes.IndexRow]:
+def _lookups_of(product: Product) -> list[index_rows.IndexRow]:
     if product.state == RETIRED and product.sku:
-        return [product_lookups.row_of(product_lookups.RETIRED_SKU, _SKU.normalize(product.sku), product.product_id)]
+        return [
+            product_lookup_rows.row_of(product_lookup_rows.RETIRED_SKU, _SKU.normalize(product.sku), product.product_id)
+        ]
     if product.pack_of and INDEXED.is_listed(product):
-        return [product_lookups.row_of(product_lookups.PACK_OF, str(product.pack_of), product.product_id)]
+        return [product_lookup_rows.row_of(product_lookup_rows.PACK_OF, str(product.pack_of), product.product_id)]
     return []
 
 
-def _category_names_of(product: Product) -> list[indexes.IndexRow]:
-    return [product_lookups.row_of_category(name, product.product_id) for name in category_scopes(product.category)[:1]]
+def _category_names_of(product: Product) -> list[index_rows.IndexRow]:
+    return [
+        product_lookup_rows.row_of_category(name, product.product_id) for name in category_scopes(product.category)[:1]
+    ]
 
 
-INDEXED = declare_indexed(Product, products)
-INDEXED.listing(listings.PRODUCTS, lambda _: [listings.ALL])
-INDEXED.listing(listings.CATEGORIES, lambda product: category_scopes(product.category))
-INDEXED.index(product_lookups.TABLE, _lookups_of, of_unlisted=True)
-INDEXED.index(product_lookups.CATEGORY_NAMES, _category_names_of, is_exact=False)
+INDEXED = declare_indexed(Product, product_rows)
+INDEXED.listing(listing_rows.PRODUCTS, lambda _: [listing_rows.ALL])
+INDEXED.listing(listing_rows.CATEGORIES, lambda product: category_scopes(product.category))
+INDEXED.index(product_lookup_rows.TABLE, _lookups_of, of_unlisted=True)
+INDEXED.index(product_lookup_rows.CATEGORY_NAMES, _category_names_of, is_exact=False)
 SEARCH = Search(
     "product",
     INDEXED,
@@ -105,7 +114,7 @@ legacy_search.keep_for(SEARCH)
 class _Products(UniqueResource[Product]):
     """Products, each with a SKU of its own, and with a barcode of its own if it has one."""
 
-    noun, path, model, rows = "product", "/products", Product, products
+    noun, path, model, rows = "product", "/products", Product, product_rows
     indexed, event_kind = INDEXED, PRODUCT
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
@@ -151,7 +160,7 @@ class _Products(UniqueResource[Product]):
         low_stock.add_before_return(row, row.replace(**values))
         if row.replace(**values).estimated_cost != row.estimated_cost:
             with outcomes.preparing():
-                former_costs.insert(
+                former_cost_rows.insert(
                     FormerCost(product_id=row.product_id, held_until=clocks.now(), cost=row.estimated_cost)
                 )
         return super().prepare_update(row, values)
@@ -174,12 +183,12 @@ def category_scopes(category: str | None) -> list[str]:
 
 def complete_indexes(found: Iterable[Product]) -> None:
     """Write the index rows that these products lack because a server of 1.3.0 or older has written them. Idempotent."""
-    rows: list[indexes.IndexRow] = []
+    rows: list[index_rows.IndexRow] = []
     for product in filter(INDEXED.can_check, found):
         has_new_terms = product.options or product.supplier_sku
-        for table in (None,) if has_new_terms else (product_lookups.TABLE, product_lookups.CATEGORY_NAMES):
+        for table in (None,) if has_new_terms else (product_lookup_rows.TABLE, product_lookup_rows.CATEGORY_NAMES):
             rows += INDEXED.rows_of(product, table)
-    for _, own in groupby(indexes.find_missing(rows), key=lambda row: row.key):
+    for _, own in groupby(index_rows.find_missing(rows), key=lambda row: row.key):
         indexed_resources.restore(list(own))
 
 
@@ -241,13 +250,13 @@ def find_page(
     if search is not None:
         page = SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep, narrowed_by=category or "")
         return Page(packs.drop_unsellable(page.items), page.next)
-    table, scope = (listings.CATEGORIES, scopes[0]) if scopes else (listings.PRODUCTS, listings.ALL)
-    return read_page(partial(listings.walk, table, scope), read_for_lists, cursor=cursor, limit=limit, keep=keep)
+    table, scope = (listing_rows.CATEGORIES, scopes[0]) if scopes else (listing_rows.PRODUCTS, listing_rows.ALL)
+    return read_page(partial(listing_rows.walk, table, scope), read_for_lists, cursor=cursor, limit=limit, keep=keep)
 
 
 def read_for_lists(product_ids: list[UUID]) -> dict[UUID, Product]:
     """Return these products in any state, by id, except for the packs whose base product is retired."""
-    found = products.find_many(product_ids)
+    found = product_rows.find_many(product_ids)
     if any(one.pack_of for one in found.values()):
         return {one.product_id: one for one in packs.drop_unsellable(found.values())}
     return found
@@ -336,7 +345,7 @@ def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
     Raises `ProductNotFound`, and `SkuTaken`, `BarcodeTaken` or `Conflict` if another product has one of its values now.
     """
     for _ in conditional.attempts():
-        product = products.find(product_id, serial=True)
+        product = product_rows.find(product_id, serial=True)
         if product is not None and product.state == ACTIVE:
             return product
         if product is None or product.state != RETIRED:

@@ -9,8 +9,8 @@ import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import scans
-from store_manager.dao import suppliers as rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import FieldError, ReferenceInvalid, SupplierExists
 from store_manager.models.products import Product
 from store_manager.models.suppliers import SupplierMatch
@@ -35,17 +35,19 @@ def remember(supplier: str, values: dict[str, Any]) -> None:
     if not suppliers.find_named([supplier]):
         with suppress(SupplierExists):
             suppliers.create({"name": supplier})
-    rows.save_match(SupplierMatch(supplier_id=_id_of(supplier), identity=normalize_code(values["code"]), **values))
+    supplier_rows.save_match(
+        SupplierMatch(supplier_id=_id_of(supplier), identity=normalize_code(values["code"]), **values)
+    )
 
 
 def forget(supplier: str, code: str) -> None:
     """Remove a match, if there is one."""
-    rows.delete_match(_id_of(supplier), normalize_code(code))
+    supplier_rows.delete_match(_id_of(supplier), normalize_code(code))
 
 
 def recall(supplier: str) -> dict[str, SupplierMatch]:
     """Return all matches of a supplier by the normalized form of their code, in its order."""
-    return {match.identity: match for match in rows.list_matches(_id_of(supplier))}
+    return {match.identity: match for match in supplier_rows.list_matches(_id_of(supplier))}
 
 
 def find_page(supplier: str, *, limit: int, cursor: str | None) -> Page[tuple[SupplierMatch, Product | None]]:
@@ -59,7 +61,7 @@ def find_page(supplier: str, *, limit: int, cursor: str | None) -> Page[tuple[Su
 
 def find_by_supplier_skus(normalized_skus: Container[str]) -> list[Product]:
     """Return the SKU, the supplier and its code of each product with one of these codes. It reads the catalogue."""
-    pages = scans.scan_table(Product, ("product_id", "state", "sku", "supplier", "supplier_sku"))
+    pages = scanned_rows.scan_table(Product, ("product_id", "state", "sku", "supplier", "supplier_sku"))
     coded = (product for page in pages for product in page.items if product.supplier_sku)
     return [one for one in coded if products.is_on_sale(one) and normalize_code(one.supplier_sku) in normalized_skus]
 

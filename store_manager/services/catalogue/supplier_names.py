@@ -10,7 +10,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import ProductNotFound, RequestInvalid
 from store_manager.services.catalogue import products, suppliers
 from store_manager.services.system import leases
@@ -25,9 +25,9 @@ _PAGE_SIZE = 100
 
 def catch_up() -> None:
     """Replace former names in products, if a supplier was renamed. After a crash, the next call begins again."""
-    if (renamed_at := metadata.find(suppliers.RENAMED_AT)) is None:
+    if (renamed_at := metadata_rows.find(suppliers.RENAMED_AT)) is None:
         return
-    settled_at, read_at = datetime.fromisoformat(renamed_at) + SETTLED, metadata.find(_READ_AT)
+    settled_at, read_at = datetime.fromisoformat(renamed_at) + SETTLED, metadata_rows.find(_READ_AT)
     if read_at and datetime.fromisoformat(read_at) >= settled_at:
         return
     with leases.hold("supplier names") as is_mine:
@@ -37,14 +37,14 @@ def catch_up() -> None:
             cursor = _rename_page(None)
             while cursor:
                 cursor = _rename_page(cursor)
-            metadata.record(_READ_AT, begun.isoformat())
+            metadata_rows.record(_READ_AT, begun.isoformat())
 
 
 def read_again() -> None:
     """Have the last rename applied again. After the clock went back, its times would stop all later passes."""
-    if metadata.find(suppliers.RENAMED_AT):
-        metadata.record(suppliers.RENAMED_AT, clocks.now().isoformat())
-        metadata.record(_READ_AT, "")
+    if metadata_rows.find(suppliers.RENAMED_AT):
+        metadata_rows.record(suppliers.RENAMED_AT, clocks.now().isoformat())
+        metadata_rows.record(_READ_AT, "")
 
 
 def _rename_page(cursor: str | None) -> str | None:

@@ -12,7 +12,10 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional, listings, metadata, suppliers
+from store_manager.dao import conditional
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import suppliers as supplier_rows
 from store_manager.dao.indexes import IndexRow
 from store_manager.errors import (
     Contended,
@@ -69,17 +72,17 @@ def had_name(supplier: Supplier, name: str) -> bool:
 def find_named(names: Iterable[str]) -> dict[str, Supplier]:
     """Return by name the suppliers, also retired ones, that have or had these names."""
     ids = {name: id_of(name) for name in names}
-    rows = suppliers.find_many(set(ids.values()))
-    rows |= suppliers.find_many({one.alias_of for one in rows.values() if one.alias_of})
+    rows = supplier_rows.find_many(set(ids.values()))
+    rows |= supplier_rows.find_many({one.alias_of for one in rows.values() if one.alias_of})
     return {name: rows[rows[key].alias_of or key] for name, key in ids.items() if key in rows}
 
 
 INDEXED = IndexedResource(
-    "suppliers", Supplier, suppliers.find, suppliers.find_many, is_listed=lambda one: one.alias_of is None
+    "suppliers", Supplier, supplier_rows.find, supplier_rows.find_many, is_listed=lambda one: one.alias_of is None
 )
 INDEXED.index(
-    suppliers.LISTING,
-    lambda one: [IndexRow(suppliers.LISTING, (listings.ALL, normalize_name(one.name), one.supplier_id))],
+    supplier_rows.LISTING,
+    lambda one: [IndexRow(supplier_rows.LISTING, (listing_rows.ALL, normalize_name(one.name), one.supplier_id))],
 )
 
 
@@ -93,9 +96,9 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
     new = Supplier(supplier_id=id_of(values["name"]), created_at=now, updated_at=now, **request, **values)
     new = new.replace(updated_by=callers.caller_name(), version=1, change_id=uuid4())
     for _ in conditional.attempts():
-        found = suppliers.find(new.supplier_id, serial=True)
+        found = supplier_rows.find(new.supplier_id, serial=True)
         if found and found.alias_of:
-            found = suppliers.find(found.alias_of, serial=True)
+            found = supplier_rows.find(found.alias_of, serial=True)
         if found and key and found.request_id == key.resource_id:
             key.require_same_request(found.request_digest)
             key.mark_replayed()
@@ -110,19 +113,19 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Supplie
         with outcomes.preparing():
             INDEXED.add(new)  # first, so that a crash can't hide the supplier
         outcomes.locate(f"/suppliers/{new.supplier_id}")
-        if suppliers.insert(new):
+        if supplier_rows.insert(new):
             return new
     raise _contended_error()
 
 
 def get(supplier_id: UUID) -> Supplier:
     """Return a supplier, also a retired one. Raises `SupplierNotFound`."""
-    return _require(suppliers.find(supplier_id), supplier_id)
+    return _require(supplier_rows.find(supplier_id), supplier_id)
 
 
 def require_active(supplier_id: UUID, param: str = "supplier_id") -> Supplier:
     """Return the supplier that a field of a request names. Raises `ReferenceInvalid` if it is unknown or retired."""
-    supplier = suppliers.find(supplier_id)
+    supplier = supplier_rows.find(supplier_id)
     if supplier is None or supplier.retired_at is not None:
         message = "names no supplier" if supplier is None else "names a retired supplier"
         raise ReferenceInvalid(f"`{param}` {message}.", [FieldError(param, message)])
@@ -132,16 +135,16 @@ def require_active(supplier_id: UUID, param: str = "supplier_id") -> Supplier:
 def find_page(*, limit: int, cursor: str | None, search: str | None = None, retired: bool = False) -> Page[Supplier]:
     """Return a page of the active or the retired suppliers, by name; with `search`, of those with these words in it."""
     last_id = decode_cursor(cursor, _CURSOR)
-    last = suppliers.find(UUID(last_id)) if last_id else None
+    last = supplier_rows.find(UUID(last_id)) if last_id else None
     if last_id and last is None:
         raise field_error("cursor", "is not a valid cursor; use the `next` value of the previous page")
-    entries = suppliers.list_after(normalize_name(last.name) if last else "")
+    entries = supplier_rows.list_after(normalize_name(last.name) if last else "")
     typed = None if search is None else words.words_of(search)
     wanted = [entry for entry in entries if typed is None or _has_words(entry.position, typed)]
     items: list[Supplier] = []
     size = min(limit + 1, MAX_PORTION)
     for some in (wanted[start : start + size] for start in range(0, len(wanted), size)):
-        found = suppliers.find_many({entry.key for entry in some})
+        found = supplier_rows.find_many({entry.key for entry in some})
         named = {(normalize_name(one.name), key): one for key, one in found.items() if bool(one.retired_at) == retired}
         items += filter(None, (named.get((entry.position, entry.key)) for entry in some))  # not under a former name
         if len(items) > limit:
@@ -160,7 +163,7 @@ def change(supplier_id: UUID, changes: dict[str, Any], version: int | None) -> S
     Raises `SupplierNotFound`, `VersionStale`, and for another name `SupplierExists` or `UpgradeUnfinished`.
     """
     for _ in conditional.attempts():
-        supplier = _require(suppliers.find(supplier_id, serial=True), supplier_id)
+        supplier = _require(supplier_rows.find(supplier_id, serial=True), supplier_id)
         if supplier.retired_at is not None:
             raise SupplierNotFound(f"The supplier {supplier.name} is retired; create it again to buy from it.")
         check_version(supplier.version, version)
@@ -184,12 +187,12 @@ def _update(supplier: Supplier, values: dict[str, Any]) -> Supplier | None:
         upgrades.TO_1_2.require_finished("Another name for a supplier")
         _claim(name, supplier)
         with outcomes.preparing():
-            metadata.record(RENAMED_AT, clocks.now().isoformat())
+            metadata_rows.record(RENAMED_AT, clocks.now().isoformat())
         names = (*(supplier.former_names or ()), supplier.name)
         values["former_names"] = [one for one in names if normalize_name(one) != normalize_name(name)]
     changed = supplier.replace(**values, version=supplier.version + 1)
     outcomes.locate(f"/suppliers/{supplier.supplier_id}")
-    return changed if INDEXED.change(supplier, changed, lambda: suppliers.change(supplier, values)) else None
+    return changed if INDEXED.change(supplier, changed, lambda: supplier_rows.change(supplier, values)) else None
 
 
 def fence_renames() -> None:
@@ -197,9 +200,9 @@ def fence_renames() -> None:
 
     A rename lists the new name before its write, and removes the old name afterwards. So its supplier is listed twice.
     """
-    for supplier_id, count in Counter(entry.key for entry in suppliers.list_after("")).items():
-        if count > 1 and (supplier := suppliers.find(supplier_id, serial=True)):
-            suppliers.change(supplier, {})
+    for supplier_id, count in Counter(entry.key for entry in supplier_rows.list_after("")).items():
+        if count > 1 and (supplier := supplier_rows.find(supplier_id, serial=True)):
+            supplier_rows.change(supplier, {})
 
 
 def _claim(name: str, supplier: Supplier) -> None:
@@ -207,8 +210,8 @@ def _claim(name: str, supplier: Supplier) -> None:
     now = clocks.now()
     alias = Supplier(supplier_id=id_of(name), name=name, alias_of=supplier.supplier_id, created_at=now, updated_at=now)
     with outcomes.preparing():
-        suppliers.insert(alias.replace(retired_at=now, version=1, change_id=uuid4()))
-    row = suppliers.find(alias.supplier_id, serial=True) or alias
+        supplier_rows.insert(alias.replace(retired_at=now, version=1, change_id=uuid4()))
+    row = supplier_rows.find(alias.supplier_id, serial=True) or alias
     if (owner := row.alias_of or row.supplier_id) != supplier.supplier_id:
         raise SupplierExists(f"Another supplier has or had the name {row.name}.", supplier_id=str(owner))
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import listings, users
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound
 from store_manager.models.claims import ACTIVE, EMAIL
 from store_manager.models.events import CUSTOMER
@@ -28,8 +29,8 @@ _EMAIL = UniqueColumn(
 )
 
 
-INDEXED = declare_indexed(User, users)
-INDEXED.listing(listings.USERS, lambda _: [listings.ALL])
+INDEXED = declare_indexed(User, user_rows)
+INDEXED.listing(listing_rows.USERS, lambda _: [listing_rows.ALL])
 SEARCH = Search(
     "user",
     INDEXED,
@@ -44,7 +45,7 @@ legacy_search.keep_for(SEARCH)
 class _Users(UniqueResource[User]):
     """Users, each with an e-mail address of their own or none."""
 
-    noun, path, model, rows = "user", "/users", User, users
+    noun, path, model, rows = "user", "/users", User, user_rows
     indexed, event_kind = INDEXED, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
     ended = DELETED
@@ -85,8 +86,8 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, emai
         return Page(USERS.find_by(_EMAIL.key_of(email)), None)
     if search is not None:
         return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep)
-    walk = partial(listings.walk, listings.USERS, listings.ALL)
-    return read_page(walk, users.find_many, cursor=cursor, limit=limit, keep=keep)
+    walk = partial(listing_rows.walk, listing_rows.USERS, listing_rows.ALL)
+    return read_page(walk, user_rows.find_many, cursor=cursor, limit=limit, keep=keep)
 
 
 def find_users(typed: str, limit: int) -> list[User]:

@@ -19,8 +19,9 @@ from uuid import UUID, uuid4, uuid5
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import commits, conditional, listings
-from store_manager.dao import webhooks as rows
+from store_manager.dao import commits, conditional
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import webhooks as webhook_rows
 from store_manager.errors import StoreError
 from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
 from store_manager.models.consignments import ConsignmentRow
@@ -112,7 +113,7 @@ class Deliveries:
             failure = self._post(row, _Delivery(uuid4().hex, http_sender.CHANGED, clocks.now(), events))
         try:
             for _ in conditional.attempts():
-                present = rows.find(row.webhook_id)
+                present = webhook_rows.find(row.webhook_id)
                 if present is None or present.is_paused or _record_failure(present, failure):
                     return
         finally:
@@ -151,7 +152,7 @@ class Deliveries:
             self._passed[row.webhook_id] = row.version, until
             return
         with leases.hold(f"webhook {row.webhook_id}") as is_mine:
-            present = rows.find(row.webhook_id) if is_mine else None
+            present = webhook_rows.find(row.webhook_id) if is_mine else None
             if present is None or present.version != row.version:
                 return
             while present and _has_work(present, until):
@@ -163,20 +164,20 @@ class Deliveries:
         """Post a webhook's next message, and store the outcome. Return None if the webhook was changed meanwhile."""
         now = clocks.now()
         if feed.has_expired(row.position):
-            return rows.change(row, position=feed.find_start(), has_gap=True, **webhooks.HEALTHY)
+            return webhook_rows.change(row, position=feed.find_start(), has_gap=True, **webhooks.HEALTHY)
         page = feed.read_after(row.position, row.position if row.has_gap else row.failed_until or until)
         events = _select(row, page.events)
         if not (events or row.has_gap):
-            return rows.change(row, position=page.next, **webhooks.HEALTHY)
+            return webhook_rows.change(row, position=page.next, **webhooks.HEALTHY)
         kind = http_sender.RESET if row.has_gap else http_sender.CHANGED
         delivery = _Delivery(
-            f"{row.restored_at} {row.position} {page.next}", kind, listings.moment_of(page.next), events
+            f"{row.restored_at} {row.position} {page.next}", kind, listing_rows.moment_of(page.next), events
         )
         if (failed := self._failed.pop(row.webhook_id, None)) == delivery:
             delivery = failed
         failure = self._post(row, delivery)
         if failure is None:
-            return rows.change(row, position=page.next, has_gap=False, delivered_at=now, **webhooks.HEALTHY)
+            return webhook_rows.change(row, position=page.next, has_gap=False, delivered_at=now, **webhooks.HEALTHY)
         if delivery.sent:
             self._failed[row.webhook_id] = delivery
         return _record_failure(row, failure, failed_until=page.next)
@@ -200,7 +201,7 @@ def _record_failure(row: Webhook, failure: http_sender.Failure, **values: str) -
     is_paused = failure.status == HTTPStatus.GONE or now - since >= GIVE_UP_AFTER
     pause = max(min(now - since, MAX_PAUSE), FIRST_PAUSE, failure.pause)
     log.warning("webhook_failed", webhook_id=str(row.webhook_id), reason=failure.reason, paused=is_paused)
-    return rows.change(
+    return webhook_rows.change(
         row,
         failing_since=since,
         retry_at=None if is_paused else max(now + pause, row.retry_at or now),
@@ -231,7 +232,7 @@ def _is_idle(row: Webhook, until: str) -> bool:
     if (
         row.has_gap
         or row.failed_until
-        or listings.moment_of(until) - listings.moment_of(row.position) > SAVE_IDLE_AFTER
+        or listing_rows.moment_of(until) - listing_rows.moment_of(row.position) > SAVE_IDLE_AFTER
     ):
         return False
     page = feed.read_after(row.position, until)

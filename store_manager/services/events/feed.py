@@ -11,7 +11,12 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, consignments, intents, listings, orders, stocks
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import CursorExpired, RequestInvalid, field_error
 from store_manager.models.consignments import DRAFT
@@ -66,7 +71,7 @@ def read(cursor: str | None, limit: int = MAX_INTENTS, since: datetime | None = 
     """
     upgrades.TO_1_1.require_finished("Reading events")
     restored_at = restores.find_time()
-    restore = (restored_at.isoformat() if restored_at else "") + clock_resets.find_mark()
+    restore = (restored_at.isoformat() if restored_at else "") + clock_reset_rows.find_mark()
     if since is not None:
         if cursor is not None:
             raise field_error("since", "can't be combined with `after`; send it only in the first request")
@@ -84,11 +89,11 @@ def _position_before(since: datetime, restored_at: datetime | None) -> str:
         raise field_error("since", "must not be in the future; check its offset from UTC")
     if since < now - MAX_AGE + OVERLAP:
         raise CursorExpired(f"The feed goes back less than {MAX_AGE.days} days.")
-    if (restored_at and since <= restored_at) or since.isoformat() <= clock_resets.find_mark():
+    if (restored_at and since <= restored_at) or since.isoformat() <= clock_reset_rows.find_mark():
         raise CursorExpired("The store was restored from a backup, or its clock went back, after this time.")
     if upgrades.TO_1_1.was_unfinished_at(since):
         raise CursorExpired("The feed began after this time.")
-    return min(listings.time_of(since - OVERLAP), find_start())
+    return min(listing_rows.time_of(since - OVERLAP), find_start())
 
 
 def _position_of(cursor: str, restore: str) -> str:
@@ -106,17 +111,17 @@ def _position_of(cursor: str, restore: str) -> str:
 
 def has_expired(position: str) -> bool:
     """Tell whether intents after a position may be gone."""
-    return listings.moment_of(position) < clocks.now() - MAX_AGE
+    return listing_rows.moment_of(position) < clocks.now() - MAX_AGE
 
 
 def find_start() -> str:
     """Return the position for a new consumer. It is the watermark: a later intent's call may still be running."""
-    return max(watermark.find(), listings.time_of(clocks.now() - MAX_AGE / 2))
+    return max(watermark.find(), listing_rows.time_of(clocks.now() - MAX_AGE / 2))
 
 
 def read_after(position: str, until: str, limit: int = MAX_INTENTS) -> Page:
     """Return the events after a position and up to another, which the watermark has passed."""
-    found = intents.list_between(intent_kinds.IN_FEED, after=position, until=until, limit=limit)
+    found = intent_rows.list_between(intent_kinds.IN_FEED, after=position, until=until, limit=limit)
     remembered = _remembered.value
     known = {one.position: events for one in found if (events := remembered.get(one.position)) is not None}
     known |= _read_events([one for one in found if one.position not in known])
@@ -138,9 +143,9 @@ def _read_events(found: list[OrderIntent]) -> dict[str, list[Event]]:
         scopes = intent_kinds.scopes_of(table)
         return {one.subject for one in found if one.scope in scopes}
 
-    of_documents = {key: list(_of_order(one)) for key, one in orders.find_many(keys_in("orders")).items()}
+    of_documents = {key: list(_of_order(one)) for key, one in order_rows.find_many(keys_in("orders")).items()}
     of_documents |= {
-        key: list(_of_consignment(one)) for key, one in consignments.find_many(keys_in("consignments")).items()
+        key: list(_of_consignment(one)) for key, one in consignment_rows.find_many(keys_in("consignments")).items()
     }
     first_stocks = find_first_stocks(one.key for one in found if (one.scope, one.version) == (PRODUCT, DRAFT_VERSION))
 
@@ -155,7 +160,7 @@ def _read_events(found: list[OrderIntent]) -> dict[str, list[Event]]:
 
 def find_first_stocks(product_ids: Iterable[UUID]) -> dict[UUID, Event]:
     """Return the events of the stocks that these new products have: an import writes them with the product."""
-    return {key: Event(STOCK, key, MAIN) for key in stocks.find_many(map(stock_id_of, product_ids))}
+    return {key: Event(STOCK, key, MAIN) for key in stock_rows.find_many(map(stock_id_of, product_ids))}
 
 
 def _of_order(order: Order) -> Iterator[Event]:
@@ -163,7 +168,7 @@ def _of_order(order: Order) -> Iterator[Event]:
     if head.status == VOID and not order.terms.imported_number:  # only an imported sale was visible before
         return
     # No list has an order that was refused, but its reservations were visible for a moment.
-    if head.status != REJECTED or not (orders.find(head.order_id) or order).was_refused:
+    if head.status != REJECTED or not (order_rows.find(head.order_id) or order).was_refused:
         yield Event(ORDER, head.order_id, order.location)
     if not order.terms.imported_number:
         for location in dict.fromkeys((order.location, *(one.location for one in order.handovers))):

@@ -27,7 +27,7 @@ from urllib.parse import quote, urlsplit
 import orjson
 
 from store_manager import __version__, clocks
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.errors import field_error
 from store_manager.settings import trials
 
@@ -136,7 +136,7 @@ def post(
     if trials.is_here():
         return Failure(f"{trials.NOTICE}, so it sends nothing")
     events = [event._asdict() for event in message.events]
-    body = orjson.dumps({"type": message.type, "timestamp": listings.time_of(message.at), "events": events})
+    body = orjson.dumps({"type": message.type, "timestamp": listing_rows.time_of(message.at), "events": events})
     sent_s, key = (
         str(int(clocks.system_time().timestamp())),
         base64.b64decode(webhook.secret.removeprefix(SECRET_PREFIX)),

@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import intents, listings, recovery
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.models.orders import INTENT_TTL_S
@@ -42,12 +44,12 @@ log = structlog.get_logger(__name__)
 
 def find() -> str:
     """Return the watermark, or "" if recovery has not run yet."""
-    return recovery.find_checkpoint(WATERMARK, 0)
+    return checkpoint_rows.find_checkpoint(WATERMARK, 0)
 
 
 def find_time() -> datetime | None:
     """Return the time of the watermark (naive UTC), or None if there is none."""
-    return listings.moment_of(position) if (position := find()) else None
+    return listing_rows.moment_of(position) if (position := find()) else None
 
 
 def find_lag_s() -> float | None:
@@ -65,24 +67,24 @@ def recover_and_advance(limits: Limits, *, shares: bool = False) -> Iterator[Rec
 def advancing(pending_limit: timedelta) -> Iterator[None]:
     """Surround a round of recovery with this limit, and then move the watermark as far as the round has got."""
     now = clocks.now()
-    until = listings.time_of(now - pending_limit)
+    until = listing_rows.time_of(now - pending_limit)
     yield
-    oldest = listings.time_of(now - timedelta(seconds=INTENT_TTL_S))
-    saved = recovery.find_checkpoints([WATERMARK, FENCED, *PURPOSES.values()])
+    oldest = listing_rows.time_of(now - timedelta(seconds=INTENT_TTL_S))
+    saved = checkpoint_rows.find_checkpoints([WATERMARK, FENCED, *PURPOSES.values()])
     before = max(saved.get((WATERMARK, 0), ""), oldest)
     reached = [_fence_rows(max(saved.get((FENCED, 0), ""), before), until)]
-    for scope, shard, newest in intents.list_newest(PURPOSES, after=before, until=until):
+    for scope, shard, newest in intent_rows.list_newest(PURPOSES, after=before, until=until):
         if newest > (checkpoint := saved.get((PURPOSES[scope], shard), "")):
             reached.append(checkpoint)
     if min(reached) > before:
-        recovery.save_checkpoint(WATERMARK, 0, min(reached))
+        checkpoint_rows.save_checkpoint(WATERMARK, 0, min(reached))
 
 
 def _fence_rows(position: str, until: str) -> str:
     """Fence the rows whose intents' writes are missing. Return the position up to which that is done."""
     with ExitStack() as lease:
         has_lease = False
-        while page := intents.list_between(FENCES, after=position, until=until, limit=INTENTS_PER_PAGE):
+        while page := intent_rows.list_between(FENCES, after=position, until=until, limit=INTENTS_PER_PAGE):
             if len(page) == INTENTS_PER_PAGE and not has_lease:
                 has_lease = lease.enter_context(leases.hold("fencing rows"))
                 if not has_lease:
@@ -94,5 +96,5 @@ def _fence_rows(position: str, until: str) -> str:
             except StoreError as error:
                 log.warning("events_put_off", reason=error.message)
                 return position
-            recovery.save_checkpoint(FENCED, 0, position := page[-1].position)
+            checkpoint_rows.save_checkpoint(FENCED, 0, position := page[-1].position)
     return until

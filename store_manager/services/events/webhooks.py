@@ -7,7 +7,7 @@ from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import conditional
-from store_manager.dao import webhooks as rows
+from store_manager.dao import webhooks as webhook_rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended, WebhookNotFound
 from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
@@ -47,7 +47,7 @@ def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> 
     """Add a webhook that gets these kinds, or all. Raises `UpgradeUnfinished`, `RequestInvalid`, `Conflict`."""
     upgrades.TO_1_1.require_finished("Adding a webhook")
     http_sender.check_url(url, private_hosts)
-    if len(rows.list_all()) >= MAX_WEBHOOKS:
+    if len(webhook_rows.list_all()) >= MAX_WEBHOOKS:
         raise Conflict(f"A store can have {MAX_WEBHOOKS} webhooks. Delete one first.")
     row = Webhook(
         webhook_id=uuid4(),
@@ -61,20 +61,20 @@ def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> 
         version=1,
         change_id=uuid4(),
     )
-    rows.insert(row)
+    webhook_rows.insert(row)
     return Shown(row, ACTIVE)
 
 
 def list_all() -> list[Shown]:
     """Return all webhooks, oldest first."""
-    found = sorted(rows.list_all(), key=lambda row: row.created_at)
+    found = sorted(webhook_rows.list_all(), key=lambda row: row.created_at)
     restored_at = restores.find_time() if found else None
     return [_show(row, restored_at) for row in found]
 
 
 def get(webhook_id: UUID) -> Shown:
     """Return a webhook. Raises `WebhookNotFound`."""
-    row = rows.find(webhook_id)
+    row = webhook_rows.find(webhook_id)
     if row is None:
         raise WebhookNotFound(f"There is no webhook {webhook_id}.")
     return _show(row, restores.find_time())
@@ -97,11 +97,11 @@ def resume(webhook_id: UUID) -> Shown:
         values: dict[str, object] = {**HEALTHY, "is_paused": False}
         if state == RESTORED or feed.has_expired(row.position):
             values |= {"position": feed.find_start(), "restored_at": restores.find_time(), "has_gap": True}
-        if changed := rows.change(row, **values):
+        if changed := webhook_rows.change(row, **values):
             return Shown(changed, ACTIVE)
     raise Contended("Other requests keep changing this webhook; nothing was changed.")
 
 
 def delete(webhook_id: UUID) -> None:
     """Delete a webhook. Raises `WebhookNotFound`."""
-    rows.delete(get(webhook_id).row)
+    webhook_rows.delete(get(webhook_id).row)

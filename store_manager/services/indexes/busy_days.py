@@ -11,7 +11,8 @@ from collections import Counter
 from datetime import date
 from functools import partial
 
-from store_manager.dao import changes, metadata
+from store_manager.dao import changes as change_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.utils import parallel
 
@@ -38,6 +39,6 @@ def count_change(scope: str, day: date) -> bool:
 
 
 def _announce(scope_day: tuple[str, date]) -> None:
-    if not metadata.find(metadata.UPGRADE_BEGUN) or metadata.find(metadata.UPGRADE_FINISHED):
-        changes.announce_day(*scope_day)
+    if not metadata_rows.find(metadata_rows.UPGRADE_BEGUN) or metadata_rows.find(metadata_rows.UPGRADE_FINISHED):
+        change_rows.announce_day(*scope_day)
         _announced.value.add(scope_day)

@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import changes as change_rows
-from store_manager.dao import listings, orders
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
 from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, PAID_OUT, Change
 from store_manager.models.handovers import HANDED_OVER
 from store_manager.models.order_money import CORRECTION, PAYMENT
@@ -68,7 +69,7 @@ def additions_of_placing(order: Order) -> list[BatchPart]:
     head, made_by = order.head, order.name_for(PENDING)
     if order.terms.is_sale:  # its items never change
         return additions_of_order(head.order_id, head.created_at, made_by)
-    position = listings.position_of(head.order_id, head.created_at)
+    position = listing_rows.position_of(head.order_id, head.created_at)
     row = Change(key=head.order_id, position=position, amount=head.order_total, discount=_sum_first_discounts(order))
     return list(change_rows.additions_of(row, scopes_of(ORDER, made_by), busy_days.count_change))
 
@@ -95,7 +96,7 @@ def remove(change: Change) -> None:
 
 def describe(kind: str, key: UUID, at: datetime, action: str, **values: Any) -> Change:
     """Return the row of a change at this time (naive UTC). `values` are its other columns."""
-    return Change(kind=kind, key=key, position=listings.position_of(key, at), action=action, **values)
+    return Change(kind=kind, key=key, position=listing_rows.position_of(key, at), action=action, **values)
 
 
 def describe_order(order: Order, at: datetime, action: str, made_by: str | None, **more: Any) -> Change:
@@ -127,13 +128,13 @@ def find_page(
         )
 
     now = clocks.now()
-    before = min(decode_cursor(cursor) or listings.AFTER_ALL, listings.time_of(now + clocks.WORST_SKEW))
+    before = min(decode_cursor(cursor) or listing_rows.AFTER_ALL, listing_rows.time_of(now + clocks.WORST_SKEW))
     first = now - timedelta(days=KEPT_DAYS)
-    after = listings.time_of(max(since or first, first))
+    after = listing_rows.time_of(max(since or first, first))
     scopes = [str(thing_id)] if thing_id else [scopes_of(one, by)[-1] for one in KINDS if kind in (None, one)]
     is_sparse = only is not None and thing_id is None
     found, stopped_at = _find(scopes, after=after, before=before, wanted=limit + 1, keep=keep, is_sparse=is_sparse)
-    order = orders.find(thing_id) if thing_id else None
+    order = order_rows.find(thing_id) if thing_id else None
     if order is not None:
         found += [change for change in _read_changes_of(order) if change.position < before and keep(change)]
         found.sort(key=attrgetter("position"), reverse=True)
@@ -162,7 +163,7 @@ def _find(
 
 def _confirm(rows: Iterable[Change]) -> Iterator[Change]:
     """Yield the changes that were made; those of orders as the orders tell them."""
-    found = orders.find_many(row.key for row in rows if row.kind is None)
+    found = order_rows.find_many(row.key for row in rows if row.kind is None)
     made = {change.position: change for order in found.values() for change in _changes_of(order)}
     for row in rows:
         if row.kind is not None:
@@ -178,7 +179,7 @@ def _with_amounts_of(row: Change, change: Change) -> Change:
 
 def _read_changes_of(order: Order) -> list[Change]:
     """Return what was done with an order, with the amounts with which it was placed."""
-    placed = listings.position_of(order.head.order_id, order.head.created_at)
+    placed = listing_rows.position_of(order.head.order_id, order.head.created_at)
     rows = change_rows.find([ORDER], after=placed[:-1], before=f"{placed}~", limit=1)
     kept = {row.position: row for row in rows if row.kind is None}
     return [_with_amounts_of(kept.get(change.position, change), change) for change in _changes_of(order)]

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import intents, planned_changes
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import planned_changes as planned_change_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.changes import PLANNED_COLUMNS, Change, PlannedChange
 from store_manager.models.intents import Scope
@@ -62,7 +63,7 @@ def make(change: Change | None, write: Callable[[], T], **where: object) -> T:
 def make_edit(change: Change | None, former_id: UUID | None, write: Callable[[UUID], T]) -> T:
     """Do as `make`, for a row that keeps only the id of its last plan. `write` gets the id after `former_id`."""
     with outcomes.preparing():  # afterwards, nothing would prove that the former change was made
-        for former in planned_changes.find_many([former_id]) if former_id else ():
+        for former in planned_change_rows.find_many([former_id]) if former_id else ():
             finish(former.plan_id, former.change)
     plan_id = uuid4()
     return make(change, partial(write, plan_id), plan_id=plan_id)
@@ -75,8 +76,8 @@ def store(change: Change, **where: object) -> UUID | None:
     listed = {name: getattr(change, name) for name in PLANNED_COLUMNS}
     plan = PlannedChange(**{"plan_id": uuid4(), **where}, **listed, planned_at=clocks.now())
     with outcomes.preparing():
-        others = [planned_changes.addition_of(plan)]
-        intents.note_intent(Scope.LISTING, plan.plan_id, plan.planned_at, plan.plan_id, others=others)
+        others = [planned_change_rows.addition_of(plan)]
+        intent_rows.note_intent(Scope.LISTING, plan.plan_id, plan.planned_at, plan.plan_id, others=others)
     return plan.plan_id
 
 
@@ -85,7 +86,7 @@ def finish(plan_id: UUID | None, made: Change | None) -> None:
     if made is not None:
         change_log.add(made)
     if plan_id is not None:
-        planned_changes.delete(plan_id)
+        planned_change_rows.delete(plan_id)
 
 
 def try_to_finish(plan_id: UUID | None, made: Change | None) -> None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from itertools import dropwhile
 from typing import TYPE_CHECKING
 
-from store_manager.dao import consignments, indexes
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import indexes as index_rows
 from store_manager.dao.consignments import LISTING
 from store_manager.models.consignments import CLOSED, CLOSING, TRANSFER, VOID, Consignment, ConsignmentRow
 from store_manager.models.locations import ALL
@@ -72,8 +73,8 @@ def _open_rows(consignment: Consignment) -> list[IndexRow]:
 INDEXED = IndexedResource[Consignment](
     "consignments",
     ConsignmentRow,
-    consignments.find,
-    consignments.find_many,
+    consignment_rows.find,
+    consignment_rows.find_many,
     is_listed=lambda one: one.head.status != VOID,
     is_settled=lambda one: bool(one.head.settled),
     head_of=lambda one: one.head,
@@ -85,4 +86,4 @@ def update_lists(consignment: Consignment) -> None:
     """List a consignment, and take a closed one off the open ones. Idempotent."""
     INDEXED.add(consignment)
     if consignment.head.status == CLOSED:
-        indexes.remove(_open_rows(consignment), for_good=True)
+        index_rows.remove(_open_rows(consignment), for_good=True)

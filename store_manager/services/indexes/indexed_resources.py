@@ -12,7 +12,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from store_manager import clocks
-from store_manager.dao import indexes, write_times
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import write_times as write_time_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.requests import outcomes
 from store_manager.utils import parallel
@@ -89,7 +90,7 @@ class IndexedResource(Generic[T]):
 
     def find_change_time(self, key: UUID) -> datetime | None:
         """Return when a resource was last written (naive UTC), or None if it does not exist."""
-        return write_times.read_write_time(self.model, self.version_column, {self.id_column: key})
+        return write_time_rows.read_write_time(self.model, self.version_column, {self.id_column: key})
 
     def can_check(self, resource: T) -> bool:
         """Tell whether the indexes must have exactly the `rows_of` a resource by now."""
@@ -110,7 +111,7 @@ class IndexedResource(Generic[T]):
 
     def add(self, resource: T, table: IndexTable | None = None, *, others: Iterable[BatchPart] = ()) -> None:
         """Add a resource to all indexes, or to one table, in one round trip with `others`. Idempotent."""
-        _send(indexes.add, self.rows_of(resource, table), self.head_of(resource).updated_at, others)
+        _send(index_rows.add, self.rows_of(resource, table), self.head_of(resource).updated_at, others)
 
     def add_all(self, resources: Iterable[T], *, others: Iterable[BatchPart] = ()) -> None:
         """Add many resources to all indexes, with `others`. The rows of a partition share a statement. Idempotent."""
@@ -136,14 +137,14 @@ class IndexedResource(Generic[T]):
         old, new = (dict.fromkeys(self._rows_in(affected, one)) for one in (before, after))
         at = self.head_of(after).updated_at
         with outcomes.preparing():
-            _send(indexes.add, [row for row in new if row not in old], at, ())
+            _send(index_rows.add, [row for row in new if row not in old], at, ())
         outdated = [row for row in old if row not in new and not row.table.keeps_rows]
 
         def write_and_remove() -> bool:
             if not write():
                 return False
             with suppress(DatabaseUnavailable, OutcomeUnknown):
-                _send(indexes.remove, outdated, at, afterwards)
+                _send(index_rows.remove, outdated, at, afterwards)
             return True
 
         return write_and_remove
@@ -151,7 +152,7 @@ class IndexedResource(Generic[T]):
     def remove(self, resource: T) -> None:
         """Remove the rows that a listed resource has in all indexes, as of now. Idempotent."""
         at = max(clocks.now(), self.head_of(resource).updated_at)
-        _send(indexes.remove, self.rows_of(resource), at, ())
+        _send(index_rows.remove, self.rows_of(resource), at, ())
 
     def rebuild(self, key: UUID, table: IndexTable) -> None:
         """Read a resource and write its rows in one table. Idempotent."""
@@ -162,15 +163,15 @@ class IndexedResource(Generic[T]):
 
 def restore(rows: list[IndexRow]) -> None:
     """Add missing rows as of now, so that no earlier removal hides them."""
-    _send(indexes.add, rows, None, ())
+    _send(index_rows.add, rows, None, ())
 
 
 def _send(write: Callable[..., None], rows: list[IndexRow], at: datetime | None, others: Iterable[BatchPart]) -> None:
-    shared, *own = indexes.split(rows)
+    shared, *own = index_rows.split(rows)
     batches = (partial(write, batch, as_of=at) for batch in own)
     parallel.run(partial(write, shared, as_of=at, others=others), *batches, pool="indexes")
 
 
 def send_by_partition(parts: Iterable[BatchPart]) -> None:
     """Send the plain writes of many resources in few statements, in parallel."""
-    parallel.run_each(indexes.send, indexes.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")
+    parallel.run_each(index_rows.send, index_rows.group_by_partition(parts), at_once=BATCHES_AT_ONCE, pool="indexes")

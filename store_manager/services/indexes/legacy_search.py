@@ -11,7 +11,9 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import indexes, metadata, words
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import words as word_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.services.indexes import change_log
 from store_manager.services.indexes.search import LENGTHS
@@ -24,7 +26,7 @@ if TYPE_CHECKING:
     from store_manager.dao.indexes import IndexRow
     from store_manager.services.indexes.search import Search
 
-COPIED_UNTIL, FINISHED = metadata.UPGRADE_BEGUN, metadata.UPGRADE_FINISHED
+COPIED_UNTIL, FINISHED = metadata_rows.UPGRADE_BEGUN, metadata_rows.UPGRADE_FINISHED
 """The names of two metadata entries. They are separate, so that a late write of the first can't reopen the upgrade."""
 
 INTERVAL_S = 5.0
@@ -45,11 +47,11 @@ def keep_for(search: Search[Any]) -> None:
     def rows_of(row: Any) -> list[IndexRow]:
         if not _upgrading.value:
             return []
-        return words.former_rows_of(
+        return word_rows.former_rows_of(
             search.kind, *search.indexed.position_of(row), set(_beginnings_of(search.kind, row))
         )
 
-    search.indexed.index(words.FORMER_TABLE, rows_of, is_exact=False)
+    search.indexed.index(word_rows.FORMER_TABLE, rows_of, is_exact=False)
     _searches.append(search)
 
 
@@ -76,8 +78,8 @@ def _beginnings_of(kind: str, row: Any) -> Iterator[str]:
 
 def read_state() -> datetime | None:
     """Learn whether an upgrade is open. If so, return until when (naive UTC) the changes of 0.1.0 are copied."""
-    copied_until = metadata.find(COPIED_UNTIL)
-    if copied_until is None or metadata.find(FINISHED):
+    copied_until = metadata_rows.find(COPIED_UNTIL)
+    if copied_until is None or metadata_rows.find(FINISHED):
         _upgrading.value = False
         return None
     _upgrading.value = True
@@ -89,25 +91,27 @@ def catch_up() -> None:
     copied_until, now, seen = read_state(), clocks.now(), set[str]()
     if copied_until is None:
         return
-    since = copied_until - timedelta(seconds=indexes.SETTLED_S)  # a change may be listed late
+    since = copied_until - timedelta(seconds=index_rows.SETTLED_S)  # a change may be listed late
     for search in _searches:
         indexed, cursor = search.indexed, None
         while True:
             page = change_log.find_page(kind=search.kind.upper(), since=since, cursor=cursor, limit=PAGE_SIZE)
             found = indexed.find_many(change.key for change in page.items if change.position not in _copied.value)
-            missing = indexes.find_missing(row for one in found.values() for row in indexed.rows_of(one, words.TABLE))
+            missing = index_rows.find_missing(
+                row for one in found.values() for row in indexed.rows_of(one, word_rows.TABLE)
+            )
             for key in {row.key for row in missing}:
-                indexed.add(found[key], words.TABLE)
+                indexed.add(found[key], word_rows.TABLE)
             seen.update(change.position for change in page.items)
             if (cursor := page.next) is None:
                 break
     _copied.value = seen
-    metadata.record(COPIED_UNTIL, now.isoformat())
+    metadata_rows.record(COPIED_UNTIL, now.isoformat())
 
 
 def finish() -> None:
     """Stop writing the former index, and empty it. No server of 0.1.0 may run any more. Idempotent."""
-    metadata.record(FINISHED, clocks.now().isoformat())
+    metadata_rows.record(FINISHED, clocks.now().isoformat())
     _upgrading.value = False
     for search in _searches:
-        words.clear_former(search.kind)
+        word_rows.clear_former(search.kind)

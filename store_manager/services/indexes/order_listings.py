@@ -12,7 +12,11 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from store_manager.dao import indexes, listings, order_numbers, orders, scans
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import order_numbers as order_number_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.orders import (
@@ -49,22 +53,22 @@ def _lists_of(order: Order) -> list[str]:
 
 def _number_rows(order: Order) -> list[IndexRow]:
     numbers = filter(None, (order.number.upper(), order.terms.slip_number))
-    return [order_numbers.row_of(order.head.order_id, number) for number in numbers]
+    return [order_number_rows.row_of(order.head.order_id, number) for number in numbers]
 
 
 INDEXED = IndexedResource[Order](
     "orders",
     OrderRow,
-    orders.find,
-    scans.find_orders,
+    order_rows.find,
+    scanned_rows.find_orders,
     is_listed=lambda order: order.head.status != VOID and not order.was_refused,
     is_settled=lambda order: order.head.status == VOID or bool(order.head.settled),
     head_of=lambda order: order.head,
 )
-INDEXED.listing(listings.ORDERS, lambda _: [listings.ALL])
-INDEXED.listing(listings.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
-INDEXED.listing(listings.OPEN_ORDERS, _lists_of)
-INDEXED.index(order_numbers.TABLE, _number_rows)
+INDEXED.listing(listing_rows.ORDERS, lambda _: [listing_rows.ALL])
+INDEXED.listing(listing_rows.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
+INDEXED.listing(listing_rows.OPEN_ORDERS, _lists_of)
+INDEXED.index(order_number_rows.TABLE, _number_rows)
 INDEXED.index(order_search.TABLE, order_search.rows_of, is_exact=False)
 
 
@@ -73,7 +77,7 @@ def _as_confirmed(order: Order) -> Order:
 
 
 def _status_row(order: Order, status: str) -> IndexRow:
-    return listings.OPEN_ORDERS.row(status, *INDEXED.position_of(order))
+    return listing_rows.OPEN_ORDERS.row(status, *INDEXED.position_of(order))
 
 
 def add(order: Order) -> None:
@@ -92,8 +96,8 @@ def remove_search_terms(before: Order, after: Order) -> None:
     """Remove the terms that a change took from an order. Those that an outage leaves behind find nothing."""
     kept = set(order_search.rows_of(after))
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        for rows in filter(None, indexes.split([row for row in order_search.rows_of(before) if row not in kept])):
-            indexes.remove(rows)
+        for rows in filter(None, index_rows.split([row for row in order_search.rows_of(before) if row not in kept])):
+            index_rows.remove(rows)
 
 
 def add_interrupted(order: Order) -> None:
@@ -104,8 +108,8 @@ def add_interrupted(order: Order) -> None:
 def remove(order: Order) -> None:
     """Take a refused order off its listings; without a response from the database, they show it as REJECTED."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        for rows in indexes.split(INDEXED.rows_of(_as_confirmed(order))):
-            indexes.remove(rows, for_good=True)
+        for rows in index_rows.split(INDEXED.rows_of(_as_confirmed(order))):
+            index_rows.remove(rows, for_good=True)
 
 
 def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()) -> None:
@@ -114,16 +118,16 @@ def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()
     Raises `DatabaseUnavailable`.
     """
     with outcomes.preparing():
-        indexes.add([_status_row(order, status)], others=others)
+        index_rows.add([_status_row(order, status)], others=others)
 
 
 def remove_from_statuses(order: Order, *statuses: str) -> None:
     """Take an order off the lists of open statuses that it has left, if the database responds."""
     with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(REMOVAL_TIMEOUT_S):
-        indexes.remove([_status_row(order, status) for status in statuses], for_good=True)
+        index_rows.remove([_status_row(order, status) for status in statuses], for_good=True)
 
 
 def forget_past_days() -> None:
     """Let the listings of open orders forget the past days that have none."""
     for status in OPEN_STATUSES:
-        listings.forget_done_days(status)
+        listing_rows.forget_done_days(status)

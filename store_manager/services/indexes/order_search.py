@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from store_manager.dao import order_search as index
+from store_manager.dao import order_search as order_search_rows
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.order_money import PAYMENT
 from store_manager.services.text.normalization import fold
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from store_manager.dao.indexes import IndexRow
     from store_manager.models.orders import Order
 
-TABLE = index.TABLE
+TABLE = order_search_rows.TABLE
 
 _WORD = re.compile(r"[^\W_]+")
 _BETWEEN_CODES = re.compile(r"[\s,;:#=]+")
@@ -51,7 +51,7 @@ def _terms_of(order: Order) -> set[str]:
 
 def rows_of(order: Order) -> list[IndexRow]:
     """Return the rows that an order needs in the index."""
-    return index.rows_of(order.head.order_id, order.head.created_at, _terms_of(order))
+    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, _terms_of(order))
 
 
 def choose_terms(typed: str) -> set[str]:

@@ -32,7 +32,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from cassandra import ConsistencyLevel
 
 from store_manager import clocks
-from store_manager.dao import chunks, sales_sums
+from store_manager.dao import chunks
+from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao.sales_sums import MAX_DAYS, NO_LIMIT, NewSum, NoteKey, SumKey
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
@@ -80,7 +81,7 @@ def note_change(placed_at: datetime) -> None:
     containing = periods.containing(placed_at)
     if now > containing[-1].end + CLOSED_AFTER:
         keys = [NoteKey(one.length, one.span, by, one.start) for one in containing for by in Dimension]
-        sales_sums.note_change(keys, changed_at=now + MAX_CLOCK_SKEW)
+        sum_rows.note_change(keys, changed_at=now + MAX_CLOCK_SKEW)
 
 
 def find(dimension: Dimension, start: datetime, end: datetime, location: str = ALL, timezone: tzinfo = UTC) -> Totals:
@@ -90,7 +91,7 @@ def find(dimension: Dimension, start: datetime, end: datetime, location: str = A
 
 def store(period: Period, dimension: Dimension, sold: dict[str, Totals], *, summed_at: datetime) -> None:
     """Store what each location sold in a period, and their total."""
-    sales_sums.keep(_list_rows(period, dimension, _with_total(sold)), summed_at=summed_at)
+    sum_rows.keep(_list_rows(period, dimension, _with_total(sold)), summed_at=summed_at)
 
 
 class Subject(NamedTuple):
@@ -168,7 +169,7 @@ class Reading:
         self.start, self.end, self.in_background, self._takes_over = start, end, in_background, takes_over
         self.now = clocks.now()
         self.closed = _closed_at(self.now)
-        self.days = sales_sums.find_days(start.date(), end.date())
+        self.days = sum_rows.find_days(start.date(), end.date())
         self.left: set[Period] = set()
         self.locations: set[str] = set()
         """Whose sums it will read. Each of them gets a day that is taken over, even if it sold nothing."""
@@ -204,7 +205,7 @@ class Reading:
     def read_stored(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, list[str]]]:
         """Yield those of these periods, which are of one length, that have a valid sum, each with its parts."""
         for period, row in self._find_valid(subject, wanted).items():
-            if parts := sales_sums.read_parts(subject.place_of(period), row):
+            if parts := sum_rows.read_parts(subject.place_of(period), row):
                 yield period, parts
 
     def make_missing(self, subject: Subject, wanted: list[Period]) -> None:
@@ -227,7 +228,7 @@ class Reading:
         Some may be missing if it returns `limit` or more.
         """
         days = sorted(day for day in self.days if start.date() <= day <= end.date())
-        reads = [partial(sales_sums.list_orders, some, start, end, limit) for some in chunks.split(days, MAX_DAYS)]
+        reads = [partial(sum_rows.list_orders, some, start, end, limit) for some in chunks.split(days, MAX_DAYS)]
         return [order for found in (parallel.run(*reads) if reads else ()) for order in found]
 
     def list_portions(self, wanted: list[Period], *, with_empty: bool = False) -> Iterator[_Portion]:
@@ -285,7 +286,7 @@ class Reading:
         if period.length is not Length.QUARTER_HOUR or changed_at == EPOCH:
             return changed_at
         if period.span not in self._changed_quarter_hours:
-            self._changed_quarter_hours[period.span] = sales_sums.find_changes(period.length, [period.span])
+            self._changed_quarter_hours[period.span] = sum_rows.find_changes(period.length, [period.span])
         return self._changed_quarter_hours[period.span].get(period.start, EPOCH)
 
     def _has_just_changed(self, period: Period) -> bool:
@@ -297,7 +298,7 @@ class Reading:
     ) -> dict[Period, LocationSum]:
         """Return the rows of the valid sums of these periods, which are of one length."""
         by_key = {subject.place_of(period): period for period in wanted}
-        stored = sales_sums.find(list(by_key), with_totals=with_totals) if by_key else {}
+        stored = sum_rows.find(list(by_key), with_totals=with_totals) if by_key else {}
         return {by_key[at]: row for at, row in stored.items() if self.is_valid(row, by_key[at])}
 
     def _read(self, subject: Subject, wanted: list[Period]) -> Iterator[tuple[Period, Sum]]:
@@ -311,7 +312,7 @@ class Reading:
                 for period in these:
                     if period not in valid:
                         yield next(made)
-                    elif parts := sales_sums.read_parts(subject.place_of(period), valid[period]):
+                    elif parts := sum_rows.read_parts(subject.place_of(period), valid[period]):
                         yield period, Sum(parts=parts, is_final=not self._has_just_changed(period))
                     else:
                         yield from self._make(subject, [period])
@@ -392,11 +393,11 @@ class Reading:
             return {}
         length, dimension, taken = missing[0].length, subject.dimension, {}
         by_start, spans = {period.start: period for period in missing}, (period.span for period in missing)
-        for row in sales_sums.walk_former(length, spans, dimension, missing[0].start, missing[-1].end):
+        for row in sum_rows.walk_former(length, spans, dimension, missing[0].start, missing[-1].end):
             period = by_start.get(row.start)
             if not period or row.summed_at <= self._changed_at(period) or self._has_just_changed(period):
                 continue
-            if parts := sales_sums.read_former_parts(length, dimension, row):
+            if parts := sum_rows.read_former_parts(length, dimension, row):
                 sold = _with_total(_split_former(dimension, sales_totals.decode(parts)))
                 idle: dict[str, Totals] = {
                     code: {} for code in (subject.location, *self.locations) if length is Length.DAY
@@ -411,7 +412,7 @@ class Reading:
         """Store these sums, if the database responds and their orders were read at a safe level."""
         if context.current().read_level in SAFE_LEVELS:
             with suppress(DatabaseUnavailable, OutcomeUnknown):
-                sales_sums.keep(sums, summed_at=self.now)
+                sum_rows.keep(sums, summed_at=self.now)
 
 
 def _closed_at(now: datetime) -> datetime:
@@ -425,7 +426,7 @@ def _midnight(day: date) -> datetime:
 
 def _find_changed_days(days: set[date]) -> dict[date, datetime]:
     """Return when the days in the months of these days last changed, if they did after they had begun to close."""
-    changes = sales_sums.find_changes(Length.DAY, sorted({day.replace(day=1) for day in days}))
+    changes = sum_rows.find_changes(Length.DAY, sorted({day.replace(day=1) for day in days}))
     return {start.date(): changed_at for start, changed_at in changes.items()}
 
 
@@ -456,9 +457,9 @@ def _list_rows(period: Period, dimension: Dimension, sold: dict[str, Totals]) ->
 def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
     """Return the sales of each quarter-hour in which one of these orders was placed, in their order."""
     orders: list[Order] = []
-    ids = list(chunks.split(placed_at, sales_sums.MAX_KEYS))
+    ids = list(chunks.split(placed_at, sum_rows.MAX_KEYS))
     for first in range(0, len(ids), PARALLEL_READS):
-        reads = [partial(sales_sums.find_orders, some) for some in ids[first : first + PARALLEL_READS]]
+        reads = [partial(sum_rows.find_orders, some) for some in ids[first : first + PARALLEL_READS]]
         orders += [order for found in parallel.run(*reads) for order in found]
         long_reports.advance()
     orders.sort(key=lambda order: (placed_at[order.head.order_id], order.head.order_id))
@@ -476,7 +477,7 @@ def _sum_orders(placed_at: dict[UUID, datetime]) -> dict[Period, _Sales]:
 def find_wrong_months(location: str, year: date) -> Iterator[tuple[Subject, Period]]:
     """Yield a location's valid sums of the months of a year that differ from the sums of their days."""
     for subject in (Subject(location, dimension) for dimension in Dimension):
-        bounds = sales_sums.list_periods(location, Length.MONTH, year, subject.dimension)
+        bounds = sum_rows.list_periods(location, Length.MONTH, year, subject.dimension)
         if stored := [Period(Length.MONTH, *at) for at in bounds]:
             reading = Reading(stored[0].start, max(period.end for period in stored), takes_over=False)
             for period, parts in reading.read_stored(subject, stored):
@@ -499,10 +500,10 @@ def find_wrong_of_day(locations: list[str], day: date) -> Iterator[tuple[Subject
 def _compare(reading: Reading, locations: list[str], again: dict[Period, _Sales]) -> Iterator[tuple[Subject, Period]]:
     """Yield the valid sums of these periods, which share a partition, that differ from their sales."""
     first, by_bounds = min(again), {(period.start, period.end): period for period in again}
-    for row in sales_sums.walk(locations, first.length, first.span, list(Dimension), (first.start, max(again).end)):
+    for row in sum_rows.walk(locations, first.length, first.span, list(Dimension), (first.start, max(again).end)):
         subject, period = Subject(row.location, Dimension(row.dimension)), by_bounds.get((row.start, row.until))
         if period and reading.is_valid(row, period) and (sales := again[period]).is_final:
-            parts = sales_sums.read_parts(subject.place_of(period), row)
+            parts = sum_rows.read_parts(subject.place_of(period), row)
             has_wrong_sellers = row.locations and row.locations != set(sales.sold[subject.dimension])
             if has_wrong_sellers or (parts and _differs(parts, sales.sum_of(subject))):
                 yield subject, period
@@ -529,7 +530,7 @@ def make_missing(timezones: Mapping[str, tzinfo] | None = None, *, since: dateti
     closed = _closed_at(clocks.now())
     if closed <= since:
         return since
-    days = sales_sums.find_days(EPOCH.date(), closed.date())
+    days = sum_rows.find_days(EPOCH.date(), closed.date())
     changed = {day for day, changed_at in _find_changed_days(days).items() if changed_at > since}
     # In another time zone, a day may belong to the month before or after, and a month ends on a day without orders.
     touched = {day + step * DAY for day in days if day >= since.date() - DAY or day in changed for step in (-1, 0, 1)}

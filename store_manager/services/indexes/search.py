@@ -11,7 +11,7 @@ import re
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from store_manager.dao import words
+from store_manager.dao import words as word_rows
 from store_manager.database import context
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.services.requests.paging import MAX_EXAMINED, Page, decode_cursor, encode_cursor
@@ -64,7 +64,9 @@ class Search(Generic[T]):
     read: Callable[[str], list[Reading]] = readings_of
 
     def __post_init__(self) -> None:
-        self.indexed.index(words.TABLE, self._rows_of, columns=(*self.names, *self.codes, *self.exact, "created_at"))
+        self.indexed.index(
+            word_rows.TABLE, self._rows_of, columns=(*self.names, *self.codes, *self.exact, "created_at")
+        )
 
     def _exact_values_of(self, row: object) -> list[str]:
         return [self.exact[name](text)[0] for name, text in _list_texts(row, self.exact)]
@@ -92,7 +94,7 @@ class Search(Generic[T]):
 
     def _rows_of(self, resource: T) -> list[IndexRow]:
         terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
-        return words.rows_of(self.kind, *self.indexed.position_of(resource), terms)
+        return word_rows.rows_of(self.kind, *self.indexed.position_of(resource), terms)
 
     def find_page(
         self,
@@ -134,10 +136,10 @@ class Search(Generic[T]):
     def _walk(self, lookups: list[list[str]], cursor: str | None, wanted: int) -> Iterator[tuple[int, bytes, T | None]]:
         """Yield the candidates after a cursor, each with the number of its reading and its position."""
         numbered = list(enumerate(lookups))
-        stages = [(numbered, words.NEWEST)]
+        stages = [(numbered, word_rows.NEWEST)]
         if resume_at := decode_cursor(cursor, _CURSOR):
             start, first = bytes.fromhex(resume_at.partition("/")[0]), int(resume_at.partition("/")[2])
-            stages = [(numbered[first : first + 1], start), (numbered[first + 1 :], words.NEWEST)]
+            stages = [(numbered[first : first + 1], start), (numbered[first + 1 :], word_rows.NEWEST)]
         read: dict[UUID, T | None] = {}
 
         def fetch(keys: Iterable[UUID], count: int) -> None:
@@ -148,7 +150,7 @@ class Search(Generic[T]):
             if not stage:
                 return
             # Most searches end after these two statements: the terms of all readings, then their first candidates.
-            postings = words.read(
+            postings = word_rows.read(
                 self.kind, {term for _, terms in stage for term in terms}, before=start, wanted=wanted
             )
             fetch((key for _, terms in stage for key in _intersect(postings, terms, start).keys.values()), wanted)
@@ -188,7 +190,7 @@ def _choose_terms(typed: list[str]) -> list[str]:
     return list(dict.fromkeys(_terms_of(word)[-1] for word in sorted(typed, key=len, reverse=True)))[:MAX_COMPARED]
 
 
-def _intersect(postings: dict[str, words.Postings], terms: list[str], before: bytes) -> words.Postings:
+def _intersect(postings: dict[str, word_rows.Postings], terms: list[str], before: bytes) -> word_rows.Postings:
     """Return the candidates for all these terms that are older than a position, newest first, from what was read."""
     lists = [postings[term] for term in terms]
     rarest = min(lists, key=lambda one: (one.until is not None, len(one.keys)))
@@ -200,11 +202,11 @@ def _intersect(postings: dict[str, words.Postings], terms: list[str], before: by
     if rarest.until is None and len(possible) <= MAX_CHECKED:
         until = None
     known = sorted((position for position in possible if until is None or position >= until), reverse=True)
-    return words.Postings({position: rarest.keys[position] for position in known}, until)
+    return word_rows.Postings({position: rarest.keys[position] for position in known}, until)
 
 
 def _read_common(
-    kind: str, postings: dict[str, words.Postings], terms: list[str], before: bytes, wanted: int
+    kind: str, postings: dict[str, word_rows.Postings], terms: list[str], before: bytes, wanted: int
 ) -> Iterator[dict[bytes, UUID]]:
     """Yield the candidates for all these terms in portions, newest first, and read more into `postings` as needed."""
     size = FIRST_COMPARED if len(terms) > 1 else wanted
@@ -214,7 +216,7 @@ def _read_common(
         if len(common.keys) >= wanted:
             yield common.keys
             before = common.until
-        for term, more in words.read(kind, behind, before=common.until, wanted=size).items():
+        for term, more in word_rows.read(kind, behind, before=common.until, wanted=size).items():
             postings[term].keys |= more.keys
             postings[term].until = more.until
         common = _intersect(postings, terms, before)

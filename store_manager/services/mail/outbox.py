@@ -14,7 +14,10 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, listings, mails, metadata
+from store_manager.dao import conditional
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
 from store_manager.models.mails import DELETED, FAILED, KEPT, PURCHASE_ORDER, WAITING, Mail
@@ -43,7 +46,7 @@ LIMIT_PERIOD = timedelta(days=1)
 RESUMED = "mail_resumed_after"
 """The name of the metadata entry with the time of the last restore after which an owner has resumed mail."""
 
-_PERSONAL = ("address", "recipient_name", "reason", "request_digest", *mails.BODIES)
+_PERSONAL = ("address", "recipient_name", "reason", "request_digest", *mail_rows.BODIES)
 
 
 def list_missing_settings(settings: Settings) -> list[str]:
@@ -56,7 +59,7 @@ def accept(compose: Callable[[], dict[str, Any]], settings: Settings, key: Idemp
 
     Raises `MailNotSetUp`, `TooManyMails`, `KeyReused`, `MailNotFound` if the key's mail is deleted, and as `compose`.
     """
-    if key and (first := mails.find(key.resource_id, serial=True)):
+    if key and (first := mail_rows.find(key.resource_id, serial=True)):
         return _replay(first, key)
     _require_set_up(settings)
     mail = Mail(
@@ -70,17 +73,17 @@ def accept(compose: Callable[[], dict[str, Any]], settings: Settings, key: Idemp
     )
     limits = _limits_of(mail, settings.smtp_daily_limit)
     _require_within(limits, mail)
-    mails.add_to_listing(mail, {*limits, *_scopes_of(mail)})
+    mail_rows.add_to_listing(mail, {*limits, *_scopes_of(mail)})
     _require_within(limits, mail)  # of requests at the same moment, the later ones now see the earlier ones
     outcomes.locate(f"/mails/{mail.mail_id}")
-    if mails.insert(mail) or key is None:
+    if mail_rows.insert(mail) or key is None:
         return mail
-    return _replay(mails.find(mail.mail_id, serial=True), key)
+    return _replay(mail_rows.find(mail.mail_id, serial=True), key)
 
 
 def get(mail_id: UUID, *, serial: bool = False) -> Mail:
     """Return a mail. Raises `MailNotFound`, and `OperationNotAllowed` if it is for another location."""
-    mail = _require_kept(mails.find(mail_id, serial=serial))
+    mail = _require_kept(mail_rows.find(mail_id, serial=serial))
     if mail.location:
         locations.require_allowed(mail.location)
     return mail
@@ -88,12 +91,12 @@ def get(mail_id: UUID, *, serial: bool = False) -> Mail:
 
 def find_page(*, limit: int, cursor: str | None, status: str | None, document_id: UUID | None) -> paging.Page[Mail]:
     """Return a page of mail, newest first."""
-    scope, found = f"of {document_id}" if document_id else listings.ALL, list[Mail]()
-    for entry, mail in _read_listed(scope, paging.decode_cursor(cursor) or listings.AFTER_ALL):
+    scope, found = f"of {document_id}" if document_id else listing_rows.ALL, list[Mail]()
+    for entry, mail in _read_listed(scope, paging.decode_cursor(cursor) or listing_rows.AFTER_ALL):
         is_visible = not mail.location or locations.is_allowed(mail.location)
-        if is_visible and entry.position == mails.position_of(mail) and status in (None, mail.status):
+        if is_visible and entry.position == mail_rows.position_of(mail) and status in (None, mail.status):
             if len(found) == limit:
-                return paging.Page(found, paging.encode_cursor(mails.position_of(found[-1])))
+                return paging.Page(found, paging.encode_cursor(mail_rows.position_of(found[-1])))
             found.append(mail)
     return paging.Page(found, None)
 
@@ -108,9 +111,9 @@ def retry(mail_id: UUID, settings: Settings) -> Mail:
         if mail.status != FAILED:
             raise MailNotFailed("This mail was sent. To send another copy, request a new mail.")
         values = _queued()
-        mails.add_to_listing(mail.replace(**values), _scopes_of(mail))
+        mail_rows.add_to_listing(mail.replace(**values), _scopes_of(mail))
         outcomes.locate(f"/mails/{mail_id}")
-        if queued := mails.change(mail, values, clocks.now()):
+        if queued := mail_rows.change(mail, values, clocks.now()):
             return queued
     raise Contended("Other requests keep changing this mail; nothing was changed.")
 
@@ -129,8 +132,8 @@ def delete_all_of(user: User) -> None:
 def delete(mail_id: UUID) -> None:
     """Erase a mail's recipient and content, and hide it. Idempotent."""
     for _ in conditional.attempts():
-        mail = mails.find(mail_id, serial=True)
-        if mail is None or mails.change(mail, dict.fromkeys(_PERSONAL) | {"status": DELETED}, clocks.now()):
+        mail = mail_rows.find(mail_id, serial=True)
+        if mail is None or mail_rows.change(mail, dict.fromkeys(_PERSONAL) | {"status": DELETED}, clocks.now()):
             return
     raise Contended("Other requests keep changing a mail of this customer.")
 
@@ -138,13 +141,13 @@ def delete(mail_id: UUID) -> None:
 def is_paused() -> bool:
     """Tell whether the store was restored, and no owner has resumed mail since."""
     restored_at = restores.find_time()
-    return restored_at is not None and metadata.find(RESUMED) != restored_at.isoformat()
+    return restored_at is not None and metadata_rows.find(RESUMED) != restored_at.isoformat()
 
 
 def resume() -> None:
     """Let the job send again after a restore. Idempotent."""
     if restored_at := restores.find_time():
-        metadata.record(RESUMED, restored_at.isoformat())
+        metadata_rows.record(RESUMED, restored_at.isoformat())
 
 
 def as_of_now(mail: Mail) -> Mail:
@@ -155,15 +158,15 @@ def as_of_now(mail: Mail) -> Mail:
     return mail.replace(status=FAILED, reason=f"Not sent within {MAX_WAIT.days} days. {cause}", next_attempt_at=None)
 
 
-def walk(scope: str, since: datetime, before: str = listings.AFTER_ALL) -> Iterator[MailListing]:
+def walk(scope: str, since: datetime, before: str = listing_rows.AFTER_ALL) -> Iterator[MailListing]:
     """Yield the entries of a scope since a time, newest first, also those of a server whose clock is ahead."""
-    return mails.walk(scope, since, clocks.now() + clocks.USUAL_SKEW, before)
+    return mail_rows.walk(scope, since, clocks.now() + clocks.USUAL_SKEW, before)
 
 
-def _read_listed(scope: str, before: str = listings.AFTER_ALL) -> Iterator[tuple[MailListing, Mail]]:
+def _read_listed(scope: str, before: str = listing_rows.AFTER_ALL) -> Iterator[tuple[MailListing, Mail]]:
     listed = walk(scope, clocks.now() - KEPT, before)
     while entries := list(islice(listed, MAX_KEYS)):
-        found = mails.find_many({entry.key for entry in entries})
+        found = mail_rows.find_many({entry.key for entry in entries})
         for entry in entries:
             if (mail := found.get(entry.key)) and mail.status != DELETED:
                 yield entry, as_of_now(mail)
@@ -175,7 +178,7 @@ def _queued() -> dict[str, Any]:
 
 
 def _scopes_of(mail: Mail) -> list[str]:
-    return [listings.ALL, f"of {mail.document_id}", *(f"for {user_id}" for user_id in mail.user_ids or ())]
+    return [listing_rows.ALL, f"of {mail.document_id}", *(f"for {user_id}" for user_id in mail.user_ids or ())]
 
 
 def _limits_of(mail: Mail, per_caller: int) -> dict[str, tuple[int, str]]:

@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import listings, mails, users
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import users as user_rows
 from store_manager.models.mails import FAILED, SENT, WAITING
 from store_manager.models.users import DELETED
 from store_manager.services.mail import messages, outbox, smtp
@@ -78,29 +80,29 @@ class Sender:
     def _read_new(self) -> None:
         now = clocks.now()
         is_full = now >= self._fully_read_at + FULL_READ_EVERY
-        entries = list(outbox.walk(listings.ALL, now - outbox.MAX_WAIT if is_full else self._read_at - REREAD))
-        found = mails.find_many({entry.key for entry in entries if entry.position not in self._known_positions})
-        for mail in sorted(found.values(), key=mails.position_of):
+        entries = list(outbox.walk(listing_rows.ALL, now - outbox.MAX_WAIT if is_full else self._read_at - REREAD))
+        found = mail_rows.find_many({entry.key for entry in entries if entry.position not in self._known_positions})
+        for mail in sorted(found.values(), key=mail_rows.position_of):
             if mail.status == WAITING:
                 self._due_at[mail.mail_id] = mail.next_attempt_at
         self._known_positions &= {entry.position for entry in entries}
-        self._known_positions |= set(map(mails.position_of, found.values()))
+        self._known_positions |= set(map(mail_rows.position_of, found.values()))
         self._read_at, self._fully_read_at = now, now if is_full else self._fully_read_at
 
     def _attempt(self, mail_id: UUID) -> Mail | None:
         """Send a mail if it still waits and is due; return it as it is afterwards."""
-        stored = mails.find(mail_id, serial=True)
+        stored = mail_rows.find(mail_id, serial=True)
         mail = stored and outbox.as_of_now(stored)
         if not mail or mail.status != WAITING or mail.next_attempt_at > clocks.now():
             return mail
-        if any(user.state == DELETED for user in users.find_many(mail.user_ids or ()).values()):
+        if any(user.state == DELETED for user in user_rows.find_many(mail.user_ids or ()).values()):
             outbox.delete(mail_id)  # the deletion of the customer was interrupted, or overtook the request
             return None
         if self._hold and clocks.now() < self._hold.until:
             outcome = {"reason": self._hold.reason, "next_attempt_at": self._hold.until}
         else:
             outcome = self._send(mail) | {"attempts": mail.attempts + 1}
-        return mails.change(mail, outcome, clocks.now()) or mails.find(mail_id, serial=True)
+        return mail_rows.change(mail, outcome, clocks.now()) or mail_rows.find(mail_id, serial=True)
 
     def _send(self, mail: Mail) -> dict[str, Any]:
         """Hand a mail to the mail server, and return the columns that record the outcome."""
@@ -120,4 +122,8 @@ class Sender:
                 return {"status": FAILED, "reason": error.reason, "next_attempt_at": None}
             pause = min(FIRST_PAUSE * 2 ** min(mail.attempts, 10), MAX_PAUSE)
             return {"reason": error.reason, "next_attempt_at": clocks.now() + pause}
-        return {"status": SENT, "sent_at": clocks.now(), **dict.fromkeys(("reason", "next_attempt_at", *mails.BODIES))}
+        return {
+            "status": SENT,
+            "sent_at": clocks.now(),
+            **dict.fromkeys(("reason", "next_attempt_at", *mail_rows.BODIES)),
+        }

@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, gift_cards
+from store_manager.dao import conditional
+from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalance
 from store_manager.models.gift_cards import (
     ACCOUNT,
@@ -62,7 +63,7 @@ def issue() -> tuple[Card, str]:
     """Create an empty card, and return it with its code. A sale loads it, so a lost response loses no money."""
     code = _make_code()
     card = empty_card(id_of(code), code[-4:])
-    gift_cards.create(card)
+    card_rows.create(card)
     till_notes.add(till_notes.CardNote(card))
     return card, code
 
@@ -77,7 +78,7 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
         raise GiftCardNotFound("This card is store credit, points or an account, so it has no code.")
     code = _make_code()
     with outcomes.preparing():
-        gift_cards.create(empty_card(id_of(code)).replace(leads_to=card_id))
+        card_rows.create(empty_card(id_of(code)).replace(leads_to=card_id))
 
     def build(_: Card) -> CardOperation:
         require_as_approved(card_id)
@@ -130,7 +131,7 @@ def credit_id(owner_id: UUID) -> UUID:
 
 def get(card_id: UUID) -> Card:
     """Return a card. Raises `GiftCardNotFound`."""
-    card = gift_cards.find(card_id)
+    card = card_rows.find(card_id)
     if card is None or (isinstance(card, GiftCard) and card.leads_to):
         raise GiftCardNotFound("There is no such gift card.")
     return card
@@ -139,9 +140,9 @@ def get(card_id: UUID) -> Card:
 def look_up(code: str) -> GiftCard:
     """Return the card that has this code now. Raises `GiftCardNotFound`."""
     code_id = id_of(code)
-    card = gift_cards.find(code_id)
+    card = card_rows.find(code_id)
     if isinstance(card, GiftCard) and card.leads_to:
-        card = gift_cards.find(card.leads_to)
+        card = card_rows.find(card.leads_to)
     if not isinstance(card, GiftCard) or (card.code_id or card.card_id) != code_id:
         raise GiftCardNotFound("There is no such gift card.")
     return card
@@ -158,18 +159,18 @@ def get_by_code(code: str) -> GiftCard:
 
 def get_credit(owner_id: UUID) -> Card:
     """Return the store credit of a customer or an order. It is empty if nothing was ever credited."""
-    return gift_cards.find(credit_id(owner_id)) or GiftCard.empty_for(owner_id)
+    return card_rows.find(credit_id(owner_id)) or GiftCard.empty_for(owner_id)
 
 
 def balance(card_id: UUID) -> Decimal:
     """Return the balance of a card, or zero if it does not exist."""
-    card = gift_cards.find(card_id)
+    card = card_rows.find(card_id)
     return card.balance if card else ZERO
 
 
 def history(card_id: UUID, *, serial: bool = False) -> list[CardOperation]:
     """Return the operations that make up the balance, newest first."""
-    found = gift_cards.list_operations(card_id, serial=serial)
+    found = card_rows.list_operations(card_id, serial=serial)
     return sorted((one for one in found if not one.undone), key=attrgetter("at"), reverse=True)
 
 
@@ -242,7 +243,7 @@ def undo_debit(card_id: UUID, operation: str, order_id: UUID) -> None:
         if found is None or found.undone:
             return
         found.undone = True
-        if gift_cards.commit(card, card.balance - found.amount, found):
+        if card_rows.commit(card, card.balance - found.amount, found):
             return
     raise Contended("Other requests kept changing the gift card.")
 
@@ -274,7 +275,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
             if has_items and not is_online_sale and new.kind != LIMIT:
                 caused = _fit_into_history(changed, new)
             new.due_days = changed.due_days if new.due_days is None else new.due_days
-        write = partial(gift_cards.commit, changed, (caused or [new])[-1].balance_after, new, *caused)
+        write = partial(card_rows.commit, changed, (caused or [new])[-1].balance_after, new, *caused)
         if change_plans.make(
             money_changes.describe_operation(changed, new), write, card_id=card_id, card_operation=key
         ):
@@ -301,6 +302,6 @@ def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[Card
 
 def _read(card_id: UUID, key: str) -> tuple[Card, CardOperation | None]:
     # The card is read first: an operation that is applied after this read changes the version, so the commit fails.
-    while (card := gift_cards.find(card_id, serial=True)) is None:
-        gift_cards.create(empty_card(card_id))
-    return card, gift_cards.find_operation(card_id, key)
+    while (card := card_rows.find(card_id, serial=True)) is None:
+        card_rows.create(empty_card(card_id))
+    return card, card_rows.find_operation(card_id, key)

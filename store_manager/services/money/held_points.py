@@ -9,7 +9,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.models.gift_cards import PointsBalance
 from store_manager.models.orders import FLAGGED
@@ -64,9 +64,9 @@ def _is_made_up(flag: Flag) -> bool:
 
 def _list_flagged() -> set[UUID]:
     keys: set[UUID] = set()
-    after: str | None = listings.BEFORE_ALL
+    after: str | None = listing_rows.BEFORE_ALL
     while after is not None:
-        found = listings.walk(listings.OPEN_ORDERS, FLAGGED, after=after, limit=1000, oldest_first=True)
+        found = listing_rows.walk(listing_rows.OPEN_ORDERS, FLAGGED, after=after, limit=1000, oldest_first=True)
         keys.update(entry.key for entry in found.entries)
         after = found.next
     return keys

@@ -17,7 +17,8 @@ from itertools import groupby
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, journal
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import journal as journal_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ReportNotReady
 from store_manager.models.journal import Figure, Figures
@@ -47,7 +48,7 @@ ROWS_PER_SHARD = 250
 
 def add(position: Position, figures: Figures) -> None:
     """Write a booking. It is safe to write the same one again."""
-    journal.add(str(position), figures.encode(), figures.received_at)
+    journal_rows.add(str(position), figures.encode(), figures.received_at)
     if clocks.now() > periods.containing(position.at)[-1].end + CLOSED_AFTER:
         note_change(position.at)
 
@@ -55,15 +56,15 @@ def add(position: Position, figures: Figures) -> None:
 def note_change(at: datetime) -> None:
     """Invalidate the sums that contain this time (naive UTC)."""
     containing = [(period.length, period.start) for period in periods.containing(at)[1:]]
-    journal.note_change(containing, clocks.now() + MAX_CLOCK_SKEW)
+    journal_rows.note_change(containing, clocks.now() + MAX_CLOCK_SKEW)
 
 
 def list_days(start: datetime, end: datetime) -> list[JournalSum]:
     """Return the row of each UTC day that has bookings and overlaps this range, oldest first."""
     first_day = periods.containing(max(start, FIRST_TIME))[1]
     if end > clocks.now() + periods.DAY:
-        end = min(end, clock_resets.find_latest_date() + periods.DAY)
-    return journal.find_sums(Length.DAY, first_day.start, end)
+        end = min(end, clock_reset_rows.find_latest_date() + periods.DAY)
+    return journal_rows.find_sums(Length.DAY, first_day.start, end)
 
 
 def walk(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
@@ -74,7 +75,7 @@ def walk(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
 
 def _walk_day(start: datetime, end: datetime) -> Iterator[tuple[Position, Figures]]:
     first, before = (moment.isoformat(timespec="milliseconds") for moment in (start, end))
-    for row in journal.walk(start.date(), first, before, ROWS_PER_SHARD):
+    for row in journal_rows.walk(start.date(), first, before, ROWS_PER_SHARD):
         figures = Figures.decode(row.figures)
         figures.received_at = row.received_at
         yield Position.parse(row.position), figures
@@ -119,7 +120,7 @@ def _encode_sum(figures: Figures) -> tuple[str, Decimal]:
 def _sum_quarter_hours(wanted: list[Period], began_at: datetime) -> Figures:
     """Return the sum of consecutive quarter-hours of one day, and store the sums that were missing."""
     whole, made = Figures(), dict[Period, Figures]()
-    rows = journal.find_sums(Length.QUARTER_HOUR, wanted[0].start, wanted[-1].end) if wanted else []
+    rows = journal_rows.find_sums(Length.QUARTER_HOUR, wanted[0].start, wanted[-1].end) if wanted else []
     stored = {row.start: read_sum(row) for row in rows if is_valid(row)}
     gaps = [list(run) for is_stored, run in groupby(wanted, key=lambda one: one.start in stored) if not is_stored]
     try:
@@ -156,7 +157,7 @@ def _store(sums: dict[Period, Figures], began_at: datetime) -> None:
     closed = [(one.length, one.start, *_encode_sum(figures)) for one, figures in sums.items() if one.end <= until]
     if closed and context.current().read_level in SAFE_LEVELS:
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # the next report makes them again
-            journal.store_sums(closed, began_at)
+            journal_rows.store_sums(closed, began_at)
 
 
 class BackgroundSums:

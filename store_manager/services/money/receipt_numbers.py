@@ -6,7 +6,7 @@ import re
 from itertools import count
 from typing import TYPE_CHECKING
 
-from store_manager.dao import shifts
+from store_manager.dao import shifts as shift_rows
 from store_manager.models.tills import RECEIPT
 from store_manager.services.shop import locations, shop
 from store_manager.services.text.normalization import fold
@@ -45,7 +45,7 @@ def _plain_name(text: str) -> str:
 def find(till: str, number: int) -> list[UUID]:
     """Return the order of a receipt. There is none for an unknown receipt, and for that of a payout."""
     for shift in _list_possible_shifts(till, number):
-        if found := [one for one in shifts.list_postings(till, shift, RECEIPT) if one.number == number]:
+        if found := [one for one in shift_rows.list_postings(till, shift, RECEIPT) if one.number == number]:
             return [one.order_id for one in found if one.order_id]
     return []
 
@@ -54,11 +54,11 @@ def _list_possible_shifts(till: str, number: int) -> Iterator[int]:
     """Yield the first shift that has reached a number, then the later ones with receipts from before a restore."""
     before, step = 0, 1
     while step:
-        shift = shifts.find(till, before + step)
+        shift = shift_rows.find(till, before + step)
         before, step = (before + step, step * 2) if shift and shift.last_number < number else (before, step // 2)
     yield before + 1
     for first in count(before + 2, SHIFTS_PER_READ):
-        later = shifts.find_many(till, range(first, first + SHIFTS_PER_READ))
+        later = shift_rows.find_many(till, range(first, first + SHIFTS_PER_READ))
         yield from (one.shift for one in later.values() if one.skipped_numbers is not None)
         if len(later) < SHIFTS_PER_READ:
             return

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.dao import users
+from store_manager.dao import users as user_rows
 from store_manager.errors import NotFound, OrderStateConflict
 from store_manager.models.claims import ACTIVE
 from store_manager.models.gift_cards import CustomerAccount
@@ -313,7 +313,7 @@ def _describe_account(order: Order, entries: list[Entry]) -> dict[str, Any]:
 
 
 def _name_customer(user_id: UUID | None) -> str | None:
-    user = users.find(user_id) if user_id else None
+    user = user_rows.find(user_id) if user_id else None
     return user.name if user and user.state == ACTIVE else None
 
 

@@ -22,7 +22,8 @@ from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, shifts
+from store_manager.dao import conditional
+from store_manager.dao import shifts as shift_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import (
@@ -66,7 +67,7 @@ _turns: dict[str, threading.Lock] = {}
 def current(till: str) -> Shift:
     """Return the open shift of a till, usually by one read. Raises `RequestInvalid` for a till that never existed."""
     seen = _last_seen.value.get(till)
-    shift = (seen and shifts.find(till, seen.shift)) or _find_last(till)
+    shift = (seen and shift_rows.find(till, seen.shift)) or _find_last(till)
     with outcomes.preparing():
         if shift is None:
             shift = open_shift(till, 1, clocks.now(), ZERO, 0, shop.current(till=till).location_of_till(till))
@@ -82,16 +83,16 @@ def find_location(till: str) -> str | None:
 
 def find_first_location(till: str) -> str | None:
     """Return the location of a till's shifts, or None if it has none."""
-    first = shifts.find(till, 1)
+    first = shift_rows.find(till, 1)
     return None if first is None else first.location or MAIN
 
 
 def get(till: str, number: int, *, serial: bool = False) -> Shift:
     """Return a shift. Raises `ShiftNotFound`."""
-    if shift := shifts.find(till, number, serial=serial):
+    if shift := shift_rows.find(till, number, serial=serial):
         return shift
     last = get_open(till)  # this creates the shift if it is due, and a colleague may already have closed it
-    if number <= last.shift and (shift := shifts.find(till, number, serial=True)):
+    if number <= last.shift and (shift := shift_rows.find(till, number, serial=True)):
         return shift
     raise ShiftNotFound(f"The till {till} has no shift {number}. Its open shift is {last.shift}.")
 
@@ -108,7 +109,7 @@ def _find_last(till: str) -> Shift | None:
     """Find the last shift by doubling and halving a step. This works because shift numbers have no gap."""
     last, step = None, 1
     while step:
-        found = shifts.find(till, (last.shift if last else 0) + step)
+        found = shift_rows.find(till, (last.shift if last else 0) + step)
         last, step = (found, step * 2) if found else (last, step // 2)
     return last
 
@@ -144,12 +145,12 @@ def open_shift(
         location=None if location == MAIN else location,
         reserved_until=reserved_until,
     )
-    return shift if shifts.create(shift) else get(till, number, serial=True)
+    return shift if shift_rows.create(shift) else get(till, number, serial=True)
 
 
 def open_next(closed: Shift) -> Shift:
     """Return the shift after a closed one. If there is none, write the closing to the journal and create it."""
-    following = shifts.find(closed.till, closed.shift + 1)
+    following = shift_rows.find(closed.till, closed.shift + 1)
     if following is not None:
         return following
     journal.add(*closing_document(closed))
@@ -166,7 +167,7 @@ def open_next(closed: Shift) -> Shift:
 
 def walk_from(till: str, number: int) -> Iterator[Shift]:
     """Yield a shift and the later ones, up to the open one."""
-    shift = shifts.find(till, number, serial=True)
+    shift = shift_rows.find(till, number, serial=True)
     while shift:
         yield shift
         shift = open_next(shift) if shift.closed_at else None
@@ -192,9 +193,9 @@ def began_at(till: str, number: int) -> datetime:
 def was_counted(booking: Booking) -> bool:
     """Tell whether the drawer was counted after a booking was posted."""
     posting = find_posting(booking)
-    shift = shifts.find(posting.till, posting.shift) if posting else None
+    shift = shift_rows.find(posting.till, posting.shift) if posting else None
     while shift and shift.closed_at and shift.counted is None:
-        shift = shifts.find(shift.till, shift.shift + 1)
+        shift = shift_rows.find(shift.till, shift.shift + 1)
     return shift is not None and shift.counted is not None
 
 
@@ -226,7 +227,7 @@ def list_recounts(shift: Shift) -> list[Posting]:
     """Return the postings of a shift that correct earlier closings. A shift without any costs no read."""
     if not shift.recounts:
         return []
-    return [one for one in shifts.list_postings(shift.till, shift.shift, CASH_MOVEMENT) if one.kind == RECOUNT]
+    return [one for one in shift_rows.list_postings(shift.till, shift.shift, CASH_MOVEMENT) if one.kind == RECOUNT]
 
 
 def list_recount_documents(shift: Shift) -> list[tuple[Position, Figures]]:
@@ -260,7 +261,7 @@ def post(booking: Booking, printed: int | None = None) -> Posting | None:
             return posting
         for pause_s in conditional.attempts(pause=False):
             shift = get(till, number, serial=True)
-            if posting := shifts.find_posting(till, number, RECEIPT, str(booking.position), serial=True):
+            if posting := shift_rows.find_posting(till, number, RECEIPT, str(booking.position), serial=True):
                 return posting
             if shift.closed_at:
                 number = open_next(shift).shift
@@ -276,9 +277,9 @@ def find_posting(booking: Booking) -> Posting | None:
     if booking.first_shift is None:
         return None
     till, number = booking.first_shift
-    while not (posting := shifts.find_posting(till, number, RECEIPT, str(booking.position))):
+    while not (posting := shift_rows.find_posting(till, number, RECEIPT, str(booking.position))):
         number += 1
-        if shifts.find(till, number) is None:
+        if shift_rows.find(till, number) is None:
             return None
     return posting
 
@@ -338,7 +339,7 @@ def add_posting(shift: Shift, posting: Posting, figures: Figures) -> bool:
     listed = money_changes.describe_movement(posting) if posting.section == CASH_MOVEMENT else None
 
     def write() -> bool:
-        if is_added := shifts.commit(after, posting):
+        if is_added := shift_rows.commit(after, posting):
             _remember(after)
             if posting.kind == RECOUNT:
                 journal.add(*_recount_document(after, posting))
@@ -362,7 +363,7 @@ def move_cash(
     position, signed = str(key.resource_id if key else uuid4()), -amount if kind == "OUT" else amount
     for _ in conditional.attempts():
         shift = get(till, number, serial=True)
-        if key and (found := shifts.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
+        if key and (found := shift_rows.find_posting(till, number, CASH_MOVEMENT, position, serial=True)):
             key.require_same_request(found.request_digest)
             key.mark_replayed()
             change_plans.try_to_list(money_changes.describe_movement(found))
@@ -419,7 +420,7 @@ def close(
 def commit_closing(closed: Shift) -> bool:
     """Write and list the closing of a shift, if the shift is unchanged. Return whether it was."""
     listed = money_changes.describe_closing(closed, expected_cash(closed))
-    return change_plans.make(listed, partial(shifts.commit, closed), shift=closed.shift)
+    return change_plans.make(listed, partial(shift_rows.commit, closed), shift=closed.shift)
 
 
 def _closed_error(shift: Shift) -> ShiftClosed:

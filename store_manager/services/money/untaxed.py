@@ -9,7 +9,7 @@ from itertools import islice
 from typing import TYPE_CHECKING
 from uuid import UUID
 
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.models.journal import Figure, Figures
 from store_manager.money import ZERO
 from store_manager.services.money import bookings
@@ -31,7 +31,7 @@ def add_to(booked: Iterator[tuple[Position, Figures]]) -> Iterator[tuple[Positio
         ambiguous = {UUID(position.source_id) for position, figures in some.items() if _is_ambiguous(figures)}
         exact = {
             booking.position: _sum_taxed(booking)
-            for order in orders.find_many(ambiguous).values()
+            for order in order_rows.find_many(ambiguous).values()
             for booking in bookings.of_order(order)
         }
         for position, figures in some.items():

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused
 from store_manager.models.gift_cards import VOID, Card, CardOperation, GiftCard
 from store_manager.models.locations import MAIN
@@ -59,7 +59,7 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> Card:
     Raises `OperationNotAllowed` unless the caller may work at the location of the sale.
     """
     card = gift_cards.get(card_id)
-    if sale := orders.find(order_id):
+    if sale := order_rows.find(order_id):
         locations.require_allowed(sale.location)
     ends = [_void_held(card, load, note) for load in _list_held_loads(card) if load.order_id == order_id]
     if not any(one.kind == VOID for one in ends):
@@ -81,7 +81,7 @@ def _list_held_loads(card: Card) -> list[CardOperation]:
 
 def _void_held(card: Card, load: CardOperation, note: str | None) -> CardOperation:
     """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
-    sale = orders.find(load.order_id)
+    sale = order_rows.find(load.order_id)
     location = sale.terms.location if sale else None
     end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note, location=location)
     return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end).operation

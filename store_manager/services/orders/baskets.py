@@ -15,7 +15,8 @@ from uuid import UUID, uuid4, uuid5
 from zoneinfo import ZoneInfo
 
 from store_manager import clocks
-from store_manager.dao import products, users
+from store_manager.dao import products as product_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ACTIVE
@@ -123,7 +124,7 @@ class Draft(NamedTuple):
     """An order that is not written yet, and the products that were read for it."""
 
     order: Order
-    products: dict[UUID, Product]
+    product_rows: dict[UUID, Product]
 
 
 def quote(basket: Basket) -> Order:
@@ -185,7 +186,7 @@ def check_unit(number: int, item: Item, unit: str | None) -> None:
 
 def have_open_prices(items: Sequence[Item]) -> bool:
     """Tell whether all these items are of products whose price is asked at the till."""
-    found = products.find_many({item.product_id for item in items})
+    found = product_rows.find_many({item.product_id for item in items})
     return all(item.product_id in found and found[item.product_id].open_price for item in items)
 
 
@@ -198,7 +199,7 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
 
     if basket.user_id is None:
         return find_products(), None
-    found, user = parallel.run(find_products, partial(users.find, basket.user_id))
+    found, user = parallel.run(find_products, partial(user_rows.find, basket.user_id))
     return found, user if user is not None and user.state == ACTIVE else None
 
 

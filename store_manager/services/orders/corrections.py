@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OrderStateConflict, field_error
@@ -175,7 +175,7 @@ def find_flagged(*, limit: int, cursor: str | None, location: str | None = None)
     Without a `location`, these are the sales of all locations at which the caller may work.
     """
     return read_page(
-        partial(listings.walk, listings.OPEN_ORDERS, FLAGGED, oldest_first=True),
+        partial(listing_rows.walk, listing_rows.OPEN_ORDERS, FLAGGED, oldest_first=True),
         order_rows.find_many,
         cursor=cursor,
         limit=limit,

@@ -13,7 +13,7 @@ from collections import Counter
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from store_manager.dao import users
+from store_manager.dao import users as user_rows
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ def extends_withdrawn_exemption(before: Order, after: Order) -> bool:
         return False
     settings = shop.current()
     waived = {tax.code for tax in settings.taxes} & {*before.terms.exempt_from} & after.taxes.keys()
-    return bool(waived - {*settings.exemptions(users.find(before.head.user_id))})
+    return bool(waived - {*settings.exemptions(user_rows.find(before.head.user_id))})
 
 
 def _count_units(order: Order, line: int | None = None) -> Counter[tuple[int, Decimal]]:

@@ -14,7 +14,7 @@ from typing import Any
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.errors import Contended, field_error
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, Terms
@@ -68,7 +68,7 @@ def find(sale: PastSale) -> tuple[UUID, Order | None]:
 
 
 def _find_standing(order_id: UUID) -> tuple[UUID, Order | None]:
-    while (order := orders.find(order_id)) and order.head.status == VOID:
+    while (order := order_rows.find(order_id)) and order.head.status == VOID:
         order_id = uuid5(order_id, "again")
     return order_id, order
 
@@ -151,12 +151,12 @@ def remove(order_id: UUID) -> bool:
 
     A second call finishes a removal that a crash has interrupted.
     """
-    order = orders.find(order_id, serial=True)
+    order = order_rows.find(order_id, serial=True)
     if order is None or not order.terms.imported_number:
         return False
     if order.head.status != VOID:
         with lifecycle.changing(order, at := clocks.now()):
-            removed = orders.change_status(order, VOID, at=at, settled=True)
+            removed = order_rows.change_status(order, VOID, at=at, settled=True)
         if not removed:
             raise Contended("Another request has just changed this order; nothing was changed.")
     sales_sums.note_change(order.head.created_at)

@@ -20,7 +20,9 @@ from uuid import uuid4
 from zoneinfo import ZoneInfo
 
 from store_manager import clocks
-from store_manager.dao import conditional, invoices, users
+from store_manager.dao import conditional
+from store_manager.dao import invoices as invoice_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import Conflict, Contended, InvoiceExists, NotFound, OrderStateConflict, field_error
 from store_manager.models.claims import ACTIVE
 from store_manager.models.handovers import HANDED_OVER
@@ -179,7 +181,7 @@ def _find_corrected(order: Order, latest: dict[int, Invoice]) -> Invoice | None:
 
 
 def _find_customer(order: Order) -> Party:
-    user = users.find(order.head.user_id) if order.head.user_id else None
+    user = user_rows.find(order.head.user_id) if order.head.user_id else None
     return invoice_contents.party_of(user) if user and user.state == ACTIVE else Party()
 
 
@@ -200,15 +202,15 @@ def _number(draft: Invoice, timezone: tzinfo) -> tuple[Invoice, bool]:
     Intent(Scope.INVOICING, draft.order_id, clocks.now()).write()
     pin = _pin(InvoicePin(order_id=draft.order_id, entry=draft.slot, restore=str(restored_at or ""), series=series))
     for _ in conditional.attempts():
-        last = invoices.find_last_sequence(pin.series)
+        last = invoice_rows.find_last_sequence(pin.series)
         if draft.corrects:  # the insert fails if the series gets another document after this check
             _require_in_turn(draft)
         if last == 0:
-            invoices.add_series(pin.series)
+            invoice_rows.add_series(pin.series)
         invoice = draft.replace(series=pin.series, sequence=last + 1)
-        if invoices.insert(invoice):
+        if invoice_rows.insert(invoice):
             return invoice, True
-        if stored := invoices.find_pinned(pin, serial=True):
+        if stored := invoice_rows.find_pinned(pin, serial=True):
             return stored, stored.change_id == draft.change_id
     raise Contended("Other requests kept taking the next number. No invoice was issued.")
 
@@ -216,11 +218,11 @@ def _number(draft: Invoice, timezone: tzinfo) -> tuple[Invoice, bool]:
 def _pin(wanted: InvoicePin) -> InvoicePin:
     """Return the pin of a slot. A new one has the series in which another document of the order waits, if any."""
     for _ in conditional.attempts():
-        pins = [one for one in invoices.list_pins(wanted.order_id, serial=True) if one.restore == wanted.restore]
+        pins = [one for one in invoice_rows.list_pins(wanted.order_id, serial=True) if one.restore == wanted.restore]
         if own := next((one for one in pins if one.entry == wanted.entry), None):
             return own
-        waiting = (one.series for one in pins if not invoices.find_pinned(one, serial=True))
-        if invoices.pin(new := wanted.replace(series=next(waiting, wanted.series)), len(pins)):
+        waiting = (one.series for one in pins if not invoice_rows.find_pinned(one, serial=True))
+        if invoice_rows.pin(new := wanted.replace(series=next(waiting, wanted.series)), len(pins)):
             return new
     raise Contended("Other requests kept issuing documents of this order. No invoice was issued.")
 
@@ -243,7 +245,7 @@ def quote(basket: baskets.Basket) -> Invoice:
 def get(number: str) -> Invoice:
     """Return the invoice or credit note with a number. Raises `NotFound`, `OperationNotAllowed`."""
     parts = _NUMBER.fullmatch(number.strip().upper())
-    invoice = invoices.find(parts[1], int(parts[2])) if parts else None
+    invoice = invoice_rows.find(parts[1], int(parts[2])) if parts else None
     if invoice is None:
         raise NotFound("There is no invoice or credit note with this number.")
     if not locations.is_allowed(invoice.location):  # numbers run on, so anybody could guess them
@@ -253,7 +255,7 @@ def get(number: str) -> Invoice:
 
 def list_of_order(order_id: UUID, *, serial: bool = False) -> list[Invoice]:
     """Return all invoices and credit notes of an order. Of those of one booking, the latest comes last."""
-    found = (invoices.find_pinned(pin, serial=serial) for pin in invoices.list_pins(order_id, serial=serial))
+    found = (invoice_rows.find_pinned(pin, serial=serial) for pin in invoice_rows.list_pins(order_id, serial=serial))
     return [one for one in found if one is not None]
 
 
@@ -302,14 +304,14 @@ def _position_of(invoice: Invoice) -> tuple[str, int]:
 
 
 def _walk(before: tuple[str, int], month: str) -> Iterator[Invoice]:
-    for series in invoices.list_series():
+    for series in invoice_rows.list_series():
         name = series.replace("-", "")
         if name <= before[0] and series.startswith(month):
-            yield from walk_series(series, before[1] if name == before[0] else invoices.AFTER_ALL)
+            yield from walk_series(series, before[1] if name == before[0] else invoice_rows.AFTER_ALL)
 
 
-def walk_series(series: str, before: int = invoices.AFTER_ALL) -> Iterator[Invoice]:
+def walk_series(series: str, before: int = invoice_rows.AFTER_ALL) -> Iterator[Invoice]:
     """Yield the invoices of a series before a sequence, the last one first."""
-    while portion := invoices.list_before(series, before, _PORTION):
+    while portion := invoice_rows.list_before(series, before, _PORTION):
         yield from portion
         before = portion[-1].sequence

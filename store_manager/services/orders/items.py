@@ -3,7 +3,7 @@
 `_change_lines` shows the steps. Every additional unit is reserved before a line changes, and nothing is released before
 all lines have changed. If the process dies, or another call is faster, the order is not settled. Then the next call or
 recovery moves its version on, so that this change can't continue, and lets it hold just what its lines say
-(`orders.mark_settled`).
+(`order_rows.mark_settled`).
 
 Invariant: a settled order has reserved the units of its lines, no more and no less. One that is not settled has
 reserved at least these.
@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.dao import products, users
+from store_manager.dao import products as product_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import (
     OrderStateConflict,
     ReferenceInvalid,
@@ -193,7 +194,7 @@ def _plan(
         locations.resolve(order.location)
         found = _find_products(order, items, list(additions.values()))
         baskets.check_items(additions.items(), found)
-        customer = users.find(head.user_id) if head.user_id and not terms.rates else None
+        customer = user_rows.find(head.user_id) if head.user_id and not terms.rates else None
         rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone, order.location)
         terms = _merge_terms(terms, present)
         for item in additions.values():
@@ -214,7 +215,7 @@ def _plan(
         given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
     terms = replace(terms, discounts=given)
     if asked or order.terms.promotions_version is not None:
-        sold = products.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
+        sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
         lines, terms = promotion_lines.apply(
             asked, promotion_lines.settings_of(order), head, lines, terms, found=sold, price=baskets.price
         )

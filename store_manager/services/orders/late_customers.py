@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.dao import users
+from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid
 from store_manager.models.changes import CHANGED
 from store_manager.models.claims import ACTIVE
@@ -62,7 +62,7 @@ def set_customer(order_id: UUID, user_id: UUID, version: int | None, require_rig
 def _require_possible(order: Order, user_id: UUID) -> None:
     if obstacle := _find_obstacle(order):
         raise OrderStateConflict(f"The order {obstacle}, so its customer can't be set.", order_status=order.head.status)
-    user = users.find(user_id)
+    user = user_rows.find(user_id)
     if user is None or user.state != ACTIVE:
         unknown = FieldError("user_id", f"no such user, or the user was deleted: {user_id}")
         raise ReferenceInvalid("The customer does not exist.", [unknown])

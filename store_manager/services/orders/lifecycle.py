@@ -13,7 +13,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import conditional, orders
+from store_manager.dao import conditional
+from store_manager.dao import orders as order_rows
 from store_manager.errors import (
     Contended,
     InsufficientBalance,
@@ -65,7 +66,7 @@ MAX_CARD_DEBITS = 100
 
 def get(order_id: UUID, *, serial: bool = False) -> Order:
     """Return an order; with `serial`, including every change that was decided. Raises `OrderNotFound`."""
-    order = orders.find(order_id, serial=serial)
+    order = order_rows.find(order_id, serial=serial)
     if order is None or order.head.status == VOID:
         raise OrderNotFound(f"There is no order {order_id}.", order_id=str(order_id))
     return order
@@ -76,7 +77,7 @@ def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
 
     The read may be outdated; then the write on its version fails. So nothing may be refused because of this read.
     """
-    order = orders.find(order_id)
+    order = order_rows.find(order_id)
     if order is None or not order.head.settled or status not in TRANSITIONS.get(order.head.status, ()):
         return None
     return order if version in (None, order.head.version) else None
@@ -106,7 +107,7 @@ def change(
         with changing(settling.ensure_settled(order), at):
             if values.get("reference"):
                 order_listings.add_search_terms(order.replace(**values))
-            write = partial(orders.change, order, values, clear_line_notes=clear_line_notes)
+            write = partial(order_rows.change, order, values, clear_line_notes=clear_line_notes)
             changed = change_plans.make_edit(listed, order.head.edit_id, write)
         if changed is not None:
             if clear_line_notes:
@@ -191,7 +192,7 @@ def pay(
 
 def _debit_card(order: Order, payment: Entry) -> Order | None:
     """Note the attempt in the order, then debit the card. Settling undoes the debit unless a payment follows."""
-    noted = orders.note_debit(order, payment)
+    noted = order_rows.note_debit(order, payment)
     if noted is not None:
         try:
             payment_entries.debit(noted, payment)
@@ -203,10 +204,10 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
 
 def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Order | None:
     if not payment.completes:
-        changed = orders.add_entries(order, [payment])
+        changed = order_rows.add_entries(order, [payment])
         return changed and settling.ensure_settled(changed)
     order_listings.add_to_status(order, PAID)
-    changed = orders.change_status(
+    changed = order_rows.change_status(
         order,
         PAID,
         at=payment.at,
@@ -278,7 +279,7 @@ def end(order: Order, status: str, stamp: payment_entries.Stamp, refund_methods:
         others=change_log.additions_of_order(order_id, stamp.at, stamp.by)
     )
     outcomes.locate(f"/orders/{order_id}")
-    changed = orders.change_status(
+    changed = order_rows.change_status(
         order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key
     )
     return changed and settling.ensure_settled(changed)

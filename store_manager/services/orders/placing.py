@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.dao import products
+from store_manager.dao import products as product_rows
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
 from store_manager.services.indexes import order_listings, sales_sums
@@ -55,7 +55,7 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     lines = [one for one in former.lines_as_sold if one.row.quantity > 0 and one.row.product_id not in of_cards]
     if not lines:
         raise ReferenceInvalid("The order has sold no products.", [])
-    found = products.find_many(line.row.product_id for line in lines)
+    found = product_rows.find_many(line.row.product_id for line in lines)
     with_open_price = {product_id for product_id, product in found.items() if product.open_price}
     items = [
         Item(row.product_id, row.quantity, row.unit_price if row.product_id in with_open_price else None, pricing.unit)

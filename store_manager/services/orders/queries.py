@@ -6,9 +6,11 @@ from datetime import datetime
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.dao import listings, order_numbers, orders
-from store_manager.dao import order_search as search_index
-from store_manager.dao import recovery as checkpoints
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import order_numbers as order_number_rows
+from store_manager.dao import order_search as order_search_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao.listings import MAX_USERS
 from store_manager.errors import (
     FieldError,
@@ -38,7 +40,7 @@ if TYPE_CHECKING:
 class _Source(NamedTuple):
     """A way to walk through candidates, and the test of whether an order is one that was asked for."""
 
-    walk: Callable[..., listings.Walk]
+    walk: Callable[..., listing_rows.Walk]
     has: Callable[[Order], bool]
 
 
@@ -79,11 +81,11 @@ def find_page(
 
     if status == PENDING:  # only calls that are under way and crashes of late have left any
         first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
-        placed = max(first, checkpoints.find_finished_until(checkpoints.PENDING)), last
-    walk = lookups[0].walk if lookups else partial(listings.walk, *_listing_of(status))
+        placed = max(first, checkpoint_rows.find_finished_until(checkpoint_rows.PENDING)), last
+    walk = lookups[0].walk if lookups else partial(listing_rows.walk, *_listing_of(status))
     return read_page(
         partial(walk, oldest_first=oldest_first),
-        orders.find_many,
+        order_rows.find_many,
         cursor=cursor,
         limit=limit,
         keep=keep,
@@ -98,45 +100,49 @@ def _search(typed: str) -> _Source:
         return _among(numbered)
     buyers = _find_buyers(typed)
     by_terms = _Source(
-        partial(search_index.walk, order_search.choose_terms(typed)), partial(order_search.matches, typed=typed)
+        partial(order_search_rows.walk, order_search.choose_terms(typed)), partial(order_search.matches, typed=typed)
     )
     return _any_of([by_terms, _with_ids(receipt_numbers.find_typed(typed)), *([_of_buyers(buyers)] if buyers else [])])
 
 
 def _with_reference(reference: str) -> _Source:
     return _Source(
-        partial(search_index.walk, [order_search.term_of(reference)]),
+        partial(order_search_rows.walk, [order_search.term_of(reference)]),
         lambda order: normalize_code(order.head.reference or "") == normalize_code(reference),
     )
 
 
 def _of_buyers(user_ids: list[UUID]) -> _Source:
     scope = list(map(str, user_ids)) if len(user_ids) > 1 else str(user_ids[0])
-    return _Source(partial(listings.walk, listings.USER_ORDERS, scope), lambda order: order.head.user_id in user_ids)
+    return _Source(
+        partial(listing_rows.walk, listing_rows.USER_ORDERS, scope), lambda order: order.head.user_id in user_ids
+    )
 
 
 def _with_ids(order_ids: list[UUID]) -> _Source:
-    return _among(list(orders.find_many(order_ids).values()))
+    return _among(list(order_rows.find_many(order_ids).values()))
 
 
 def _among(found: list[Order]) -> _Source:
-    positions = {one.head.order_id: listings.position_of(one.head.order_id, one.head.created_at) for one in found}
+    positions = {one.head.order_id: listing_rows.position_of(one.head.order_id, one.head.created_at) for one in found}
 
-    def walk(*, after: str, before: str, oldest_first: bool, **_: int) -> listings.Walk:
-        entries = (listings.Entry(position, key) for key, position in positions.items() if after < position < before)
-        return listings.Walk(sorted(entries, reverse=not oldest_first), None)
+    def walk(*, after: str, before: str, oldest_first: bool, **_: int) -> listing_rows.Walk:
+        entries = (
+            listing_rows.Entry(position, key) for key, position in positions.items() if after < position < before
+        )
+        return listing_rows.Walk(sorted(entries, reverse=not oldest_first), None)
 
     return _Source(walk, lambda order: order.head.order_id in positions)
 
 
 def _any_of(sources: list[_Source]) -> _Source:
-    def walk(*, oldest_first: bool, **bounds: Any) -> listings.Walk:
+    def walk(*, oldest_first: bool, **bounds: Any) -> listing_rows.Walk:
         """Merge the walks, as far as the one that has stopped first."""
         parts = [one.walk(oldest_first=oldest_first, **bounds) for one in sources]
         entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
         if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
             entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
-        return listings.Walk(entries, end)
+        return listing_rows.Walk(entries, end)
 
     return _Source(walk, lambda order: any(one.has(order) for one in sources))
 
@@ -144,17 +150,19 @@ def _any_of(sources: list[_Source]) -> _Source:
 def _listing_of(status: str | None) -> tuple[ListingTable, str]:
     """Return the smallest listing that has all these orders, and the scope."""
     if status in STATUSES_LISTED_APART:
-        return listings.OPEN_ORDERS, status
-    return listings.ORDERS, listings.ALL
+        return listing_rows.OPEN_ORDERS, status
+    return listing_rows.ORDERS, listing_rows.ALL
 
 
 def _find_by_number(typed: str) -> list[Order]:
     """Return the order whose number or id was typed; two orders may have the same number."""
     order_id, number = read_id(typed), read_number(typed)
     if order_id is not None:
-        return list(orders.find_many([order_id]).values())
-    rows = order_numbers.find({one for one in (number, typed.strip().upper()) if one})  # an imported one has any form
-    return list(orders.find_many(row.order_id for row in rows).values())
+        return list(order_rows.find_many([order_id]).values())
+    rows = order_number_rows.find(
+        {one for one in (number, typed.strip().upper()) if one}
+    )  # an imported one has any form
+    return list(order_rows.find_many(row.order_id for row in rows).values())
 
 
 def _find_buyers(typed: str) -> list[UUID]:

@@ -9,7 +9,8 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.dao import listings, orders
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
 from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
 from store_manager.models.orders import (
     CANCELLED,
@@ -60,10 +61,10 @@ def apply_effects(order: Order, product_ids: Iterable[UUID]) -> bool:
     if order.head.status == CONFIRMED and not order.latest_entries:
         # A call was changing the items or debiting a card, and may still be. Once the version has moved on, that call
         # can't change the order any more. Only then is it safe to undo what the call has done so far.
-        if not orders.fence(order):
+        if not order_rows.fence(order):
             return False
         order = order.replace(version=order.head.version + 1)
-    return orders.mark_settled(order, apply_last_change(order, product_ids).values)
+    return order_rows.mark_settled(order, apply_last_change(order, product_ids).values)
 
 
 def apply_last_change(order: Order, product_ids: Iterable[UUID]) -> Applied:
@@ -98,7 +99,7 @@ def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
     is_refund = head.status == CANCELLED or (handover and handover.kind != HANDED_OVER)
     has_new_customer = head.customer_set_at == head.updated_at
     if has_new_customer:
-        yield partial(order_listings.INDEXED.add, order, listings.USER_ORDERS)
+        yield partial(order_listings.INDEXED.add, order, listing_rows.USER_ORDERS)
     if is_changing or is_refund or has_new_customer or order.terms.imported_number:
         yield partial(sales_sums.note_change, head.created_at)
     if handover is None:

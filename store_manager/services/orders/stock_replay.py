@@ -7,7 +7,9 @@ from datetime import timedelta
 from itertools import takewhile
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import conditional, orders, stocks
+from store_manager.dao import conditional
+from store_manager.dao import orders as order_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended
 from store_manager.models.orders import FULFILMENT, PENDING, REJECTED, SALE_STATUSES
 from store_manager.models.stocks import HELD
@@ -51,12 +53,12 @@ def apply_orders(place: StockPlace, oldest_first: list[Order], *, is_from_till: 
     """
     product_id, applied = place.product_id, AppliedOrders()
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
-    found = stocks.find_operations(place.stock_id, wanted)
+    found = stock_rows.find_operations(place.stock_id, wanted)
     # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
     unmade = wanted.keys() - found.keys()
     if unmade:
         since = min(wanted[key].head.created_at for key in unmade) - MAX_CLOCK_SKEW
-        movements = balances.read_back(stocks.find(place.stock_id), since=since)
+        movements = balances.read_back(stock_rows.find(place.stock_id), since=since)
         unmade.difference_update(one.operation_id for one in movements)
     for key, order in wanted.items():
         if order.takes_at_once and order.head.status == REJECTED:
@@ -90,9 +92,9 @@ def store_values(order: Order, taken: list[Taken]) -> Order:
         values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
         for one in taken:
             values.setdefault(one.version, {})[one.product_id] = one.value
-        if values == order.head.stock_values or orders.replace_stock_values(order, values):
+        if values == order.head.stock_values or order_rows.replace_stock_values(order, values):
             return order.replace(stock_values=values)
-        order = orders.find(order.head.order_id, serial=True) or order
+        order = order_rows.find(order.head.order_id, serial=True) or order
     raise Contended(f"Other requests kept changing order {order.number}.")
 
 

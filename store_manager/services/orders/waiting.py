@@ -6,7 +6,9 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.dao import orders, scans, stocks
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import CANCELLED, FULFILLED, OPEN_STATUSES, REJECTED, VOID, Order
 from store_manager.models.stocks import HEAD, HELD, stock_id_of
@@ -28,7 +30,7 @@ class ListedOrder(Order):
 
 def mark(listed: Sequence[Order]) -> list[ListedOrder]:
     """Return these orders, each with whether it waits. Only open orders cost a read."""
-    lacking = _find_lacking(listed, stocks.find_many({key for order in listed for key in _list_promised(order)}))
+    lacking = _find_lacking(listed, stock_rows.find_many({key for order in listed for key in _list_promised(order)}))
     return [ListedOrder(order.lines, order.head.order_id in lacking) for order in listed]
 
 
@@ -48,7 +50,7 @@ def require_ready(order: Order, units: Mapping[UUID, int]) -> None:
         if row.quantity and (key := row.product_id) in ready and units.get(key, 0) > ready[key]
     ]
     # If the order has changed meanwhile, the write of the handover fails, and its caller reads the order again.
-    if lines and (orders.find(order.head.order_id, serial=True) or order).head.version == order.head.version:
+    if lines and (order_rows.find(order.head.order_id, serial=True) or order).head.version == order.head.version:
         raise StockShort("The order still waits for its goods; nothing was handed over.", lines=lines)
 
 
@@ -73,12 +75,12 @@ def _find_lacking(some: Iterable[Order], heads: Mapping[StockId, Stock]) -> dict
 
 def _serve(stock_id: StockId) -> dict[UUID, int]:
     """Return how many units on hand each order gets. Those that are just being taken from the stock come first."""
-    rows = [row for page in scans.scan_stock(stock_id) for row in page.entries]
+    rows = [row for page in scanned_rows.scan_stock(stock_id) for row in page.entries]
     left = sum(row.on_hand for row in rows if row.kind == HEAD)
     held = {row.order_id: row.held for row in rows if row.operation_state == HELD}
     queue = sorted(
         (not (order.terms.is_sale or order.head.status == FULFILLED), order.head.created_at, order_id)
-        for order_id, order in orders.find_many(held).items()
+        for order_id, order in order_rows.find_many(held).items()
         if order.head.status not in (CANCELLED, REJECTED, VOID)
     )
     served = {}

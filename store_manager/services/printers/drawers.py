@@ -17,7 +17,7 @@ from uuid import NAMESPACE_OID, uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import changes as change_rows
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import DRAWER_OPENED, KEPT_DAYS, TILL
@@ -83,7 +83,7 @@ def account_for_late_sale(sale: Order) -> None:
         entry for entry in sale.entries if entry.kind == PAYMENT and entry.collected and methods.is_cash(entry.method)
     ]
     if cash and (first := sale.entries[0]).till and clocks.now() - first.at < MAX_DELAY:
-        after, before = listings.time_of(first.at - EXPLAINS_FOR), listings.time_of(first.at + EXPLAINS_FOR)
+        after, before = listing_rows.time_of(first.at - EXPLAINS_FOR), listing_rows.time_of(first.at + EXPLAINS_FOR)
         with suppress(DatabaseUnavailable, OutcomeUnknown):
             pulses = change_rows.find(
                 [str(key_of_pulses(first.till))], after=after, before=before, limit=PULSES_EXAMINED

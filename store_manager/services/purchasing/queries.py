@@ -7,7 +7,8 @@ from itertools import chain, islice
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import consignments, listings
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.dao.consignments import LISTING
 from store_manager.models.consignments import CLOSED, DRAFT, SENT, Consignment
 from store_manager.models.locations import ALL
@@ -59,24 +60,24 @@ def find_page(
         scope = f"supplier {supplier_id}"
     else:
         scope = f"{kind} at {location}" if location else kind
-    walk = partial(listings.walk, LISTING, scope)
-    return paging.read_page(walk, consignments.find_many, cursor=cursor, limit=limit, keep=keep)
+    walk = partial(listing_rows.walk, LISTING, scope)
+    return paging.read_page(walk, consignment_rows.find_many, cursor=cursor, limit=limit, keep=keep)
 
 
 def list_latest_orders(supplier_id: UUID, limit: int) -> list[Consignment]:
     """Return the newest purchase orders from a supplier, of all locations."""
-    return list(islice(_walk(f"supplier {supplier_id}", listings.BEFORE_ALL, listings.AFTER_ALL), limit))
+    return list(islice(_walk(f"supplier {supplier_id}", listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL), limit))
 
 
 def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:
     """Yield the drafts and the sent consignments of a location, and perhaps some others."""
-    return _walk(_find_scope(kind, OPEN, location), listings.BEFORE_ALL, listings.AFTER_ALL)
+    return _walk(_find_scope(kind, OPEN, location), listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL)
 
 
 def list_closed(kind: str, location: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
     """Yield the consignments of a location that ended in a range (naive UTC), and perhaps others."""
-    end = listings.time_of(before) if before else listings.AFTER_ALL
-    return _walk(_find_scope(kind, CLOSED, location), listings.time_of(since), end)
+    end = listing_rows.time_of(before) if before else listing_rows.AFTER_ALL
+    return _walk(_find_scope(kind, CLOSED, location), listing_rows.time_of(since), end)
 
 
 def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consignment]:
@@ -91,5 +92,5 @@ def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consign
 
 def _walk(scope: str, after: str, before: str | None) -> Iterator[Consignment]:
     while before is not None:
-        entries, before = listings.walk(LISTING, scope, after=after, before=before, limit=paging.MAX_PORTION)
-        yield from consignments.find_many(entry.key for entry in entries).values()
+        entries, before = listing_rows.walk(LISTING, scope, after=after, before=before, limit=paging.MAX_PORTION)
+        yield from consignment_rows.find_many(entry.key for entry in entries).values()

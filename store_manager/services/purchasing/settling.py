@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 from uuid import uuid4
 
 from store_manager import clocks
-from store_manager.dao import conditional, consignments
+from store_manager.dao import conditional
+from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.consignments import (
     CORRECTION,
@@ -46,11 +47,11 @@ def settle(consignment: Consignment) -> Consignment:
         moved = move_stock(last, consignment) if last else []
         consignment_listings.update_lists(consignment.with_rows(moved))
         # Only the stock knows what has left it, so callers then see other numbers, and get another ETag.
-        if settled := consignments.mark_settled(
+        if settled := consignment_rows.mark_settled(
             consignment, moved, is_visible=bool(moved and last and last.is_outflow)
         ):
             return settled
-        consignment = consignments.find(consignment.head.consignment_id, serial=True) or consignment
+        consignment = consignment_rows.find(consignment.head.consignment_id, serial=True) or consignment
     raise OutcomeUnknown("The step was made, but the stock may not have followed yet.")
 
 
@@ -120,13 +121,13 @@ def finish(consignment_id: UUID) -> bool:
 
     It is settled. Then its version moves on, or a VOID takes its place, so that a late write of the call fails.
     """
-    found = consignments.find(consignment_id, serial=True)
+    found = consignment_rows.find(consignment_id, serial=True)
     if found is None:
         now = clocks.now()
         void = ConsignmentRow(
             consignment_id=consignment_id, step=0, line=0, status=VOID, created_at=now, updated_at=now
         )
-        is_done = consignments.insert(Consignment((void.replace(version=1, change_id=uuid4(), settled=True),)))
+        is_done = consignment_rows.insert(Consignment((void.replace(version=1, change_id=uuid4(), settled=True),)))
     else:
-        is_done = found.head.status == VOID or consignments.fence(settle(found))
+        is_done = found.head.status == VOID or consignment_rows.fence(settle(found))
     return is_done or finish(consignment_id)

@@ -12,7 +12,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4
 
 from store_manager import clocks
-from store_manager.dao import consignments, products, stocks
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
     ConsignmentStateConflict,
     Contended,
@@ -109,7 +111,7 @@ class ConsignmentKind:
 
     def get(self, consignment_id: UUID, *, serial: bool = False) -> Consignment:
         """Return a consignment. Raises `not_found`, and `OperationNotAllowed` if it is only for other locations."""
-        found = consignments.find(consignment_id, serial=serial)
+        found = consignment_rows.find(consignment_id, serial=serial)
         if found is None or found.head.kind != self.name:
             raise self.not_found(f"There is no {self.noun} {consignment_id}.")
         locations.require_allowed(*found.locations)
@@ -129,13 +131,13 @@ class ConsignmentKind:
         head = head.replace(made_at=at, version=1, change_id=uuid4(), settled=False)
         draft = Consignment(_number(key.resource_id if key else uuid4(), 0, [head, *lines]))
         with self._changing(draft):
-            created = settling.settle(draft) if consignments.insert(draft) else None
+            created = settling.settle(draft) if consignment_rows.insert(draft) else None
         if created := created or (self._find_first(key) if key else None):
             return created
         raise Contended(f"The {self.noun} took too long and was abandoned; nothing was changed.")
 
     def _find_first(self, key: IdempotencyKey) -> Consignment | None:
-        first = consignments.find(key.resource_id, serial=True)
+        first = consignment_rows.find(key.resource_id, serial=True)
         if first is not None and first.head.status == VOID:
             raise key_spent_error()
         if first is None or not is_repeated(key, first.head.step_key):
@@ -155,12 +157,12 @@ class ConsignmentKind:
         def step(draft: Consignment) -> Consignment | None:
             if draft.head.status == SENT and set(values) == {"expected_on"} and not plan_lines:
                 with self._changing(draft):
-                    return consignments.change_day(draft, draft.head.replace(**values, updated_at=clocks.now()))
+                    return consignment_rows.change_day(draft, draft.head.replace(**values, updated_at=clocks.now()))
             self.require_status(draft, "changed", DRAFT)
             lines = plan_lines(draft) if plan_lines else draft.rows[1:]
             rows = _number(consignment_id, 0, [draft.head.replace(**values, updated_at=clocks.now()), *lines])
             with self._changing(draft):
-                return consignments.change_draft(draft, Consignment(rows))
+                return consignment_rows.change_draft(draft, Consignment(rows))
 
         return self._documents.advance(consignment_id, version, None, step)
 
@@ -196,7 +198,7 @@ class ConsignmentKind:
         values = {"status": plan.status, "updated_at": at}
         values["closed_at"] = (head.closed_at or at) if plan.status == CLOSED else None
         with self._changing(consignment):
-            changed = consignments.add_step(consignment, Step(row, tuple(items)), values)
+            changed = consignment_rows.add_step(consignment, Step(row, tuple(items)), values)
             return changed and settling.settle(changed)
 
     def _changing(self, consignment: Consignment) -> AbstractContextManager[None]:
@@ -226,7 +228,7 @@ def find_products(
     items: Sequence[Item], known: Container[UUID] = (), *, takes_retired: bool = False
 ) -> dict[UUID, Product]:
     """Return the items' products. Raises `ReferenceInvalid` unless each is `known`, or on sale with a stock."""
-    found, errors = products.find_many(item.product_id for item in items), []
+    found, errors = product_rows.find_many(item.product_id for item in items), []
     for number, item in enumerate(items):
         param = f"items[{number}].product_id"
         if item.product_id in known:
@@ -308,7 +310,7 @@ def plan_outflow(
     Nothing is reserved, so a sale may still come first. Settling then records how many units have left.
     `came_at` is that of `Operation`, by product. With it, the step reverses arrivals of this consignment.
     """
-    heads = stocks.find_many(stock_id_of(key, location) for key in units)
+    heads = stock_rows.find_many(stock_id_of(key, location) for key in units)
     available = Counter[UUID]()
     for head in heads.values():
         key = head.place.product_id

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import intents, stocks
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.models.claims import DRAFT
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances
@@ -36,13 +37,13 @@ def fence_resources(resource: UniqueResource[RowT], found: list[OrderIntent]) ->
 def fence_stocks(found: list[OrderIntent]) -> None:
     """Give each stock a new version if it still has that of its intent."""
     places = [StockPlace(one.key, one.location) for one in found]
-    heads = stocks.find_many({place.stock_id for place in places})
+    heads = stock_rows.find_many({place.stock_id for place in places})
     for intent, place in zip(found, places, strict=True):
         head = heads.get(place.stock_id)
         if head is None or head.version <= intent.version:
-            head = stocks.find(place.stock_id, serial=True)
+            head = stock_rows.find(place.stock_id, serial=True)
         if head is None and (intent.repeats or 0) < MAX_REPEATS:
             # A fence would create the stock, and the repeated first count would then be refused.
-            intents.repeat(intent)
+            intent_rows.repeat(intent)
         elif head is not None and head.version <= intent.version:
             balances.fence(head)

@@ -17,7 +17,8 @@ import structlog
 
 from store_manager import clocks
 from store_manager.dao import intents as intent_rows
-from store_manager.dao import listings, recovery
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.models.intents import Scope
@@ -89,9 +90,9 @@ def recover(limits: Limits, *, shares: bool = False) -> Iterator[Recovered]:
 
 def _tidy_once_a_day() -> None:
     today = clocks.now().date().isoformat()
-    if recovery.find_checkpoint(TIDYING, 0) != today:
+    if checkpoint_rows.find_checkpoint(TIDYING, 0) != today:
         order_listings.forget_past_days()
-        recovery.save_checkpoint(TIDYING, 0, today)
+        checkpoint_rows.save_checkpoint(TIDYING, 0, today)
 
 
 def _plan_tasks(limits: Limits) -> list[tuple[Scope, Task, datetime]]:
@@ -113,8 +114,8 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
 
     `lease` takes the shard's lease once there is enough work to be worth it; with None, the work is done anyway.
     """
-    checkpoint, has_postponed, without_response = recovery.find_checkpoint(task.purpose, shard), False, 0
-    for page in _read_pages(scope, shard, checkpoint, listings.time_of(until)):
+    checkpoint, has_postponed, without_response = checkpoint_rows.find_checkpoint(task.purpose, shard), False, 0
+    for page in _read_pages(scope, shard, checkpoint, listing_rows.time_of(until)):
         if lease is not None and len(page) == INTENTS_PER_PAGE:
             if not lease.enter_context(leases.hold(f"recovery {task.purpose} {shard}")):
                 return
@@ -124,7 +125,7 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
         for entry in page:
             if entry.key in unfinished:
                 unfinished.remove(entry.key)  # a key may have several intents
-                is_finished = _finish(task, entry.key, Times(listings.moment_of(entry.position), until))
+                is_finished = _finish(task, entry.key, Times(listing_rows.moment_of(entry.position), until))
                 yield Recovered(task.purpose, task.key_name, entry.key, bool(is_finished))
                 has_postponed |= not is_finished
                 without_response = without_response + 1 if is_finished is None else 0
@@ -132,7 +133,7 @@ def _run_task(scope: Scope, task: Task, shard: int, until: datetime, lease: Exit
                 break
             position = position if has_postponed else entry.position
         if position != checkpoint:
-            recovery.save_checkpoint(task.purpose, shard, checkpoint := position)
+            checkpoint_rows.save_checkpoint(task.purpose, shard, checkpoint := position)
         if without_response == MAX_WITHOUT_RESPONSE:
             return
 
@@ -145,7 +146,7 @@ def _find_unfinished_or_all(task: Task, keys: list[UUID]) -> set[UUID]:
         return set(keys)
 
 
-def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator[list[listings.Entry]]:
+def _read_pages(scope: str, shard: int, checkpoint: str, until: str) -> Iterator[list[listing_rows.Entry]]:
     since = date.fromisoformat(checkpoint[:10]) if checkpoint else date.min
     for day in intent_rows.list_intent_days(scope, shard, since=since):
         after = checkpoint

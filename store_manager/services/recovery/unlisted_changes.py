@@ -7,7 +7,14 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import access_keys, changes, gift_cards, orders, planned_changes, shifts, shop_versions, staff
+from store_manager.dao import access_keys as access_key_rows
+from store_manager.dao import changes as change_rows
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import planned_changes as planned_change_rows
+from store_manager.dao import shifts as shift_rows
+from store_manager.dao import shop_versions as shop_version_rows
+from store_manager.dao import staff as staff_rows
 from store_manager.models.changes import (
     ACCESS_KEY,
     CREATED,
@@ -43,14 +50,14 @@ MAX_WRITE_DELAY = timedelta(minutes=10)
 
 def find_unfinished(plan_ids: list[UUID]) -> set[UUID]:
     """Return those of these plans that were not deleted."""
-    return {plan.plan_id for plan in planned_changes.find_many(plan_ids)}
+    return {plan.plan_id for plan in planned_change_rows.find_many(plan_ids)}
 
 
 def finish(plan_id: UUID, dead_before: datetime) -> bool:
     """List a plan's change if it was made. If it still may be, a new intent lets a later round look again."""
-    for plan in planned_changes.find_many([plan_id]):
+    for plan in planned_change_rows.find_many([plan_id]):
         made = _find_made(plan)
-        if made and plan.action == RECOUNT and (shift := shifts.find(plan.label, plan.shift, serial=True)):
+        if made and plan.action == RECOUNT and (shift := shift_rows.find(plan.label, plan.shift, serial=True)):
             add_recounts_to_journal(shift)
         if made is None and max(clocks.now(), dead_before) < plan.planned_at + MAX_WRITE_DELAY:
             Intent(Scope.LISTING, plan_id, clocks.now()).write()
@@ -67,40 +74,40 @@ def _find_made(plan: PlannedChange) -> Change | None:
 
 
 def _is_on_card(plan: PlannedChange) -> bool:
-    operation = gift_cards.find_operation(plan.card_id, plan.card_operation)
+    operation = card_rows.find_operation(plan.card_id, plan.card_operation)
     return operation is not None and operation.at == plan.change.at
 
 
 def _is_in_shift(plan: PlannedChange) -> bool:
-    shift = shifts.find(plan.label, plan.shift, serial=True)
-    movements = shifts.list_postings(plan.label, plan.shift, CASH_MOVEMENT)
+    shift = shift_rows.find(plan.label, plan.shift, serial=True)
+    movements = shift_rows.list_postings(plan.label, plan.shift, CASH_MOVEMENT)
     return shift is not None and plan.key in (shift.change_id, *(one.change_id for one in movements))
 
 
 def _is_in_key(plan: PlannedChange) -> bool:
-    found = (key for key in access_keys.list_all() if key.key_id == plan.key)
+    found = (key for key in access_key_rows.list_all() if key.key_id == plan.key)
     return any(plan.action == CREATED or key.revoked_at == plan.change.at for key in found)
 
 
 def _is_in_order(plan: PlannedChange) -> bool:
-    order = orders.find(plan.key, serial=True)
+    order = order_rows.find(plan.key, serial=True)
     return order is not None and order.head.edit_id == plan.plan_id
 
 
 def _is_in_staff(plan: PlannedChange) -> bool:
-    member = staff.find(plan.key)
+    member = staff_rows.find(plan.key)
     return member is not None and member.change_id == plan.plan_id
 
 
 def _is_in_settings(plan: PlannedChange) -> bool:
-    row = shop_versions.find(plan.shop_version, serial=True)
+    row = shop_version_rows.find(plan.shop_version, serial=True)
     return row is not None and row.change_id == plan.plan_id
 
 
 def _is_in_row(resource: UniqueResource[Any], plan: PlannedChange) -> bool:
     """Tell whether it is the row's last change, or a later change has listed it, without its details."""
     row = resource.rows.find(plan.key, serial=True)
-    return row is not None and (row.updated_at == plan.change.at or not changes.find_missing([plan.change]))
+    return row is not None and (row.updated_at == plan.change.at or not change_rows.find_missing([plan.change]))
 
 
 _PROOFS: dict[str, Callable[[PlannedChange], bool]] = {

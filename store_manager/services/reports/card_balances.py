@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from store_manager.dao import clock_resets
+from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.dao import gift_cards as card_rows
 from store_manager.database import context
 from store_manager.models.gift_cards import Card, CustomerAccount, GiftCard
@@ -62,7 +62,7 @@ def read(currency: str, after: UUID | None = None) -> Balances:
 
 def read_journal(end: datetime | None = None) -> tuple[Decimal, ...]:
     """Return what the journal owes for each kind of card, by default at its end. Raises `ReportNotReady`."""
-    last_day = periods.containing(clock_resets.find_latest_date() + periods.DAY)[1]
+    last_day = periods.containing(clock_reset_rows.find_latest_date() + periods.DAY)[1]
     return owed_by(journal.total(journal.FIRST_TIME, min(end or last_day.end, last_day.end)))
 
 

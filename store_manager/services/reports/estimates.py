@@ -5,7 +5,8 @@ from __future__ import annotations
 from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import former_costs, products
+from store_manager.dao import former_costs as former_cost_rows
+from store_manager.dao import products as product_rows
 from store_manager.money import ZERO
 from store_manager.services.stock import moving_average
 
@@ -52,7 +53,7 @@ class FormerCosts:
         """Return those of one of the products, oldest first."""
         with self._lock:
             if self._found is None:
-                self._found = former_costs.list_many(self._product_ids)
+                self._found = former_cost_rows.list_many(self._product_ids)
             return self._found.get(product_id, [])
 
 
@@ -85,7 +86,7 @@ class Estimators:
     def find_many(self, product_ids: Iterable[UUID]) -> dict[UUID, Estimator]:
         """Return those of the products that exist. A product has only its state, category, prices and costs."""
         known = {key: self._known.get(key) for key in product_ids}
-        found = products.find_prices(key for key, one in known.items() if one is None)
+        found = product_rows.find_prices(key for key, one in known.items() if one is None)
         former = FormerCosts(one.product_id for one in found)
         new = {one.product_id: Estimator(one, former) for one in found}
         if len(self._known) < MAX_REMEMBERED:

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, products
+from store_manager.dao import chunks
+from store_manager.dao import products as product_rows
 from store_manager.money import ZERO, round_amount, round_to_step
 from store_manager.services.catalogue import suppliers
 from store_manager.services.indexes import sales_totals
@@ -114,7 +115,7 @@ def _by_origin(days: DayRange, by: str) -> Iterator[tuple[str, Margin, Sold]]:
         yield supplier_id.hex, Margin(suppliers.get(supplier_id).name), sold
     names: dict[str, str | None] = {}
     for some in chunks.split(map(UUID, totals), PRODUCTS_AT_ONCE):
-        names |= {key.hex: getattr(product, by) for key, product in products.find_many(some).items()}
+        names |= {key.hex: getattr(product, by) for key, product in product_rows.find_many(some).items()}
         long_reports.advance(0.5 + 0.5 * len(names) / len(totals))
     known = suppliers.find_named({name for name in names.values() if name}) if by == "supplier" else {}
     for key, sold in totals.items():

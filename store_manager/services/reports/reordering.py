@@ -11,7 +11,9 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
-from store_manager.dao import consignments, listings, products
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, field_error
 from store_manager.models.consignments import MAX_LINES
 from store_manager.models.locations import ALL
@@ -129,12 +131,12 @@ class _Planner:
         return self._costs[supplier_id]
 
     def find_page(self, *, limit: int, cursor: str | None) -> paging.Page[Suggestion]:
-        walk = partial(listings.walk, listings.PRODUCTS, listings.ALL)
+        walk = partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL)
         return paging.read_page(walk, self.suggest, cursor=cursor, limit=limit, keep=lambda _: True)
 
     def suggest(self, product_ids: Collection[UUID]) -> dict[UUID, Suggestion]:
         """Return a suggestion for each of these products that needs one."""
-        found = [one for one in products.find_many(product_ids).values() if is_on_sale(one) and one.tracked]
+        found = [one for one in product_rows.find_many(product_ids).values() if is_on_sale(one) and one.tracked]
         named = suppliers.find_named(one.supplier for one in found if one.supplier)
         active = {name: one for name, one in named.items() if one.retired_at is None}
         ids = {name: one.supplier_id for name, one in active.items()}
@@ -196,7 +198,7 @@ def create_draft(
     Raises `Conflict` if there is no suggestion, or none for a given product; and as `find_page` and `purchases.create`.
     """
     # The suggestions may have changed since the first request with this key, so a repeat does not compute them.
-    is_repeat = key is not None and consignments.find(key.resource_id, serial=True) is not None
+    is_repeat = key is not None and consignment_rows.find(key.resource_id, serial=True) is not None
     chosen = [] if is_repeat else _choose(_Planner(recent, supplier_id), product_ids)
     items = [Item(one.product.product_id, one.quantity) for one in chosen]
     return purchases.create(supplier_id, recent.location, items, currency, key=key)

@@ -12,7 +12,10 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, listings, orders, sales_sums
+from store_manager.dao import chunks
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.handovers import NOTHING, RETURNED, sum_by_line
 from store_manager.models.journal import Figure
 from store_manager.models.locations import ALL
@@ -52,9 +55,9 @@ def revenue_of(figures: Figures) -> Decimal:
 def sum_orders(days: DayRange) -> dict[str, Decimal]:
     """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days."""
     sums, order_ids = dict.fromkeys((*STEPS, *NOTES), ZERO), {*_list_order_ids(days), *_list_waiting_ids(days)}
-    for done, some in enumerate(chunks.split(order_ids, sales_sums.MAX_KEYS)):
-        long_reports.advance(done * sales_sums.MAX_KEYS / len(order_ids))
-        for order in orders.find_many(some).values():
+    for done, some in enumerate(chunks.split(order_ids, sum_rows.MAX_KEYS)):
+        long_reports.advance(done * sum_rows.MAX_KEYS / len(order_ids))
+        for order in order_rows.find_many(some).values():
             for name, amount in _list_amounts(order, days):
                 sums[name] += amount
     return sums
@@ -62,9 +65,9 @@ def sum_orders(days: DayRange) -> dict[str, Decimal]:
 
 def _list_order_ids(days: DayRange) -> set[UUID]:
     (start, end), found = days.bounds, set[UUID]()
-    for day in sales_sums.find_days(start.date(), end.date()):
+    for day in sum_rows.find_days(start.date(), end.date()):
         long_reports.advance()
-        found.update(key for key, _ in sales_sums.list_orders([day], start, end, sales_sums.NO_LIMIT))
+        found.update(key for key, _ in sum_rows.list_orders([day], start, end, sum_rows.NO_LIMIT))
     for position, figures in journal.walk(start, end):
         long_reports.advance()
         if position.source == bookings.ORDER and days.location in (ALL, figures.location):
@@ -82,9 +85,9 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
             reserved[one.order_id] += one.reserved_delta or 0
         return [key for key, units in reserved.items() if key and units < 0]
 
-    before: str | None = listings.time_of(start)
+    before: str | None = listing_rows.time_of(start)
     while before:
-        entries, before = listings.walk(listings.OPEN_ORDERS, PAID, before=before, limit=paging.MAX_PORTION)
+        entries, before = listing_rows.walk(listing_rows.OPEN_ORDERS, PAID, before=before, limit=paging.MAX_PORTION)
         yield from (one.key for one in entries)
     while end < clocks.now():
         long_reports.advance()

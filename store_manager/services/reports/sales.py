@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import users
+from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
 from store_manager.services.indexes import sales_sums
@@ -119,7 +119,7 @@ def find_best_sellers(days: DayRange, *, limit: int) -> list[BestSeller]:
 def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     """Return the users who spent the most."""
     top = nsmallest(limit, sum_sales(Dimension.CUSTOMER, days).items(), key=lambda item: (-item[1].revenue, item[0]))
-    people = users.find_many(UUID(key) for key, _ in top)
+    people = user_rows.find_many(UUID(key) for key, _ in top)
     names = {user_id.hex: user.name for user_id, user in people.items()}
     return [Spender(UUID(key), names.get(key), sold.orders, to_money(sold.revenue)) for key, sold in top]
 

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import chunks, clock_resets, sales_sums
+from store_manager.dao import chunks
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import sales_sums as sum_rows
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import SALE_STATUSES
 from store_manager.services.indexes import periods, sales_totals
@@ -79,15 +81,17 @@ class Month:
         self.is_final = now > max(end + CLOSED_AFTER + MAX_CLOCK_SKEW, changed_at)
         sold = sales_totals.total(sum_with_write_offs(Dimension.TIME, self.days).values())
         zones = sorted((code, str(zone)) for code, zone in self.timezones.items() if zone != self.timezones[MAIN])
-        return f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}{clock_resets.find_mark()}"
+        return (
+            f"{changed_at} {restores.find_time()} {self.timezones[MAIN]} {zones} {sold}{clock_reset_rows.find_mark()}"
+        )
 
     def read_lines(self) -> Iterator[SalesLine]:
         """Yield the lines in the order of their time. An order that is not settled makes the month not final."""
         start, end = self.days.bounds
-        for day in sorted(sales_sums.find_days(start.date(), end.date())):
-            placed_at = dict(sales_sums.list_orders([day], start, end, sales_sums.NO_LIMIT))
-            for ids in chunks.split(sorted(placed_at, key=lambda key: (placed_at[key], key)), sales_sums.MAX_KEYS):
-                found = {order.head.order_id: order for order in sales_sums.find_orders(ids)}
+        for day in sorted(sum_rows.find_days(start.date(), end.date())):
+            placed_at = dict(sum_rows.list_orders([day], start, end, sum_rows.NO_LIMIT))
+            for ids in chunks.split(sorted(placed_at, key=lambda key: (placed_at[key], key)), sum_rows.MAX_KEYS):
+                found = {order.head.order_id: order for order in sum_rows.find_orders(ids)}
                 for order in filter(None, map(found.get, ids)):
                     self.is_final &= bool(order.head.settled)
                     if order.head.status in SALE_STATUSES:
@@ -126,11 +130,11 @@ def list_months(store_timezone: tzinfo) -> list[Month]:
     """Return the months that may have orders, oldest first."""
     timezones = locations.list_timezones(store_timezone)
     firsts = set()
-    for day in sales_sums.find_days(date.min, date.max):
+    for day in sum_rows.find_days(date.min, date.max):
         start, end = clocks.bounds_of_day(day, UTC)
         firsts |= {clocks.day_of(at, timezones[MAIN]).replace(day=1) for at in (start, end - periods.QUARTER_HOUR)}
     return [Month(first, timezones) for first in sorted(firsts)]
 
 
 def _find_last_change(period: periods.Period) -> datetime:
-    return sales_sums.find_changes(period.length, [period.span]).get(period.start, EPOCH)
+    return sum_rows.find_changes(period.length, [period.span]).get(period.start, EPOCH)

@@ -13,7 +13,9 @@ from uuid import UUID
 
 from cassandra.metadata import Murmur3Token
 
-from store_manager.dao import products, stock_heads, stocks
+from store_manager.dao import products as product_rows
+from store_manager.dao import stock_heads as stock_head_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, field_error
 from store_manager.models.claims import ACTIVE
@@ -117,7 +119,7 @@ def _prepare(
 ) -> list[tuple[str, list[tuple[Stock, Estimator]]]]:
     """Return the positions that have wanted stocks, and give each of these stocks the estimator of its product."""
     kept = {position: list(filter(keep, some)) for position, some in heads.items()}
-    found = products.find_many({head.place.product_id for some in kept.values() for head in some})
+    found = product_rows.find_many({head.place.product_id for some in kept.values() for head in some})
     former = FormerCosts(found)
     known = {key: Estimator(one, former) for key, one in found.items() if one.state in (ACTIVE, RETIRED)}
     return [
@@ -158,14 +160,14 @@ def _read_portion(scope: Scope, after: str | None, *, is_for_sums: bool) -> _Por
     if scope.product_id is not None:
         stock_ids = [stock_id_of(scope.product_id, location) for location in scope.locations]
         rest = stock_ids[stock_ids.index(StockId(key)) + 1 :] if key in stock_ids else stock_ids
-        found = stocks.find_many(rest)
+        found = stock_rows.find_many(rest)
         return _Portion({one.hex: [found[one]] for one in rest if one in found}, None)
     fits_products = is_for_sums or scope.location != ALL  # a page of lines must be able to end after any stock
     if after.startswith(_BY_PRODUCT) if after else fits_products and _may_read_by_product():
         if not fits_products:
             raise field_error("cursor", "is that of another report")
         return _read_by_product(scope.locations, key)
-    heads = stock_heads.list_after(StockId(key) if key else None, HEADS_PER_READ)
+    heads = stock_head_rows.list_after(StockId(key) if key else None, HEADS_PER_READ)
     last = heads[-1].stock_id.hex if len(heads) == HEADS_PER_READ else None
     return _Portion({head.stock_id.hex: [head] for head in heads}, last)
 
@@ -178,9 +180,9 @@ def _may_read_by_product() -> bool:
 def _read_by_product(locations: list[str], after: UUID | None) -> _Portion:
     """Read the stocks of the next products at these locations, and none of the others."""
     limit = max(min(PRODUCTS_PER_READ, HEADS_PER_READ // len(locations)), 1)
-    product_ids = stock_heads.list_product_ids_after(after, limit)
+    product_ids = stock_head_rows.list_product_ids_after(after, limit)
     stock_ids = {_BY_PRODUCT + key.hex: [stock_id_of(key, one) for one in locations] for key in product_ids}
-    found = stocks.find_many([key for some in stock_ids.values() for key in some])
+    found = stock_rows.find_many([key for some in stock_ids.values() for key in some])
     heads = {position: [found[key] for key in some if key in found] for position, some in stock_ids.items()}
     return _Portion(heads, _BY_PRODUCT + product_ids[-1].hex if len(product_ids) == limit else None)
 
@@ -190,7 +192,7 @@ def walk_back(stock: Stock) -> Iterator[StockMovement | LedgerMovement]:
     version, limit = stock.version, FIRST_MOVEMENTS
     while version:
         first = version
-        for movement in stocks.list_movements(stock, before=version + 1, limit=limit):
+        for movement in stock_rows.list_movements(stock, before=version + 1, limit=limit):
             if movement.sequence != version:
                 break
             yield movement

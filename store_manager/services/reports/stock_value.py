@@ -7,7 +7,7 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.database import context
 from store_manager.errors import ReportNotReady, RequestInvalid
 from store_manager.models.claims import ACTIVE
@@ -124,7 +124,7 @@ def _scan_chain(at: datetime, currency: str) -> StockValue:
     """Value the stocks of all locations by one scan. It has no parts, because they would count a product twice."""
     inventory, locations, estimators = Inventory(ALL, at), set(Scope(ALL).locations), Estimators()
     groups: dict[str, CategoryValue] = {}
-    for page in scans.scan_heads():
+    for page in scanned_rows.scan_heads():
         heads = [
             (one, place.product_id) for one in page.items if one.version and (place := one.place).location in locations
         ]

@@ -7,7 +7,8 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import consignments, stocks
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.models.consignments import DISPATCH
 from store_manager.models.locations import ALL
 from store_manager.models.products import RETIRED
@@ -71,7 +72,7 @@ def find_page(days: DayRange, *, limit: int, cursor: str | None) -> paging.Page[
         own = _look_back(stock, since)
         if own.is_kept or days.location != ALL:
             return own.is_kept
-        found = stocks.find_many(map(partial(stock_id_of, stock.place.product_id), scope.locations))
+        found = stock_rows.find_many(map(partial(stock_id_of, stock.place.product_id), scope.locations))
         others = [_look_back(one, since) for key, one in found.items() if key != stock.stock_id]
         sent_by = clocks.now() if own.opening else since  # its own units may have left and come back
         return any(one.opening for one in others) or _was_sent_before(own.arrivals, sent_by)
@@ -108,5 +109,5 @@ def _look_back(stock: Stock, since: datetime) -> _Past:
 
 
 def _was_sent_before(consignment_ids: set[UUID], moment: datetime) -> bool:
-    transfers = (one for one in consignments.find_many(consignment_ids).values() if one.head.source)
+    transfers = (one for one in consignment_rows.find_many(consignment_ids).values() if one.head.source)
     return any(step.row.made_at < moment for one in transfers for step in one.steps if step.row.action == DISPATCH)

@@ -6,7 +6,7 @@ import re
 from functools import cache
 from typing import TYPE_CHECKING
 
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.models.changes import ORDER, PROMOTION, STOCK, TILL
 from store_manager.models.locations import ALL
 from store_manager.services.money import shifts
@@ -21,7 +21,7 @@ def select(changes: list[Change]) -> list[Change]:
     """Return these changes without those of orders, stocks and tills at locations where the caller may not work."""
     if locations.is_allowed(ALL):
         return changes
-    found = orders.find_many({change.key for change in changes if change.kind == ORDER})
+    found = order_rows.find_many({change.key for change in changes if change.kind == ORDER})
     location_of_till = cache(shifts.find_location)
 
     def is_own(change: Change) -> bool:

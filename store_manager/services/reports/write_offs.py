@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import products
+from store_manager.dao import products as product_rows
 from store_manager.models.stocks import StockPlace
 from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.purchasing import transit
@@ -118,7 +118,7 @@ def find_page(scope: Scope, days: DayRange, *, limit: int, cursor: str | None) -
     lines, last = stock_scans.read_lines(scope, describe, after=position, limit=limit, keep=report.may_have_line)
     if lost_incoming and not last:  # a location has no stock of a product that never reached it
         heads = balances.find_many(lost_incoming, scope.location)
-        unstocked = products.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
+        unstocked = product_rows.find_many(key for key in lost_incoming if key not in heads or not heads[key].version)
         lines += filter(None, (describe(None, Estimator(product)) for product in unstocked.values()))
     return Page(lines, holdings.write_cursor(began_at, last) if began_at else last and paging.encode_cursor(last))
 

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.dao import clock_resets
+from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.database import context
 from store_manager.errors import KeyInUse, KeyReused, KeySpent
 from store_manager.services.text import actor_names, normalization
@@ -99,7 +99,7 @@ class IdempotencyKey:
 
     def require_lease_over(self, started_at: datetime) -> None:
         """Raise `KeyInUse` while the first call, started at this time (naive UTC), may still be running."""
-        if clocks.now() < started_at + self.lease and not clock_resets.is_left_behind(started_at):
+        if clocks.now() < started_at + self.lease and not clock_reset_rows.is_left_behind(started_at):
             raise KeyInUse("The first request with this idempotency key is still being processed.")
 
     def mark_replayed(self) -> None:

@@ -10,7 +10,7 @@ from datetime import date
 from itertools import count
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from store_manager.dao import listings
+from store_manager.dao import listings as listing_rows
 from store_manager.database import context
 from store_manager.errors import FieldError, RequestInvalid
 
@@ -73,7 +73,7 @@ def _has_valid_day(position: str) -> bool:
 
 
 def read_page(
-    walk: Callable[..., listings.Walk],
+    walk: Callable[..., listing_rows.Walk],
     read_many: Callable[[list[UUID]], dict[UUID, T]],
     *,
     cursor: str | None,
@@ -88,7 +88,7 @@ def read_page(
     `between` limits it to the rows that were created from one time on and before another (naive UTC). If a row may
     be listed several times, `position_of` says which of its entries counts.
     """
-    after, before = map(listings.time_of, between) if between else (listings.BEFORE_ALL, listings.AFTER_ALL)
+    after, before = map(listing_rows.time_of, between) if between else (listing_rows.BEFORE_ALL, listing_rows.AFTER_ALL)
     position, items, examined, allowed_s = decode_cursor(cursor), list[T](), 0, context.require_time()
     for number in count():
         if position is not None:

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from store_manager.dao import products as rows
-from store_manager.dao import traces
+from store_manager.dao import products as product_rows
+from store_manager.dao import traces as trace_rows
 from store_manager.database import context
 from store_manager.database.failures import NO_RESPONSE, Failure
 from store_manager.database.tracing import TracedStatement
@@ -150,20 +150,20 @@ def trace_product(product_id: UUID, access: Access, level: str, ring: Ring) -> T
 
 def _read(product_id: UUID, level: str) -> tuple[Product | None, Outcome]:
     try:
-        return rows.find_at(product_id, level), Outcome.ANSWERED
+        return product_rows.find_at(product_id, level), Outcome.ANSWERED
     except DatabaseUnavailable:
         return None, Outcome.FAILED
 
 
 def _write(product_id: UUID, level: str) -> tuple[Product | None, Outcome]:
     try:
-        product = rows.find(product_id)
+        product = product_rows.find(product_id)
     except DatabaseUnavailable:
         return None, Outcome.FAILED
     if product is None or not is_on_sale(product):
         return None, Outcome.REFUSED
     try:
-        applied = rows.touch(product, level)
+        applied = product_rows.touch(product, level)
     except OutcomeUnknown:
         return product, Outcome.UNKNOWN
     except DatabaseUnavailable:
@@ -180,8 +180,8 @@ def _read_record(sent: TracedStatement, ring: Ring) -> TraceRecord:
     for _ in _poll():
         known = len(found)
         try:
-            session = traces.find_session(sent.trace_id)
-            found.update({event.event_id: event for event in traces.list_events(sent.trace_id)})
+            session = trace_rows.find_session(sent.trace_id)
+            found.update({event.event_id: event for event in trace_rows.list_events(sent.trace_id)})
         except DatabaseUnavailable:
             continue
         ended = session is not None and session.duration is not None
@@ -190,7 +190,7 @@ def _read_record(sent: TracedStatement, ring: Ring) -> TraceRecord:
             duration_ms=session.duration / 1000 if session is not None and ended else None,
             # A late event can't be told from a missing one, so the trace is complete only after a read without news.
             complete=ended
-            and len(found) == known < traces.MAX_EVENTS
+            and len(found) == known < trace_rows.MAX_EVENTS
             and not find_silent(events, sent.coordinator, ring),
             events=events,
         )

@@ -6,7 +6,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
-from store_manager.dao import photos
+from store_manager.dao import photos as photo_rows
 from store_manager.models.exposure import EXAMPLE_ID, EXAMPLE_USER_ID
 from store_manager.models.photos import ProductPhoto
 from store_manager.money import round_amount
@@ -58,7 +58,7 @@ def _create_product(values: dict[str, Any], currency: str) -> Product:
     from store_manager.services.samples import pictures  # noqa: PLC0415 - most processes never need Pillow
 
     picture = ProductPhoto(photo_id=new_picture_id(), jpeg=pictures.draw(values["sku"]))
-    photos.insert(picture)
+    photo_rows.insert(picture)
     price = round_amount(values["price"], currency)
     key = _key_for(EXAMPLE_ID, products.PRODUCTS.rows.find) if values["sku"] == "MOUSE-1" else None
     return products.create(values | {"price": price, "photo_id": picture.photo_id}, currency, key)

@@ -14,7 +14,8 @@ from random import Random
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import orders, scans
+from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.errors import Conflict
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import FULFILLED
@@ -126,7 +127,9 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         planned += at_branches
     if upgrades.TO_1_1.is_finished():
         yield supply.order_goods(found, currency)
-    if orders.find(derive_id("sample", "0")):  # version 1.0.0 has booked other sales, and counted the stock for those
+    if order_rows.find(
+        derive_id("sample", "0")
+    ):  # version 1.0.0 has booked other sales, and counted the stock for those
         planned = [sale for sale in planned if sale.location != MAIN]
     book, booked = partial(_book, found, customers, currency, timezone), 0
     for start in range(0, len(planned), AT_ONCE):
@@ -199,8 +202,8 @@ def _stock_electronics(currency: str) -> None:
 def _has_own_data(sample_skus: Iterable[str] = ()) -> bool:
     """Tell whether the store has an order, or a product that is no sample."""
     skus = {*FIRST_PRODUCTS, *sample_skus}
-    own_products = (one for page in scans.scan_products() for one in page.items if one.sku not in skus)
-    return any(map(products.is_on_sale, own_products)) or any(page.items for page in scans.scan_orders())
+    own_products = (one for page in scanned_rows.scan_products() for one in page.items if one.sku not in skus)
+    return any(map(products.is_on_sale, own_products)) or any(page.items for page in scanned_rows.scan_orders())
 
 
 def _load_article(article: Article, sold: Counter[str], currency: str) -> Product:
@@ -217,7 +220,7 @@ def _book(
 ) -> bool:
     """Book a sale on its day; return False if an earlier run has done so."""
     key = IdempotencyKey(derive_id("sample", f"sale {sale.number}"), "sample", timedelta(0))
-    first = orders.find(key.resource_id)
+    first = order_rows.find(key.resource_id)
     if first and first.head.status == FULFILLED and first.head.settled:
         return False
     items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]

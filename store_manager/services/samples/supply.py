@@ -10,7 +10,7 @@ from datetime import timedelta
 from functools import partial
 from typing import TYPE_CHECKING
 
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import suppliers as supplier_rows
 from store_manager.models.consignments import DRAFT
 from store_manager.models.locations import MAIN
@@ -89,6 +89,6 @@ def _items_of(units: Mapping[str, int], found: Mapping[str, Product]) -> list[It
 
 def _send_once(name: str, create: Callable[..., Consignment], dispatch: Callable[[UUID], Consignment]) -> None:
     key = IdempotencyKey(derive_id("sample", name), "sample", timedelta(0))
-    document = consignments.find(key.resource_id, serial=True) or create(key=key)
+    document = consignment_rows.find(key.resource_id, serial=True) or create(key=key)
     if document.head.status == DRAFT:
         dispatch(key.resource_id)

@@ -10,7 +10,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from store_manager.dao import conditional, shop_versions
+from store_manager.dao import conditional
+from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended
@@ -46,7 +47,7 @@ def is_fixed() -> bool:
 
 def read(*, serial: bool = False) -> State | None:
     """Read the state from the database, and remember it. A store has none before its first start."""
-    row = shop_versions.find_newest(serial=serial, scope=shop_versions.CURRENCY)
+    row = shop_version_rows.find_newest(serial=serial, scope=shop_version_rows.CURRENCY)
     state = State(row.currency, row.currency_stage) if row else None
     if state and state.stage != CHANGING:
         _known.value = state
@@ -61,10 +62,12 @@ def read_code() -> str:
 
 def advance(before: State | None, after: State) -> State | None:
     """Store a state if the present one is `before`. Return the state that the store has afterwards."""
-    row = shop_versions.find_newest(serial=True, scope=shop_versions.CURRENCY)
+    row = shop_version_rows.find_newest(serial=True, scope=shop_version_rows.CURRENCY)
     if before == (State(row.currency, row.currency_stage) if row else None) and before != after:
         version = row.version + 1 if row else 1
-        shop_versions.insert(version, scope=shop_versions.CURRENCY, currency=after.currency, currency_stage=after.stage)
+        shop_version_rows.insert(
+            version, scope=shop_version_rows.CURRENCY, currency=after.currency, currency_stage=after.stage
+        )
     return read(serial=True)
 
 

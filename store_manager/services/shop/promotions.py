@@ -12,7 +12,7 @@ import orjson
 from cassandra.cqlengine.usertype import UserType
 
 from store_manager import clocks
-from store_manager.dao import products
+from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
 from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
 from store_manager.models.claims import ACTIVE
@@ -241,7 +241,7 @@ def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, po
         upgrades.TO_1_2.require_finished("A promotion that excludes others")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
-    on_sale = {key for key, one in products.find_many(set(added.values())).items() if one.state == ACTIVE}
+    on_sale = {key for key, one in product_rows.find_many(set(added.values())).items() if one.state == ACTIVE}
     if unknown := [param for param, key in added.items() if key not in on_sale]:
         errors = [FieldError(param, f"no such product, or it is retired: {added[param]}") for param in unknown]
         raise RequestInvalid("This promotion names products that don't exist.", errors)

@@ -16,7 +16,10 @@ from uuid import (
 )
 
 from store_manager import clocks
-from store_manager.dao import conditional, products, scans, shop_versions
+from store_manager.dao import conditional
+from store_manager.dao import products as product_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
@@ -309,7 +312,7 @@ def require_known(values: dict[str, Any]) -> None:
 
 def read(*, serial: bool = False) -> Shop:
     """Read the newest settings from the database."""
-    row, known = shop_versions.find_newest(serial=serial), remembered()
+    row, known = shop_version_rows.find_newest(serial=serial), remembered()
     if row and known.promotions and (row.version, row.promotions_id) == (known.version, known.promotions_id):
         return known  # it has its `offers` ready
     return _remember(_from_row(row) if row else Shop())
@@ -317,7 +320,9 @@ def read(*, serial: bool = False) -> Shop:
 
 def _from_row(row: ShopVersion) -> Shop:
     key, known = row.promotions_id, remembered()
-    promotions = known.promotions if key == known.promotions_id else shop_versions.read_promotions(key) if key else ()
+    promotions = (
+        known.promotions if key == known.promotions_id else shop_version_rows.read_promotions(key) if key else ()
+    )
     return replace(
         Shop.decode(row.document),
         promotions=promotions,
@@ -335,7 +340,7 @@ def _insert(shop: Shop, listed: Change | None) -> bool:
     document = replace(shop, **{name: getattr(Shop, name) for name in names}).encode()
     columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
     change_id = uuid4()
-    write = partial(shop_versions.insert, shop.version, document or "{}", change_id=change_id, **columns)
+    write = partial(shop_version_rows.insert, shop.version, document or "{}", change_id=change_id, **columns)
     return change_plans.make(listed, write, plan_id=change_id, shop_version=shop.version)
 
 
@@ -347,7 +352,7 @@ def _remember(shop: Shop) -> Shop:
 
 def list_all_tills() -> set[str]:
     """Return the tills of all versions of the settings."""
-    return {one.till for row in shop_versions.list_all() for one in Shop.decode(row.document).tills}
+    return {one.till for row in shop_version_rows.list_all() for one in Shop.decode(row.document).tills}
 
 
 def at_version(version: int) -> Shop:
@@ -356,7 +361,7 @@ def at_version(version: int) -> Shop:
         return Shop()
     if (newest := current()).version == version:
         return newest
-    row = shop_versions.find(version)
+    row = shop_version_rows.find(version)
     if row is None:
         raise NotFound(f"The shop's settings have no version {version}.")
     return _from_row(row)
@@ -417,7 +422,7 @@ def update(apply: Callable[[Shop], Shop], describe: Callable[[Shop, Shop], Chang
         _require_upgrades(before, after)
         after = replace(after, version=before.version + 1, updated_at=clocks.now(), updated_by=callers.caller_name())
         if after.promotions != before.promotions:  # a list that no version comes to name does no harm
-            after.promotions_id = shop_versions.insert_promotions(after.promotions) if after.promotions else None
+            after.promotions_id = shop_version_rows.insert_promotions(after.promotions) if after.promotions else None
         if _insert(after, describe(before, after)):
             return _remember(after)
     raise Contended("Other requests kept changing the shop's settings.")
@@ -511,14 +516,14 @@ def _find_empty_amounts(shop: Shop) -> Iterator[FieldError]:
 
 def list_favourite_variants(shop: Shop) -> list[Product]:
     """Return the favourites that have a family, also the retired ones."""
-    found = products.find_many(shop.favourites)
+    found = product_rows.find_many(shop.favourites)
     return [found[key] for key in shop.favourites if key in found and found[key].family]
 
 
 def _find_unknown_favourites(before: Shop, after: Shop) -> Iterator[FieldError]:
     """Yield an error for each added favourite that is not on sale. One that was retired later may stay."""
     added = set(after.favourites) - set(before.favourites)
-    found = products.find_many(added) if added else {}
+    found = product_rows.find_many(added) if added else {}
     for index, key in enumerate(after.favourites):
         if key in added and (key not in found or found[key].state != ACTIVE):
             yield FieldError(f"favourites[{index}]", f"no such product, or it is retired: {key}")
@@ -528,7 +533,7 @@ def _find_classes_in_use(before: Shop, after: Shop) -> list[FieldError]:
     """Return an error if a product has a class that is being removed. Only a removal reads the catalogue."""
     if all(after.find_class(one.name) for one in before.tax_classes):
         return []
-    for page in scans.scan_products():
+    for page in scanned_rows.scan_products():
         for product in page.items:
             if product.state == ACTIVE and product.tax_class and not after.find_class(product.tax_class):
                 return [FieldError("tax_classes", f"must keep {product.tax_class!r}: the product {product.sku} has it")]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.shop import shop
 from store_manager.services.stock import flows
@@ -27,7 +27,7 @@ def find(place: StockPlace, head: Stock | None) -> Lot | None:
         return own
     codes = [one.location for one in shop.current().all_locations if one.location != place.location]
     stock_ids = [stock_id_of(place.product_id, code) for code in codes]
-    found = stocks.find_many(stock_ids) if stock_ids else {}
+    found = stock_rows.find_many(stock_ids) if stock_ids else {}
     others = sorted((found[key] for key in stock_ids if key in found), key=lambda one: not one.on_hand)
     return next(filter(None, map(_find_own, others)), None)
 
@@ -38,7 +38,7 @@ def _find_own(head: Stock) -> Lot | None:
         return None
     if head.on_hand:
         return Lot(head.on_hand, head.value)
-    movements = stocks.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
+    movements = stock_rows.list_movements(head, before=head.version + 1, limit=MOVEMENTS_READ)
     ids, left = {one.movement_id for one in movements}, Lot()
     adjustments = defaultdict[int, list[CostAdjustment]](list)
     for one in movements:

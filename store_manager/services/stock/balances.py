@@ -13,7 +13,9 @@ from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import listings, products, stocks
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import (
     CountBelowReserved,
@@ -78,13 +80,13 @@ ADDING_REASONS, REMOVING_REASONS = ("FOUND", "RECEIVED", "RETURNED"), ("DAMAGED"
 
 def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
     """Return the stock of a product, or None if it was never counted."""
-    return stocks.find(stock_id_of(product_id, location), serial=serial)
+    return stock_rows.find(stock_id_of(product_id, location), serial=serial)
 
 
 def find_many(product_ids: Iterable[UUID], location: str = MAIN) -> dict[UUID, Stock]:
     """Return the stocks of these products by product id, without those that were never counted."""
     products_by_stock = {stock_id_of(product_id, location): product_id for product_id in product_ids}
-    return {products_by_stock[key]: stock for key, stock in stocks.find_many(products_by_stock).items()}
+    return {products_by_stock[key]: stock for key, stock in stock_rows.find_many(products_by_stock).items()}
 
 
 def get(product_id: UUID, location: str = MAIN) -> Stock:
@@ -101,7 +103,7 @@ def get_shown(product_id: UUID, location: str = MAIN) -> Stock:
     Nobody can change such a stock, so only the first version needs a read of the product.
     """
     stock = get(product_id, location=location)
-    row = products.find(product_id) if stock.version == 1 and location == MAIN else None
+    row = product_rows.find(product_id) if stock.version == 1 and location == MAIN else None
     if row is not None and (row.state == REFUSED or (row.state == DRAFT and not PRODUCTS.has_claims(row))):
         raise _not_found_error(product_id, location)
     return stock
@@ -161,7 +163,7 @@ def _build_operation(
 def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Decision] | None:
     """Count or adjust a stock; return the movement and its decision, None if the operation was done before."""
     require_valid(operation)
-    product = products.find(place.product_id)
+    product = product_rows.find(place.product_id)
     if product is None or not _clears_leftovers(product, place, operation):
         product = _require_on_sale(place.product_id, product)
         require_tracked(product)
@@ -173,7 +175,7 @@ def _clears_leftovers(product: Product, place: StockPlace, operation: Operation)
     """Tell whether an operation removes or revalues units that are left of a retired or untracked product."""
     if product.state != RETIRED and not (is_on_sale(product) and not product.tracked):
         return False
-    stock = stocks.find(place.stock_id)
+    stock = stock_rows.find(place.stock_id)
     if stock is None or not stock.on_hand:
         return False
     return operation.quantity <= (stock.on_hand if operation.action is Action.COUNT else 0)
@@ -219,7 +221,7 @@ def _find_first_outcome(place: StockPlace, key: IdempotencyKey | None) -> StockO
     """Return the operation that the first call with this key has done, or None."""
     if key is None:
         return None
-    first = stocks.find_operations(place.stock_id, [key.resource_id]).get(key.resource_id)
+    first = stock_rows.find_operations(place.stock_id, [key.resource_id]).get(key.resource_id)
     if first is not None:
         key.require_same_request(first.request_digest)
         key.mark_replayed()
@@ -274,7 +276,7 @@ def _move_once(
 ) -> StockMovement | LedgerMovement:
     """Do an operation unless its key was used; return the movement, with the id of the product in place of its key."""
     if key is not None:
-        key.recall(lambda former_id: bool(stocks.find_operations(place.stock_id, [former_id])))
+        key.recall(lambda former_id: bool(stock_rows.find_operations(place.stock_id, [former_id])))
         operation = replace(operation, operation_id=key.resource_id, digest=key.digest)
     first = _find_first_outcome(place, key)
     if first is None:
@@ -282,7 +284,7 @@ def _move_once(
         if done is not None:
             return done[0].replace(product_id=place.product_id)
         first = _require_first_outcome(place, key)
-    movement = stocks.find_movement(place.stock_id, first.done_version)
+    movement = stock_rows.find_movement(place.stock_id, first.done_version)
     if movement is None:
         raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
     return movement.replace(product_id=place.product_id)
@@ -321,7 +323,7 @@ class FirstCount(NamedTuple):
     """The rows of a new stock, and what the list of changes says of it."""
 
     head: Stock
-    change: stocks.StockChange
+    change: stock_rows.StockChange
     listed: Change
 
 
@@ -360,8 +362,8 @@ def find_units_change(
     `OutcomeUnknown` if it was done, but its movement can't be read.
     """
     place = StockPlace(product_id, location)
-    is_recorded = bool(stocks.find_operations(place.stock_id, [operation_id]))
-    stock = stocks.find(place.stock_id, serial=True)
+    is_recorded = bool(stock_rows.find_operations(place.stock_id, [operation_id]))
+    stock = stock_rows.find(place.stock_id, serial=True)
     on_hand = stock.on_hand if stock else 0
     already_sold = 0
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
@@ -380,14 +382,14 @@ def find_last_movement(
     place: StockPlace, operation_id: UUID, *, since: datetime | None = None
 ) -> StockMovement | LedgerMovement | None:
     """Return the last movement that an operation has made; None if it made none since a time (naive UTC)."""
-    movements = read_back(stocks.find(place.stock_id, serial=True), since=since)
+    movements = read_back(stock_rows.find(place.stock_id, serial=True), since=since)
     return next((one for one in movements if one.operation_id == operation_id and one.reason not in SETTLING), None)
 
 
 def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
     """Yield the movements of a stock since a time (naive UTC), newest first, and perhaps some older ones."""
     before = stock.version + 1 if stock else 0
-    while stock and (movements := stocks.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER)):
+    while stock and (movements := stock_rows.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER)):
         yield from movements
         if since is not None and movements[-1].created_at < since:
             return
@@ -398,7 +400,7 @@ def require_tracked(product: Product) -> None:
     """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
     if not product.tracked:
         problem = FieldError("product_id", packs.explain_missing_stock(product))
-        if product.pack_of and (base := products.find(product.pack_of)):
+        if product.pack_of and (base := product_rows.find(product.pack_of)):
             advice = f"Its stock is that of {base.sku}, with {product.pack_units} units for each pack."
             raise ReferenceInvalid(f"{product.sku} is a pack. {advice}", [problem])
         raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
@@ -493,7 +495,7 @@ def _describe(place: StockPlace, sku: str, movement: StockMovement | LedgerMovem
     return Change(
         kind=STOCK,
         key=place.product_id,
-        position=listings.position_of(movement.movement_id, movement.created_at),
+        position=listing_rows.position_of(movement.movement_id, movement.created_at),
         action=movement.reason,
         made_by=movement.created_by,
         label=sku,

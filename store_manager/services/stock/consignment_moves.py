@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, NamedTuple, TypeGuard
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional, stocks
+from store_manager.dao import conditional
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
@@ -192,7 +193,7 @@ def _propagate_costs(moved: dict[UUID, Moved], location: str) -> dict[UUID, Move
         if context.require_time() < allowed_s / 2 and not upgrades.TO_1_3.was_unfinished_at(one.at - clocks.USUAL_SKEW):
             break
         place = StockPlace(product_id, location)
-        cost_adjustments.propagate(place, stocks.find_movement(place.stock_id, one.version))
+        cost_adjustments.propagate(place, stock_rows.find_movement(place.stock_id, one.version))
     return moved
 
 
@@ -221,7 +222,7 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
 
 
 def _read_recorded(place: StockPlace, operation_id: UUID) -> Moved:
-    row = stocks.find_operations(place.stock_id, [operation_id]).get(operation_id)
+    row = stock_rows.find_operations(place.stock_id, [operation_id]).get(operation_id)
     if row is None:
         raise OutcomeUnknown("The stock was changed, but the record of the change can't be read.")
     return Moved(row.held, row.moved_value, row.changed_at, row.done_version)

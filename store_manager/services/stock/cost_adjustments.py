@@ -14,8 +14,12 @@ from typing import TYPE_CHECKING, TypeVar
 from uuid import uuid4
 
 from store_manager import clocks
-from store_manager.dao import chunks, conditional, consignments, orders, products, stocks
+from store_manager.dao import chunks, conditional
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import products as product_rows
 from store_manager.dao import sales_sums as sum_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown, StoreError, TooLateToCorrect
 from store_manager.models.consignments import ConsignmentRow, Step
 from store_manager.models.intents import Scope
@@ -67,7 +71,7 @@ def require_within_bound(product_id: UUID, since: datetime) -> None:
 
 def _find_stocks(product_id: UUID) -> list[Stock]:
     return list(
-        stocks.find_many(stock_id_of(product_id, one.location) for one in shop.current().all_locations).values()
+        stock_rows.find_many(stock_id_of(product_id, one.location) for one in shop.current().all_locations).values()
     )
 
 
@@ -104,7 +108,7 @@ def correct_delivery(place: StockPlace, delivery: StockMovement | LedgerMovement
 
 def recover(stock_id: UUID, since: datetime) -> bool:
     """Propagate a stock's cost adjustments since the time of an intent. A write that is still in flight will fail."""
-    if stock := stocks.find(StockId(stock_id), serial=True):
+    if stock := stock_rows.find(StockId(stock_id), serial=True):
         balances.fence(stock)
         propagate_since(stock.place, since)
     return True
@@ -122,7 +126,7 @@ def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
     """Give the units that were sold before a delivery its cost. Recovery does it if this misses them."""
     with suppress(StoreError):
         stock = balances.get(product_id, location)
-        latest = stocks.list_movements(stock, before=stock.version + 1, limit=1)
+        latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=1)
         propagate(stock.place, next((one for one in latest if one.reason == ALREADY_SOLD), None))
 
 
@@ -136,7 +140,7 @@ def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -
         replay = _replay(place, cause)
         if (is_upgraded and _correct_stocks(place, replay, cause.happened_at)) or _correct_documents(replay):
             continue
-        sold = orders.find_many(replay.orders).values()  # all: a cost may be back at its first value
+        sold = order_rows.find_many(replay.orders).values()  # all: a cost may be back at its first value
         _run_each(sales_sums.note_change, list({periods.containing(one.head.created_at)[-1].start for one in sold}))
         if is_upgraded:
             parallel.run_in_background(intend_replay(place, cause).withdraw)
@@ -166,7 +170,7 @@ def replay_from(
     """Replay a product from what a movement of this stock corrects. During an upgrade, only that stock is replayed."""
     product_id, is_upgraded = stock.place.product_id, upgrades.TO_1_3.is_finished()
     others = [one for one in _find_stocks(product_id) if one.stock_id != stock.stock_id] if is_upgraded else []
-    since, is_transfer = cause.created_at, cache(consignments.is_transfer)
+    since, is_transfer = cause.created_at, cache(consignment_rows.is_transfer)
     read_so_far = {one.stock_id: tee(read_back(one))[0] for one in (stock, *others)}
 
     def read_window(head: Stock, start: datetime, first: int | None) -> Window:
@@ -187,8 +191,8 @@ def replay_from(
     order_ids = {one.order_id for one in moved if one.reason in SELLING and one.order_id and one.delta}
     sales = chain.from_iterable(map(sum_rows.find_orders, chunks.split(order_ids, sum_rows.MAX_KEYS)))
     sent = {one.consignment_id for one in moved if is_upgraded and one.consignment_id}
-    transfers = {key: transfer for key in sent if is_transfer(key) and (transfer := consignments.find(key))}
-    product = products.find(product_id)
+    transfers = {key: transfer for key in sent if is_transfer(key) and (transfer := consignment_rows.find(key))}
+    product = product_rows.find(product_id)
     if product is None:
         raise OutcomeUnknown(f"Product {product_id} can't be read.")
     return Replay(product, found, {one.head.order_id: one for one in sales}, transfers)
@@ -252,7 +256,7 @@ def _list_wrong_orders(replay: Replay) -> list[Order]:
 
 def _store_values(order: Order, right: Order) -> None:
     Intent(Scope.REVALUING, order.head.order_id, clocks.now()).write()
-    orders.replace_stock_values(order, right.head.stock_values)
+    order_rows.replace_stock_values(order, right.head.stock_values)
 
 
 def _run_each(write: Callable[[T], object], items: Sequence[T]) -> None:
@@ -276,10 +280,10 @@ def _amend(transfer: Consignment, rows: list[ConsignmentRow]) -> None:
     head = transfer.head
     with Intent(Scope.CONSIGNING, head.consignment_id, clocks.now()).around(f"/transfers/{head.consignment_id}"):
         values = {"status": head.status, "closed_at": head.closed_at, "updated_at": rows[0].moved_at}
-        if amended := consignments.add_step(transfer, Step(rows[0], tuple(rows[1:])), values):
+        if amended := consignment_rows.add_step(transfer, Step(rows[0], tuple(rows[1:])), values):
             _settle_amendment(amended)
 
 
 def _settle_amendment(transfer: Consignment) -> None:
     consignment_listings.update_lists(transfer)
-    consignments.mark_settled(transfer, [])
+    consignment_rows.mark_settled(transfer, [])

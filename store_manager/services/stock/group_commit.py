@@ -25,7 +25,10 @@ from uuid import UUID, uuid5
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import commits, conditional, intents, products, stocks
+from store_manager.dao import commits, conditional
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.database.stats import StatementStats
@@ -99,7 +102,7 @@ class _Plan(NamedTuple):
 
     operations: list[Operation]
     completed: list[CompletedOperation]
-    changes: list[stocks.StockChange]
+    changes: list[stock_rows.StockChange]
     before: Balance
     at: datetime
 
@@ -133,11 +136,11 @@ class GroupCommits:
         self._backoff = Backoff()
 
     def prefetch_heads(self, stock_ids: Iterable[StockId], *, skips_busy: bool = True) -> dict[StockId, Stock]:
-        """Read the balances of these stocks for group commits that start soon; raises as `stocks.find_many`.
+        """Read the balances of these stocks for group commits that start soon; raises as `stock_rows.find_many`.
 
         With `skips_busy`, stocks with a running group commit are left out: it knows their balance.
         """
-        heads = stocks.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
+        heads = stock_rows.find_many([key for key in stock_ids if not (skips_busy and key in self._queues)])
         with self._lock:
             if len(self._prefetched.value) > MAX_REMEMBERED_PRODUCTS:
                 self._prefetched.value.clear()
@@ -297,7 +300,7 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
 
 
 def _commit_operations(
-    stock_id: StockId, operations: list[Operation], head: Stock | None, copied: stocks.LedgerCopy | None
+    stock_id: StockId, operations: list[Operation], head: Stock | None, copied: stock_rows.LedgerCopy | None
 ) -> tuple[list[CompletedOperation], Stock | None, int]:
     """Read, plan and write until the batch applies. `head` is the balance to start from, None to read it.
 
@@ -310,7 +313,7 @@ def _commit_operations(
     failed_versions: set[int] = set()
     for attempt, pause_s in enumerate(conditional.attempts(pause=False)):
         if attempt > 0 or not skips_first_read:
-            head = stocks.find(stock_id, serial=is_serial)
+            head = stock_rows.find(stock_id, serial=is_serial)
         plan = _plan(place, head, operations, failed_versions, is_serial=is_serial)
         if plan is None:
             is_serial = True
@@ -368,7 +371,9 @@ def _time_movement(head: Stock | None) -> datetime:
     return now
 
 
-def _prepare(place: StockPlace, head: Stock | None, plan: _Plan, copied: stocks.LedgerCopy | None) -> PreparedCommit:
+def _prepare(
+    place: StockPlace, head: Stock | None, plan: _Plan, copied: stock_rows.LedgerCopy | None
+) -> PreparedCommit:
     """Write what must come before a batch. The batch also deletes the `copied` movements."""
     before, product = plan.before, _known_product(plan.operations)
     if copied is not None and copied.drained != before.drained:
@@ -388,7 +393,7 @@ def _prepare(place: StockPlace, head: Stock | None, plan: _Plan, copied: stocks.
             intend_replay(place, movement).write()
 
     def write() -> bool:
-        if is_written := stocks.commit(head, after, plan.changes, copied):
+        if is_written := stock_rows.commit(head, after, plan.changes, copied):
             commits.note(after)
         return is_written
 
@@ -407,7 +412,7 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
     """
     if any(not (one.order_id or one.consignment_id) or one.made_by == callers.SERVICE.name for one in operations):
         with outcomes.preparing():
-            intents.note_versions(STOCK, [(place.product_id, version)], place.location)
+            intent_rows.note_versions(STOCK, [(place.product_id, version)], place.location)
 
 
 def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
@@ -421,7 +426,7 @@ def _known_product(operations: list[Operation]) -> Product | None:
 
 def _with_costs(place: StockPlace, operations: list[Operation], average: Lot | None) -> list[Operation]:
     """Give every operation the stock's average and the product, which is read unless a caller has just read it."""
-    product = _known_product(operations) or products.find(place.product_id)
+    product = _known_product(operations) or product_rows.find(place.product_id)
     return [replace(one, product=one.product or product, average=average or one.average) for one in operations]
 
 
@@ -451,7 +456,7 @@ def _read_reservations(
             recorded[operation.operation_id] = Reservation(operation.quantity, HELD)
         elif operation.action in CHANGE_RESERVATIONS or (reads_all and operation.is_remembered):
             to_read.append(operation.operation_id)
-    rows = stocks.find_operations(stock_id, to_read, serial=is_serial) if to_read else {}
+    rows = stock_rows.find_operations(stock_id, to_read, serial=is_serial) if to_read else {}
     for key, row in rows.items():
         recorded[key] = Reservation(row.held, row.operation_state, row.order_version, row.moved_value, row.done_version)
     return recorded
@@ -483,7 +488,7 @@ def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained
 
 def build_change(
     stock_id: StockId, decision: Decision, at: datetime, recorded: Mapping[UUID, Reservation]
-) -> stocks.StockChange:
+) -> stock_rows.StockChange:
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
     operation = decision.operation
     has_own_movement_id = operation.action not in BY_HAND
@@ -520,7 +525,7 @@ def build_change(
     reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
     already_sold = build_change(stock_id, second, at, {}).movement if second else None
     if decision.state is None:
-        return stocks.StockChange(movement, reserving=reserving, already_sold=already_sold)
+        return stock_rows.StockChange(movement, reserving=reserving, already_sold=already_sold)
     record = StockOperation(
         product_id=stock_id,
         kind=OPERATION,
@@ -536,4 +541,4 @@ def build_change(
         consignment_id=operation.consignment_id,
         moved_value=decision.value,
     )
-    return stocks.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)
+    return stock_rows.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)

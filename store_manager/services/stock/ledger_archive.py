@@ -18,7 +18,8 @@ from uuid import uuid4
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, stocks
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import StoreError
 from store_manager.services.system import leases
@@ -66,7 +67,7 @@ class Archiver:
     def __init__(self) -> None:
         self._holder = uuid4()
         self._cooldowns: StoreCache[dict[StockId, _Cooldown]] = StoreCache(dict)
-        self.copied: StoreCache[dict[StockId, stocks.LedgerCopy]] = StoreCache(dict)
+        self.copied: StoreCache[dict[StockId, stock_rows.LedgerCopy]] = StoreCache(dict)
         """By product, the movements that the next batch may delete from the stock partition."""
         self._pool = ThreadPoolExecutor(THREADS, thread_name_prefix="stock-drain")
 
@@ -93,15 +94,15 @@ class Archiver:
     def _copy(self, head: Stock, *, is_shared: bool) -> None:
         before = clocks.now() - MIN_AGE
         try:
-            oldest = stocks.list_unarchived(head, limit=ARCHIVE_SIZE)
+            oldest = stock_rows.list_unarchived(head, limit=ARCHIVE_SIZE)
             movements = [
-                row for row in oldest if row.created_at < before or clock_resets.is_left_behind(row.created_at)
+                row for row in oldest if row.created_at < before or clock_reset_rows.is_left_behind(row.created_at)
             ]
             if len(movements) < ARCHIVE_SIZE:
                 return
             if is_shared and not leases.hold_for_a_term(f"ledger {head.stock_id}", self._holder):
                 return
-            copied = stocks.copy_to_ledger(head, movements)
+            copied = stock_rows.copy_to_ledger(head, movements)
         except StoreError:
             return  # a later change will try again
         except Exception:  # nobody waits for this thread, so the error would be lost

@@ -15,7 +15,7 @@ from uuid import UUID, uuid5
 import structlog
 
 from store_manager import clocks
-from store_manager.dao import products
+from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, PENDING
@@ -118,7 +118,7 @@ def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, dat
 
 
 def _existed_at(product_id: UUID, at: datetime) -> bool:
-    product = products.find(product_id)
+    product = product_rows.find(product_id)
     return product is not None and product.created_at <= at
 
 

@@ -10,8 +10,10 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
-from store_manager.dao import listings, products, stocks
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import ProductNotFound, StockNotFound
 from store_manager.models.claims import ACTIVE
 from store_manager.models.locations import MAIN
@@ -77,7 +79,7 @@ class LocatedStock:
 def find_everywhere(product_id: UUID) -> list[LocatedStock]:
     """Return a product's stock at each open location, and at closed ones that have units. Raises `ProductNotFound`."""
     stock_ids = {stock_id_of(product_id, one.location): one for one in shop.current().all_locations}
-    product, found = parallel.run(partial(products.find, product_id), partial(stocks.find_many, stock_ids))
+    product, found = parallel.run(partial(product_rows.find, product_id), partial(stock_rows.find_many, stock_ids))
     if product is None or product.state not in (ACTIVE, RETIRED):
         raise ProductNotFound(f"There is no product {product_id}.")
     lines = (
@@ -92,7 +94,7 @@ def get(product_id: UUID, location: str = MAIN) -> Stock:
     try:
         return balances.get_shown(product_id, location)
     except StockNotFound:
-        product = products.find(product_id)
+        product = product_rows.find(product_id)
         if product and product.state == ACTIVE and (found := _count_packs([product], location)):
             return found[product_id]
         raise
@@ -100,7 +102,7 @@ def get(product_id: UUID, location: str = MAIN) -> Stock:
 
 def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
     """Return, for the packs among these products, the whole packs that the stocks of their base products fill."""
-    bases = products.find_many({one.pack_of for one in found if one.pack_of})
+    bases = product_rows.find_many({one.pack_of for one in found if one.pack_of})
     heads = balances.find_many((key for key, base in bases.items() if base.state == ACTIVE and base.tracked), location)
     derived = {}
     for pack in found:
@@ -180,11 +182,11 @@ def _find_lines(
     limit: int,
     cursor: str | None,
     keep: Callable[[StockLine], bool],
-    walk: Callable[..., listings.Walk] | None = None,
+    walk: Callable[..., listing_rows.Walk] | None = None,
 ) -> Page[StockLine]:
     """Return a page of the products on sale that `keep` accepts, which sees those that were retired, too."""
     return paging.read_page(
-        walk or partial(listings.walk, listings.PRODUCTS, listings.ALL),
+        walk or partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL),
         partial(_read_lines, location),
         cursor=cursor,
         limit=limit,
@@ -212,7 +214,7 @@ def find_movements(
     stock = balances.get_shown(product_id, location)
     newest = stock.version
     before = newest + 1 if position is None else min(int(position), newest + 1)
-    found = stocks.list_movements(stock, before=before, limit=limit)
+    found = stock_rows.list_movements(stock, before=before, limit=limit)
     has_more = len(found) == limit and found[-1].sequence > 1
     shown = [movement.replace(product_id=product_id) for movement in found]
     return Page(shown, paging.encode_cursor(str(found[-1].sequence)) if has_more else None)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import DatabaseUnavailable
 
 LAST_BACKUP, RESTORING = "last_backup", "restoring"
@@ -29,62 +29,62 @@ LAST_DOWNLOAD = "last_backup_download"
 
 def record_download() -> None:
     """Record that a backup for a download was made now."""
-    metadata.record(LAST_DOWNLOAD, clocks.now().isoformat())
+    metadata_rows.record(LAST_DOWNLOAD, clocks.now().isoformat())
 
 
 def find_download_time() -> datetime | None:
     """Return when a backup was last made for a download (naive UTC), or None."""
-    made = metadata.find(LAST_DOWNLOAD)
+    made = metadata_rows.find(LAST_DOWNLOAD)
     return datetime.fromisoformat(made) if made else None
 
 
 def record_backup(began_at: datetime, file: str = "", *, is_empty: bool = False) -> None:
     """Record that a verified backup has everything up to this time (naive UTC)."""
-    metadata.record(LAST_BACKUP, began_at.isoformat())
-    metadata.record(LAST_FILE, file)
-    metadata.record(EMPTY_FILE, file if is_empty else "")
-    metadata.record(FAILURE, "")
+    metadata_rows.record(LAST_BACKUP, began_at.isoformat())
+    metadata_rows.record(LAST_FILE, file)
+    metadata_rows.record(EMPTY_FILE, file if is_empty else "")
+    metadata_rows.record(FAILURE, "")
 
 
 def record_duration(duration: timedelta) -> None:
     """Record how long a full backup has taken."""
-    metadata.record(DURATION, str(duration.total_seconds()))
+    metadata_rows.record(DURATION, str(duration.total_seconds()))
 
 
 def find_duration() -> timedelta:
     """Return how long the last full backup took, or zero if that is not known."""
-    return timedelta(seconds=float(metadata.find(DURATION) or 0))
+    return timedelta(seconds=float(metadata_rows.find(DURATION) or 0))
 
 
 def announce_repair(timeout_s: float) -> None:
     """Record that a repair begins, and may take this long."""
-    metadata.record(REPAIRED, (clocks.now() + timedelta(seconds=timeout_s)).isoformat())
+    metadata_rows.record(REPAIRED, (clocks.now() + timedelta(seconds=timeout_s)).isoformat())
 
 
 def was_repaired_since(moment: datetime) -> bool:
     """Tell whether an audit may have repaired something after this time (naive UTC)."""
-    until = metadata.find(REPAIRED)
+    until = metadata_rows.find(REPAIRED)
     return until is not None and datetime.fromisoformat(until) >= moment
 
 
 def was_empty(file: str) -> bool:
     """Tell whether this is the store's last backup, and has no products, orders or customers."""
-    return metadata.find(EMPTY_FILE) == file
+    return metadata_rows.find(EMPTY_FILE) == file
 
 
 def record_failure(reason: str) -> None:
     """Record why a scheduled backup failed. The next good backup clears it."""
-    metadata.record(FAILURE, reason)
+    metadata_rows.record(FAILURE, reason)
 
 
 def find_file_and_failure() -> tuple[str | None, str | None]:
     """Return the address of the last good backup, and why a later one failed."""
-    return metadata.find(LAST_FILE) or None, metadata.find(FAILURE) or None
+    return metadata_rows.find(LAST_FILE) or None, metadata_rows.find(FAILURE) or None
 
 
 def find_time() -> datetime | None:
     """Return when the last good backup began (naive UTC), or None if there was none."""
-    began = metadata.find(LAST_BACKUP)
+    began = metadata_rows.find(LAST_BACKUP)
     return datetime.fromisoformat(began) if began else None
 
 
@@ -104,7 +104,7 @@ def describe_overdue(age_s: float | None, alarm_hours: int) -> str | None:
 
 def require_finished_restore() -> None:
     """Raise `DatabaseUnavailable` while the keyspace has only a part of a backup."""
-    if metadata.find(RESTORING):
+    if metadata_rows.find(RESTORING):
         raise DatabaseUnavailable(
             "A restore has not finished. If it was interrupted, run `store-manager restore` again"
         )

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import StoreError
 from store_manager.services.system import alarms
 from store_manager.utils import durable_files
@@ -29,7 +29,7 @@ log = structlog.get_logger(__name__)
 def find(note: str) -> list[str]:
     """Return the addresses that any machine has written last into a note, or else those of this machine."""
     with suppress(StoreError):
-        if shared := metadata.find(note):
+        if shared := metadata_rows.find(note):
             return shared.splitlines()
     return (alarms.read_note(note) or "").splitlines()
 
@@ -38,7 +38,7 @@ def write(note: str, addresses: list[str]) -> None:
     """Replace a note, first on this machine. A failure is only logged, so that an audit still raises its alarm."""
     write_lines(note, addresses)
     try:
-        metadata.record(note, "\n".join(sorted(set(addresses))))
+        metadata_rows.record(note, "\n".join(sorted(set(addresses))))
     except StoreError as error:
         log.warning("kept_backups_not_shared", reason=error.message)
 
@@ -68,5 +68,5 @@ def are_known() -> bool:
 def list_names(*notes: str) -> set[str]:
     """Return the file names in these notes, here or shared. By default, they are all the backups that must stay."""
     notes = notes or (BEFORE_AUDIT, BEFORE_PASSED_AUDIT, FOR_GOOD)
-    texts = filter(None, (*map(alarms.read_note, notes), *map(metadata.find, notes)))
+    texts = filter(None, (*map(alarms.read_note, notes), *map(metadata_rows.find, notes)))
     return {address.rpartition("/")[2] for text in texts for address in text.splitlines()}

@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
-from store_manager.dao import leases
+from store_manager.dao import leases as lease_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 
 if TYPE_CHECKING:
@@ -34,32 +34,32 @@ def hold(name: str) -> Iterator[bool]:
     finally:
         has_ended.set()
         with suppress(DatabaseUnavailable, OutcomeUnknown):  # then it expires
-            leases.release(name, holder)
+            lease_rows.release(name, holder)
 
 
 def hold_for_a_term(name: str, holder: UUID) -> bool:
     """Return whether this holder should do a piece of work. If so, it has the lease for `TERM_S` from now."""
     with suppress(DatabaseUnavailable, OutcomeUnknown):
-        if leases.extend(name, holder, TERM_S):
+        if lease_rows.extend(name, holder, TERM_S):
             return True
     return _acquire(name, holder)
 
 
 def claim(name: str, term_s: int) -> bool:
     """Return whether this call is the first to claim a name within a term. Unlike a lease, it needs the database."""
-    return leases.acquire(name, uuid4(), term_s)
+    return lease_rows.acquire(name, uuid4(), term_s)
 
 
 def take_over(name: str, holder: UUID, term_s: int) -> bool:
     """Claim a name for this holder, and return whether another one had it. Like `claim`, it needs the database."""
-    if leases.extend(name, holder, term_s) or leases.acquire(name, holder, term_s):
+    if lease_rows.extend(name, holder, term_s) or lease_rows.acquire(name, holder, term_s):
         return False
-    return leases.take(name, holder, term_s)
+    return lease_rows.take(name, holder, term_s)
 
 
 def _acquire(name: str, holder: UUID) -> bool:
     try:
-        return leases.acquire(name, holder, TERM_S)
+        return lease_rows.acquire(name, holder, TERM_S)
     except (DatabaseUnavailable, OutcomeUnknown):
         return True
 
@@ -67,4 +67,4 @@ def _acquire(name: str, holder: UUID) -> bool:
 def _keep(name: str, holder: UUID, has_ended: threading.Event) -> None:
     while not has_ended.wait(TERM_S / EXTENSIONS_PER_TERM):
         with suppress(StoreError):
-            leases.extend(name, holder, TERM_S)
+            lease_rows.extend(name, holder, TERM_S)

@@ -9,7 +9,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import repairs
+from store_manager.dao import repairs as repair_rows
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -66,7 +66,7 @@ def _describe_last(kind: str, repaired_at: datetime | None) -> str:
 
 
 def _find_last_start(kind: str) -> datetime | None:
-    last = repairs.find_repair(kind)
+    last = repair_rows.find_repair(kind)
     return last.started_at if last else None
 
 

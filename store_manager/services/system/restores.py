@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 
 RESTORED, BACKED_UP = "restored_at", "restored_backup_at"
 """The names of the metadata entries."""
@@ -17,17 +17,17 @@ RESTORED, BACKED_UP = "restored_at", "restored_backup_at"
 
 def find_time() -> datetime | None:
     """Return when the last restore ended (naive UTC), or None if the store was never restored. Sends one statement."""
-    restored_at = metadata.find(RESTORED)
+    restored_at = metadata_rows.find(RESTORED)
     return datetime.fromisoformat(restored_at) if restored_at else None
 
 
 def find_backup_time() -> datetime | None:
     """Return when the backup of the last restore began (naive UTC), or None if version 1.2.0 restored it."""
-    began_at = metadata.find(BACKED_UP)
+    began_at = metadata_rows.find(BACKED_UP)
     return datetime.fromisoformat(began_at) if began_at else None
 
 
 def record(backup_began_at: datetime | None = None) -> None:
     """Record that a restore ends now. No server may have served requests from the restored data yet."""
-    metadata.record(BACKED_UP, backup_began_at.isoformat() if backup_began_at else "")
-    metadata.record(RESTORED, clocks.now().isoformat())
+    metadata_rows.record(BACKED_UP, backup_began_at.isoformat() if backup_began_at else "")
+    metadata_rows.record(RESTORED, clocks.now().isoformat())

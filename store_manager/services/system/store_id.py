@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 from uuid import NAMESPACE_OID, uuid4, uuid5
 
-from store_manager.dao import metadata, products
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import products as product_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import WrongStore
@@ -27,12 +28,12 @@ _store_id = StoreCache[str | None](lambda: None)
 
 def read_id() -> str:
     """Read the store's id, or record it if the store has none, and remember it."""
-    store_id = _store_id.value = metadata.find(STORE_ID) or metadata.record_once(STORE_ID, _derive_id())
+    store_id = _store_id.value = metadata_rows.find(STORE_ID) or metadata_rows.record_once(STORE_ID, _derive_id())
     return store_id
 
 
 def _derive_id() -> str:
-    created_at = metadata.find_creation_time()
+    created_at = metadata_rows.find_creation_time()
     return str(uuid5(NAMESPACE_OID, created_at.isoformat()) if created_at else uuid4())
 
 
@@ -49,7 +50,7 @@ def require_own_sale(sold_at: datetime, product_ids: Collection[UUID]) -> None:
 
     This protects the waiting sales of a till of version 1.1.0, which name no store. `sold_at` is naive UTC.
     """
-    if product_ids and not products.find_many(product_ids):
-        created_at = metadata.find_creation_time()
+    if product_ids and not product_rows.find_many(product_ids):
+        created_at = metadata_rows.find_creation_time()
         if created_at and sold_at < created_at:
             raise WrongStore("This sale is from another store: it is older than this one, which lacks its products.")

@@ -41,7 +41,7 @@ from datetime import datetime
 from itertools import takewhile
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import UpgradeUnfinished
 
@@ -75,7 +75,7 @@ class Upgrade:
 
     def was_unfinished_at(self, moment: datetime) -> bool:
         """Tell whether older servers may have run at this time (naive UTC)."""
-        finished_at = metadata.find(self.fact)
+        finished_at = metadata_rows.find(self.fact)
         return moment <= datetime.fromisoformat(finished_at) if finished_at else not self.is_finished()
 
 
@@ -106,7 +106,7 @@ def read() -> bool:
 
 
 def _is_closed(upgrade: Upgrade) -> bool:
-    return not (metadata.find(upgrade.fact) or metadata.was_created_after(upgrade.migration))
+    return not (metadata_rows.find(upgrade.fact) or metadata_rows.was_created_after(upgrade.migration))
 
 
 def finish() -> None:
@@ -116,5 +116,5 @@ def finish() -> None:
     """
     read()
     for upgrade in list_unfinished():
-        metadata.record(upgrade.fact, clocks.now().isoformat())
+        metadata_rows.record(upgrade.fact, clocks.now().isoformat())
     _unfinished.value = []

@@ -13,7 +13,7 @@ from functools import partial
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import till_records
+from store_manager.dao import till_records as till_record_rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended
 from store_manager.models.till_records import (
@@ -87,7 +87,7 @@ def apply() -> None:
     with leases.hold("till records") as is_mine:
         if not is_mine:
             raise Contended("Another request is applying the records.")
-        for row in till_records.walk(restored_at):
+        for row in till_record_rows.walk(restored_at):
             if row.outcome is None:
                 _apply_one(restored_at, row.position)
                 if end_s is not None and time.monotonic() > end_s:
@@ -95,18 +95,18 @@ def apply() -> None:
 
 
 def _apply_one(restored_at: datetime, position: str) -> None:
-    row = till_records.find(restored_at, position)
+    row = till_record_rows.find(restored_at, position)
     record = Record.unseal(row.sealed) if row else None
     if record is None:
-        till_records.write(restored_at, position, outcome=UNREADABLE)
+        till_record_rows.write(restored_at, position, outcome=UNREADABLE)
         return
-    finish = partial(till_records.write, restored_at, position, sealed="" if record.customer else None)
+    finish = partial(till_record_rows.write, restored_at, position, sealed="" if record.customer else None)
     # The mark is read second: whoever wrote the booking has written the mark before.
-    if uploads.is_present(record) and not ((row := till_records.find(restored_at, position)) and row.is_begun):
+    if uploads.is_present(record) and not ((row := till_record_rows.find(restored_at, position)) and row.is_begun):
         finish(outcome=PRESENT)
         return
     _require_chosen_currency(record)
-    till_records.write(restored_at, position, is_begun=True)
+    till_record_rows.write(restored_at, position, is_begun=True)
     try:
         finish(outcome=BOOKED, remarks=_bring_back(record, restored_at))
     except Contended:
@@ -139,7 +139,7 @@ def _bring_back(record: Record, restored_at: datetime) -> set[str]:
 def report() -> Report:
     """Return the state of the last restore. Raises `Conflict` if there was none."""
     restored_at = uploads.require_restored()
-    rows = [row.replace(outcome=row.outcome or WAITING) for row in till_records.walk(restored_at)]
+    rows = [row.replace(outcome=row.outcome or WAITING) for row in till_record_rows.walk(restored_at)]
     counts = Counter(row.outcome for row in rows)
     waiting, booked, present = counts[WAITING], counts[BOOKED], counts[PRESENT]
     failed, tills = len(rows) - waiting - booked - present, list(_list_tills(restored_at, rows))
@@ -150,7 +150,7 @@ def report() -> Report:
 def _list_tills(restored_at: datetime, records: Sequence[UploadedRecord]) -> Iterator[TillState]:
     """Yield the tills of the settings, and those that only records name."""
     names = {one.till: one.name or one.till for one in shop.current().tills}
-    rows = till_records.find_tills(restored_at)
+    rows = till_record_rows.find_tills(restored_at)
     recorded: dict[str, set[int]] = {till: set() for till in names}
     for till, _, number in (receipt.rpartition("/") for one in records for receipt in one.receipts):
         recorded.setdefault(till, set()).add(int(number))

@@ -12,8 +12,11 @@ from typing import TYPE_CHECKING
 from uuid import UUID, uuid5
 
 from store_manager import clocks
-from store_manager.dao import conditional, orders, products, users
+from store_manager.dao import conditional
 from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import Conflict, Contended
 from store_manager.models.gift_cards import GIFT_CARD, CardOperation
 from store_manager.models.orders import FLAGGED, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
@@ -64,9 +67,9 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
         lost_postings.book(booking, printed.get(booking.entries[0].number), record)
     sales_sums.note_change(head.created_at)
     sold = {line.row.product_id for line in order.present_lines if line.row.sku != GIFT_CARD}
-    if sold - products.find_many(sold).keys():
+    if sold - product_rows.find_many(sold).keys():
         remarks.add(PRODUCT_UNKNOWN)
-    if head.user_id and users.find(head.user_id) is None:
+    if head.user_id and user_rows.find(head.user_id) is None:
         remarks.add(CUSTOMER_UNKNOWN)
     return remarks
 
@@ -77,7 +80,7 @@ def _locate(lost: Order) -> tuple[Order, Order | None]:
     The restore rejects a sale that the backup saw half done. That id is spent, so the sale gets one with its number.
     """
     order_id = lost.head.order_id
-    while (stored := orders.find(order_id, serial=True)) and stored.head.status in (VOID, REJECTED):
+    while (stored := order_rows.find(order_id, serial=True)) and stored.head.status in (VOID, REJECTED):
         rest = uuid5(order_id, "restored").int % (1 << _BITS_AFTER_NUMBER)
         order_id = UUID(int=order_id.int >> _BITS_AFTER_NUMBER << _BITS_AFTER_NUMBER | rest)
     return Order(tuple(row.replace(order_id=order_id) for row in lost.lines)), stored
@@ -128,7 +131,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
         by = order.entries[-1].by if order.entries else order.name_for(head.status)
         listed = change_log.additions_of_order(head.order_id, head.updated_at, by) if stored else []
         with lifecycle.changing(order, clocks.now(), listed):
-            if orders.overwrite(stored, order) if stored else orders.insert(order):
+            if order_rows.overwrite(stored, order) if stored else order_rows.insert(order):
                 return order
     raise Contended(f"Other requests kept changing order {original.number}; apply the records again.")
 
@@ -152,7 +155,7 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
     stock_replay.store_values(order, taken)
     for place in places:
         cost_adjustments.propagate_since(place, since)
-    order = order.replace(stock_values=(orders.find(order.head.order_id, serial=True) or order).head.stock_values)
+    order = order.replace(stock_values=(order_rows.find(order.head.order_id, serial=True) or order).head.stock_values)
     for move in effects.moves_of(order):
         if move.action is Action.RETURN:
             move.apply()

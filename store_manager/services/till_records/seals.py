@@ -12,7 +12,7 @@ import zlib
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 
@@ -26,7 +26,7 @@ _cipher = StoreCache[AESGCM | None](lambda: None)
 
 def read_key() -> AESGCM:
     """Read the key, or create it if the store has none, and remember it."""
-    key = metadata.find(KEY) or metadata.record_once(KEY, secrets.token_hex(32))
+    key = metadata_rows.find(KEY) or metadata_rows.record_once(KEY, secrets.token_hex(32))
     cipher = _cipher.value = AESGCM(bytes.fromhex(key))
     return cipher
 

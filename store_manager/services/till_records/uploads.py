@@ -8,8 +8,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import scans, till_records
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import shifts as shift_rows
+from store_manager.dao import till_records as till_record_rows
 from store_manager.errors import Conflict
 from store_manager.models.till_records import UNREADABLE, RestoredTill
 from store_manager.models.tills import Shift
@@ -46,12 +47,12 @@ def require_restored() -> datetime:
 def await_tills() -> None:
     """Note the last receipt number of each till in a store that was just restored. No server may run yet."""
     restored_at, last = require_restored(), dict[str, int]()
-    for page in scans.scan_keys(Shift):
+    for page in scanned_rows.scan_keys(Shift):
         for key in page.items:
             last[key.till] = max(key.shift, last.get(key.till, 0))
     for till, number in last.items():
         if shift := shift_rows.find(till, number):
-            till_records.write_till(restored_at, till, last_number=shift.last_number)
+            till_record_rows.write_till(restored_at, till, last_number=shift.last_number)
 
 
 def upload(texts: Sequence[str], till: str | None = None) -> Upload:
@@ -70,18 +71,18 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     unreadable = [text for text, record in opened.items() if record is None]
     rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
     rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
-    write = partial(till_records.write, restored_at)
+    write = partial(till_record_rows.write, restored_at)
     parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
     if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers
         _reserve_numbers(restored_at, list(lost.values()))
-    tills, sender = till_records.find_tills(restored_at), (callers.caller() or callers.SERVICE).key_id
+    tills, sender = till_record_rows.find_tills(restored_at), (callers.caller() or callers.SERVICE).key_id
     latest_of = {row["till"] for row in rows if row.get("till") and _reaches_backups_end(row, tills.get(row["till"]))}
     for code in sorted(latest_of):
-        till_records.write_till(restored_at, code, latest_sender=sender)
+        till_record_rows.write_till(restored_at, code, latest_sender=sender)
     known = tills.get(till or "") or RestoredTill()
     is_complete = bool(known.uploaded_at or till in latest_of or known.latest_sender == sender)
     if till and is_complete and not known.uploaded_at:
-        till_records.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
+        till_record_rows.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
     return Upload(len(opened) - len(unreadable), len(unreadable), is_complete)
 
 
@@ -107,7 +108,7 @@ def _find_end_of_move(restored_at: datetime) -> datetime:
 
     What this store lacks of a later time is from a trial copy, which has the same key.
     """
-    rows = till_records.find_tills(restored_at)
+    rows = till_record_rows.find_tills(restored_at)
     times = {till: row.uploaded_at or row.waived_at for till, row in rows.items()}
     return max((times.get(one.till) or datetime.max for one in shop.current().tills), default=datetime.max)  # noqa: DTZ901
 
@@ -129,7 +130,7 @@ def waive(till: str) -> None:
     """Stop waiting for a till. It may still upload. Raises as `upload`."""
     restored_at = require_restored()
     shop.current(till=till)
-    till_records.write_till(restored_at, till, waived_at=clocks.now())
+    till_record_rows.write_till(restored_at, till, waived_at=clocks.now())
 
 
 def _describe(record: Record) -> dict[str, Any]:
@@ -165,10 +166,10 @@ def _reserve_numbers(restored_at: datetime, lost: Sequence[Record]) -> None:
         for till, number in [(record.closed.till, record.closed.last_number)] if record.closed else used:
             if till not in highest or number > highest[till][0]:
                 highest[till] = number, record
-    tills = till_records.find_tills(restored_at)
+    tills = till_record_rows.find_tills(restored_at)
     for till, (number, record) in highest.items():
         in_backup = (tills[till].last_number if till in tills else None) or 0
         if number > in_backup:
             before = lost_postings.reserve_numbers(till, number, record)
             if (before.reserved_until or 0) <= in_backup < before.last_number:
-                till_records.write_till(restored_at, till, reused_until=before.last_number)
+                till_record_rows.write_till(restored_at, till, reused_until=before.last_number)

@@ -13,7 +13,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
-from store_manager.dao import claims, conditional
+from store_manager.dao import claims as claim_rows
+from store_manager.dao import conditional
 from store_manager.errors import Contended
 
 if TYPE_CHECKING:
@@ -29,15 +30,15 @@ def acquire(kind: str, value: str, holder_id: UUID, is_live: Callable[[UUID], bo
     """
     for _ in conditional.attempts():
         claim_id = uuid4()
-        if claims.acquire(kind, value, holder_id, claim_id):
+        if claim_rows.acquire(kind, value, holder_id, claim_id):
             return holder_id
-        claim = claims.find(kind, value)
+        claim = claim_rows.find(kind, value)
         if claim is None:
             continue
         # The holder's own older claim gets a new id, so that nobody who considers it dead can take it over.
         if claim.holder_id != holder_id and is_live(claim.holder_id):
             return UUID(str(claim.holder_id))
-        if claims.take_over(claim, holder_id, claim_id):
+        if claim_rows.take_over(claim, holder_id, claim_id):
             return holder_id
     raise Contended("Other requests keep claiming the same value; nothing was changed.")
 
@@ -48,11 +49,11 @@ def find_held(kind: str, value: str, holder_id: UUID) -> Claim | None:
     To release a claim, read it before the holder's row changes: if the holder claims the value again meanwhile, the new
     claim has another id and stays.
     """
-    claim = claims.find(kind, value)
+    claim = claim_rows.find(kind, value)
     return claim if claim is not None and claim.holder_id == holder_id else None
 
 
 def release(claim: Claim | None) -> None:
     """Release a claim, if there is one, once its holder's row no longer wants the value."""
     if claim is not None:
-        claims.release(claim)
+        claim_rows.release(claim)

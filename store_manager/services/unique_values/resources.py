@@ -31,7 +31,10 @@ from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import clock_resets, conditional, intents, listings
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import conditional
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
 from store_manager.models.base import UniqueModel
 from store_manager.models.changes import CHANGED, CREATED, Change
@@ -178,7 +181,7 @@ class UniqueResource(ABC, Generic[RowT]):
         # The former change may be unlisted, and this write removes its trace from the row.
         former = change_log.additions_of(self.last_change_of(row)) if row.updated_at != row.created_at else ()
         with outcomes.preparing():
-            intents.note_versions(self.event_kind, [(self.id_of(row), row.version)], others=former)
+            intent_rows.note_versions(self.event_kind, [(self.id_of(row), row.version)], others=former)
         afterwards = self.writes_on_end(changed) if changed.state == self.ended else ()
         listed = self.last_change_of(changed, details=self._compare(row, changed))
         write = self.indexed.prepare_change(row, changed, partial(self.rows.change, row, values), afterwards=afterwards)
@@ -190,7 +193,7 @@ class UniqueResource(ABC, Generic[RowT]):
         return Change(
             kind=self.noun.upper(),
             key=self.id_of(row),
-            position=listings.position_of(self.id_of(row), row.updated_at),
+            position=listing_rows.position_of(self.id_of(row), row.updated_at),
             action=action if row.state in (DRAFT, ACTIVE) else row.state,
             made_by=row.updated_by,
             label=getattr(row, self.label) if self.label else None,
@@ -312,7 +315,7 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def intents_of(self, drafts: list[RowT]) -> list[BatchPart]:
         """Return the writes that give drafts with their claims an event. They must be sent before the activation."""
-        return intents.additions_of_versions(self.event_kind, [(self.id_of(one), one.version) for one in drafts])
+        return intent_rows.additions_of_versions(self.event_kind, [(self.id_of(one), one.version) for one in drafts])
 
     def finish(self, draft: RowT) -> RowT:
         """Add a draft that has its claims to the listings and make it active. Idempotent."""
@@ -570,7 +573,7 @@ def time_next_change(row: UniqueModel) -> datetime:
     So what comes back to a listing is listed there with a later time than it was removed with.
     """
     last: datetime = row.updated_at
-    return clocks.now() if clock_resets.is_left_behind(last) else max(clocks.now(), last + clocks.TICK)
+    return clocks.now() if clock_reset_rows.is_left_behind(last) else max(clocks.now(), last + clocks.TICK)
 
 
 def _shorten(value: Any) -> str:

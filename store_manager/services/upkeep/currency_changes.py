@@ -11,7 +11,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.dao import conditional, gift_cards, metadata, scans
+from store_manager.dao import conditional
+from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.errors import Conflict, Contended, SettingError, field_error
 from store_manager.models.claims import ACTIVE, REFUSED
 from store_manager.models.consignments import ConsignmentRow
@@ -113,17 +116,19 @@ def _read_finished(first: str = "") -> State:
     for _ in conditional.attempts():
         if state is None:
             newest = products.find_page(limit=1, cursor=None).items
-            used = metadata.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
-            metadata.record(CURRENCY, used)
+            used = (
+                metadata_rows.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
+            )
+            metadata_rows.record(CURRENCY, used)
             state = currencies.advance(None, State(used, OPEN))
         elif state.stage == CHANGING:
             convert_samples()
-            metadata.record(CURRENCY, state.currency)
+            metadata_rows.record(CURRENCY, state.currency)
             state = currencies.advance(state, State(state.currency, OPEN))
         elif (
             state.stage == OPEN
             and not upgrades.TO_1_1.is_finished()
-            and (used := metadata.find(CURRENCY) or "") not in ("", state.currency)
+            and (used := metadata_rows.find(CURRENCY) or "") not in ("", state.currency)
         ):
             state = currencies.advance(state, State(used, OPEN))  # a server of version 1.0.0 has changed it
         else:
@@ -140,9 +145,9 @@ def _find_price() -> str | None:
         if not sample_products.is_untouched(product):
             return f"the product {product.sku} was added or changed"
         sample_ids.append(product.product_id)
-    if gift_cards.list_cards(None, 1):
+    if card_rows.list_cards(None, 1):
         return "the shop has a gift card"
-    if any(scans.scan_keys(ConsignmentRow)):
+    if any(scanned_rows.scan_keys(ConsignmentRow)):
         return "the shop has a transfer or a purchase order"
     stocks = (balances.find_many(sample_ids, one.location) for one in shop.current().all_locations)
     if any(stock.value for at_location in stocks for stock in at_location.values()):
@@ -151,7 +156,7 @@ def _find_price() -> str | None:
 
 
 def _list_products() -> Iterator[Product]:
-    return (one for page in scans.scan_products() for one in page.items if one.state != REFUSED)
+    return (one for page in scanned_rows.scan_products() for one in page.items if one.state != REFUSED)
 
 
 def _contended_error() -> Contended:

@@ -13,6 +13,7 @@ from click.testing import CliRunner
 
 from store_manager.app import create_app
 from store_manager.cli import main
+from store_manager.dao import access_keys as access_key_rows
 from store_manager.database import connections
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable
@@ -286,7 +287,7 @@ def test_a_browser_is_signed_in_though_its_former_session_can_not_be_ended(
 ) -> None:
     links = [access_keys.create_link(name, "clerk").secret for name in ("Marie", "Ada")]
     assert sign_in(client, links[0]).status_code == 201
-    monkeypatch.setattr(access_keys.access_keys, "revoke", Mock(side_effect=DatabaseUnavailable("planted")))
+    monkeypatch.setattr(access_key_rows, "revoke", Mock(side_effect=DatabaseUnavailable("planted")))
     assert sign_in(client, links[1]).json["name"] == "Ada"
     assert client.get("/session").json["name"] == "Ada"
 

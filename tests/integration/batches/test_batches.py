@@ -12,7 +12,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import changes
+from store_manager.dao import changes as change_rows
 from store_manager.errors import BatchNotFound, KeyInUse, KeyReused
 from store_manager.services.batches import records, runs, steps
 from store_manager.services.catalogue import products
@@ -68,7 +68,7 @@ def test_a_batch_that_a_repeated_call_has_listed_twice_is_shown_once() -> None:
     reference = shops.new_key()
     head = runs.run("adjustments", [received(shops.new_product(5), 3)], reference=reference).head
     earlier = head.created_at - timedelta(seconds=1)
-    changes.add(changes.additions_of_key(head.batch_id, earlier, records.scopes_of(reference)))
+    change_rows.add(change_rows.additions_of_key(head.batch_id, earlier, records.scopes_of(reference)))
     page = runs.find_page(limit=5, cursor=None, reference=reference)
     assert ([one.batch_id for one in page.items], page.next) == ([head.batch_id], None)
 

@@ -10,8 +10,11 @@ from cassandra.cqlengine.connection import get_session
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import drafts, indexes, stocks, write_times
+from store_manager.dao import drafts as draft_rows
+from store_manager.dao import indexes as index_rows
 from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
+from store_manager.dao import write_times as write_time_rows
 from store_manager.database.statements import Statement
 from store_manager.errors import BatchNotFound, SkuTaken
 from store_manager.maintenance.audit import claims as claim_checks
@@ -40,8 +43,8 @@ def _no_lease(monkeypatch):
 @pytest.fixture
 def sent(monkeypatch):
     """The statements of each plain write of a draft."""
-    batches, send = [], drafts.run_batch
-    monkeypatch.setattr(drafts, "run_batch", lambda parts: batches.append(parts) or send(parts))
+    batches, send = [], draft_rows.run_batch
+    monkeypatch.setattr(draft_rows, "run_batch", lambda parts: batches.append(parts) or send(parts))
     return batches
 
 
@@ -66,15 +69,15 @@ def deltas_of(product_id):
 def require_whole(product_id):
     product, stock = products.get(product_id), balances.get(product_id)
     needed = [*products.INDEXED.rows_of(product), *low_stock._rows_of(product, "main", stock.available)]
-    assert indexes.find_missing(needed) == []
+    assert index_rows.find_missing(needed) == []
     assert claim_checks.HolderCheck(A_MINUTE, claim_checks.PRODUCTS).inspect(product_id) == []
     assert StockCheck(A_MINUTE).inspect(product_id) == []
 
 
 def crash_each(database, monkeypatch):
     """Return the SKUs of imports that died before each of their writes. The index rows are in few batches."""
-    monkeypatch.setattr(indexes, "MAX_SHARED_PARTITIONS", 30)
-    monkeypatch.setattr(indexes, "MAX_SHARED_ROWS", 30)
+    monkeypatch.setattr(index_rows, "MAX_SHARED_PARTITIONS", 30)
+    monkeypatch.setattr(index_rows, "MAX_SHARED_ROWS", 30)
     skus = [new_sku() for _ in range(20)]
     killed = crash_at_each_write(database, (partial(bring, sku, barcode=f"B{sku}") for sku in skus))
     assert killed >= 9
@@ -135,7 +138,7 @@ def test_all_copies_of_the_first_write_are_equal_and_double_no_list(sent, monkey
     product_id = bring(sku, **details).product_id
     first, second = sent
     assert first == second
-    drafts.run_batch(first)
+    draft_rows.run_batch(first)
     product = products.get(product_id)
     assert {name: getattr(product, name) for name in details} == details
     assert (list(product.options), product.has_outdated_columns) == (["Size", "Colour"], False)
@@ -147,24 +150,24 @@ def test_a_late_copy_undoes_no_change_no_drain_and_no_retirement(sent):
     product_id = bring(new_sku(), description="Blue").product_id
     products.change(product_id, {"description": None, "price": Decimal(3)}, None)
     head = balances.get(product_id)
-    balances.GROUP_COMMITS._archiver.copied.value[product_id] = stocks.copy_to_ledger(
-        head, stocks.list_unarchived(head, limit=1)
+    balances.GROUP_COMMITS._archiver.copied.value[product_id] = stock_rows.copy_to_ledger(
+        head, stock_rows.list_unarchived(head, limit=1)
     )
     balances.adjust(product_id, {"delta": -2, "reason": "LOST"})
-    drafts.run_batch(sent[0])
+    draft_rows.run_batch(sent[0])
     product, head = products.get(product_id), balances.get(product_id)
     assert (product.description, product.price, head.on_hand, head.drained) == (None, 3, 5, 1)
     require_whole(product_id)
     products.retire(product_id, None)
-    drafts.run_batch(sent[0])
+    draft_rows.run_batch(sent[0])
     assert PRODUCTS.find(product_id) is None
 
 
 def test_a_repeat_after_a_restore_brings_back_nothing_that_was_deleted(monkeypatch):
     """A restored row has no tombstones. Here the first write lacks the description, which leaves the same row."""
-    sku, write = new_sku(), drafts.write
+    sku, write = new_sku(), draft_rows.write
     with monkeypatch.context() as patched, crash_in(records, "finish"):
-        patched.setattr(drafts, "write", lambda draft, stock: write(draft.replace(description=None), stock))
+        patched.setattr(draft_rows, "write", lambda draft, stock: write(draft.replace(description=None), stock))
         bring(sku, description="Deleted before the backup")
     line = bring(sku, description="Deleted before the backup")
     assert (line.outcome, find_product(sku).description, deltas_of(line.product_id)) == ("created", None, [7])
@@ -208,7 +211,7 @@ def test_the_audit_leaves_the_draft_of_a_running_import_alone():
 
 def test_tills_learn_of_a_product_whose_import_is_repeated_much_later(travel):
     sku = new_sku()
-    with travel.by(hours=-1), crash_in(drafts, "write"):
+    with travel.by(hours=-1), crash_in(draft_rows, "write"):
         bring(sku)
     since = clocks.now()
     product_id = bring(sku).product_id
@@ -219,7 +222,7 @@ def test_tills_learn_of_a_product_whose_import_is_repeated_much_later(travel):
 @pytest.mark.usefixtures("during_upgrade")
 def test_while_old_servers_may_run_an_import_makes_no_plain_write():
     product_id = bring(new_sku()).product_id
-    written_at = write_times.read_write_time(Product, "name", {"product_id": product_id})
+    written_at = write_time_rows.read_write_time(Product, "name", {"product_id": product_id})
     assert written_at >= product_rows.find(product_id).created_at - timedelta(seconds=1)
     assert deltas_of(product_id) == [7]
 

@@ -9,8 +9,10 @@ import pytest
 
 from benchmarks.histories.stocktakers import BatchRule, Stocktakers, check_shelf
 from store_manager import clocks
-from store_manager.dao import commits, indexes, stocks
+from store_manager.dao import commits
+from store_manager.dao import indexes as index_rows
 from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import PlannedChange
 from store_manager.services.batches import resources, runs, steps
@@ -104,7 +106,7 @@ def test_a_count_has_the_cost_and_the_minimum_of_its_own_line():
     send("products", [product], cost=Decimal(2), low_stock_at=50, quantity=20)
     assert balances.get(product.product_id).value == 40
     low, no_longer_empty = low_stock_rows.rows_of(product, ["own", "1"])
-    assert indexes.find_missing([low, no_longer_empty]) == [no_longer_empty]
+    assert index_rows.find_missing([low, no_longer_empty]) == [no_longer_empty]
 
 
 def test_a_count_has_the_cost_of_a_colleague_who_was_faster_than_its_line(before):
@@ -137,7 +139,7 @@ def test_each_change_has_its_event_and_is_listed(api, some):
 def test_lines_go_alone_if_the_shared_writes_fail(some, before, monkeypatch):
     before(indexed_resources, "send_by_partition", go_down)
     planned = []
-    follow_once(monkeypatch, stocks, "commit", lambda *_: planned.extend(plans_of(some)))
+    follow_once(monkeypatch, stock_rows, "commit", lambda *_: planned.extend(plans_of(some)))
     assert outcomes_of(send("counts", some, quantity=9)) == ["changed"] * 3
     assert planned
 
@@ -147,7 +149,7 @@ def test_a_retry_and_recovery_finish_a_line_whose_response_was_lost(api, some, m
         raise OutcomeUnknown("lost")
 
     product, key = some[0], uuid4().hex
-    follow_once(monkeypatch, stocks, "commit", lose_response)
+    follow_once(monkeypatch, stock_rows, "commit", lose_response)
     assert outcomes_of(send("products", [product], key, **BOTH)) == ["unknown"]
     sell(api, product)
     travel.by(seconds=10)

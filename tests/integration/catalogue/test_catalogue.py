@@ -12,8 +12,10 @@ import pytest
 
 from store_manager import clocks
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import indexes, listings, shared_writes
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import products as product_rows
+from store_manager.dao import shared_writes
 from store_manager.errors import (
     BarcodeTaken,
     ProductNotFound,
@@ -77,7 +79,7 @@ def test_a_crash_before_the_claim_leaves_nothing_to_see(monkeypatch: pytest.Monk
 def test_a_crash_after_the_claim_is_finished_by_whoever_meets_it() -> None:
     for meet in ("read", "claim"):
         sku = shops.new_key()
-        with crash_in(indexes, "add"):
+        with crash_in(index_rows, "add"):
             shops.new_product(sku=sku)
         claim = claim_rows.find(SKU, sku)
         assert claim is not None
@@ -96,7 +98,7 @@ def test_a_retired_product_is_hidden_and_its_sku_may_be_claimed_again(monkeypatc
             if clean:
                 products.retire(product.product_id, None)
             else:
-                planted.setattr(indexes, "remove", crash)
+                planted.setattr(index_rows, "remove", crash)
                 with pytest.raises(CrashError):
                     products.retire(product.product_id, None)
         with pytest.raises(ProductNotFound):
@@ -136,10 +138,10 @@ def test_products_are_listed_newest_first_and_a_cursor_goes_on() -> None:
 def full_days(database: Database) -> tuple[str, list[UUID]]:
     """A category that has something in every shard of three days: its name, and the keys, oldest first."""
     assert database.session is not None  # the keyspace has its tables
-    table, scope = listings.CATEGORIES, shops.new_key()
+    table, scope = listing_rows.CATEGORIES, shops.new_key()
     keys = [UUID(int=number) for number in range(3 * table.shards)]
     for key in keys:
-        indexes.add([table.row(scope, key, FIRST_DAY + timedelta(days=key.int // table.shards, hours=key.int))])
+        index_rows.add([table.row(scope, key, FIRST_DAY + timedelta(days=key.int // table.shards, hours=key.int))])
     return scope, keys
 
 
@@ -148,10 +150,10 @@ def full_days(database: Database) -> tuple[str, list[UUID]]:
 def test_pages_of_any_size_go_on_over_days_that_have_every_shard(
     full_days: tuple[str, list[UUID]], limit: int, *, oldest_first: bool
 ) -> None:
-    table, (scope, keys) = listings.CATEGORIES, full_days
+    table, (scope, keys) = listing_rows.CATEGORIES, full_days
     seen, start = [], {}
     for _ in range(2 * len(keys)):
-        walk = listings.walk(table, scope, **start, limit=limit, oldest_first=oldest_first)
+        walk = listing_rows.walk(table, scope, **start, limit=limit, oldest_first=oldest_first)
         assert len(walk.entries) <= limit
         seen += [entry.key for entry in walk.entries]
         if walk.next is None:
@@ -175,15 +177,15 @@ def test_a_product_that_came_back_to_its_category_is_listed_however_late_it_was_
 ) -> None:
     old, new = shops.new_key(), shops.new_key()
     product = shops.new_product(category=old)
-    remove = indexes.remove
+    remove = index_rows.remove
 
     def come_back_first(*args: Any, **options: Any) -> None:
-        if args[0][0].table is listings.CATEGORIES:
-            monkeypatch.setattr(indexes, "remove", remove)
+        if args[0][0].table is listing_rows.CATEGORIES:
+            monkeypatch.setattr(index_rows, "remove", remove)
             products.change(product.product_id, {"category": old}, None)
         remove(*args, **options)
 
-    monkeypatch.setattr(indexes, "remove", come_back_first)
+    monkeypatch.setattr(index_rows, "remove", come_back_first)
     products.change(product.product_id, {"category": new}, None)
     assert [one.product_id for one in products.find_page(limit=5, cursor=None, category=old).items] == [
         product.product_id
@@ -315,7 +317,7 @@ def test_a_claim_is_held_by_whoever_it_names() -> None:
 def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements() -> None:
     scope, first = shops.new_key().upper(), datetime(2020, 1, 1, tzinfo=UTC)
     for number in range(700):
-        listings.CATEGORIES.announce.run(scope=scope, day=(first + timedelta(days=number)).date(), shard=0)
+        listing_rows.CATEGORIES.announce.run(scope=scope, day=(first + timedelta(days=number)).date(), shard=0)
     with counted() as used:
         page = products.find_page(limit=5, cursor=None, category=scope)
     assert (page.items, page.next) == ([], None)
@@ -324,13 +326,13 @@ def test_a_listing_whose_rows_are_all_gone_is_read_to_its_end_by_few_statements(
 
 def test_a_page_is_empty_only_when_nothing_is_left() -> None:
     """However few match, and however short the page is."""
-    table, scope = listings.CATEGORIES, shops.new_key()
+    table, scope = listing_rows.CATEGORIES, shops.new_key()
     keys = [UUID(int=number) for number in range(120)]
-    shops.at_once(4, lambda part: [indexes.add([table.row(scope, key, FIRST_DAY)]) for key in keys[part::4]])
+    shops.at_once(4, lambda part: [index_rows.add([table.row(scope, key, FIRST_DAY)]) for key in keys[part::4]])
     for wanted in ({keys[0]}, set()):
         with counted() as used:
             page = paging.read_page(
-                partial(listings.walk, table, scope),
+                partial(listing_rows.walk, table, scope),
                 lambda found: {key: key for key in found},
                 cursor=None,
                 limit=1,
@@ -344,9 +346,11 @@ def test_days_without_products_are_not_asked() -> None:
     """A sparse listing is read through its directory: years without rows cost nothing."""
     scope = shops.new_key()
     for year in (2001, 2013, 2026):
-        indexes.add([listings.CATEGORIES.row(scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))])
+        index_rows.add(
+            [listing_rows.CATEGORIES.row(scope, uuid4(), datetime(year, 5, 5, tzinfo=UTC).replace(tzinfo=None))]
+        )
     with counted() as stats:
-        found = listings.walk(listings.CATEGORIES, scope, limit=10)
+        found = listing_rows.walk(listing_rows.CATEGORIES, scope, limit=10)
     assert len(found.entries) == 3
     assert stats.statements == 2, "the directory, and the three days"
 
@@ -355,12 +359,12 @@ def test_a_bucket_is_announced_in_each_keyspace_that_this_process_uses(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """What one keyspace's directory knows, another's does not."""
-    row = listings.CATEGORIES.row(shops.new_key(), uuid4(), clocks.now())
+    row = listing_rows.CATEGORIES.row(shops.new_key(), uuid4(), clocks.now())
     sent: list[Any] = []
-    monkeypatch.setattr(indexes, "run_batch", sent.extend)
+    monkeypatch.setattr(index_rows, "run_batch", sent.extend)
     monkeypatch.setattr(shared_writes, "run_batch", sent.extend)
     for keyspace in (database.session.keyspace, "another"):
         monkeypatch.setattr(database.session, "keyspace", keyspace)
         for _ in range(2):
-            indexes.add([row])
-    assert [query for query, _ in sent].count(listings.CATEGORIES.announce) == 2
+            index_rows.add([row])
+    assert [query for query, _ in sent].count(listing_rows.CATEGORIES.announce) == 2

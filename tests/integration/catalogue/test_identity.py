@@ -8,7 +8,8 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes, product_lookups
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import SkuTaken
 from store_manager.schema.moves import Migrating
 from store_manager.schema.runner import SyncOptions
@@ -165,8 +166,8 @@ def test_the_cursor_after_a_long_category_is_accepted(api):
 def test_the_upgrade_indexes_what_older_servers_have_written(api, database, settings, by_migration):
     word = code()
     coded, shelved, old = create(api, supplier_sku=f"X{word}"), create(api, category=word), retired(api)
-    for product, table in ((coded, None), (shelved, product_lookups.CATEGORY_NAMES), (old, None)):
-        indexes.remove(products.INDEXED.rows_of(products.PRODUCTS.read(UUID(product["product_id"])), table))
+    for product, table in ((coded, None), (shelved, product_lookup_rows.CATEGORY_NAMES), (old, None)):
+        index_rows.remove(products.INDEXED.rows_of(products.PRODUCTS.read(UUID(product["product_id"])), table))
     assert found(api, f"search=X{word}") == categories(api, word) == []
     if by_migration:
         runner = Mock(database=database, settings=settings, options=SyncOptions())

@@ -7,7 +7,7 @@ from uuid import uuid4
 
 import pytest
 
-from store_manager.dao import products as rows
+from store_manager.dao import products as product_rows
 from store_manager.models import Product
 from store_manager.schema.moves import copy_product_details
 from store_manager.services.catalogue import products
@@ -34,7 +34,7 @@ def old_server_stores(cql):
     """Change a product as version 1.0.0 does."""
 
     def store(product, **details):
-        text, version = json.dumps(details) if details else None, rows.find(product.product_id).version + 1
+        text, version = json.dumps(details) if details else None, product_rows.find(product.product_id).version + 1
         cql("UPDATE {} SET details_json = %s, version = %s", product, text, version)
 
     return store
@@ -97,18 +97,18 @@ def test_old_and_new_servers_keep_each_others_changes(old_server_stores):
 def test_a_copy_of_what_was_read_before_a_change_is_not_applied(old_server_stores):
     product = shops.new_product()
     old_server_stores(product, cost="2.00")
-    read = rows.find(product.product_id)
+    read = product_rows.find(product.product_id)
     products.change(product.product_id, {"cost": Decimal(3)}, None)
-    assert not rows.copy_details(read)
+    assert not product_rows.copy_details(read)
     assert stored(product, "cost") == [3]
 
 
 def test_a_product_that_changes_while_the_upgrade_is_finished_is_still_copied(old_server_stores):
     product = shops.new_product(cost=Decimal(1), supplier="Acme")
     old_server_stores(product, cost="2.00")
-    scanned = rows.find(product.product_id)
+    scanned = product_rows.find(product.product_id)
     products.change(product.product_id, {"name": "Mug"}, None)
-    rows.copy_details(scanned)
+    product_rows.copy_details(scanned)
     assert stored(product, "cost", "supplier") == [2, None]
 
 
@@ -142,7 +142,7 @@ def test_finishing_the_upgrade_copies_every_product_before_it_opens_the_gate(old
     product = shops.new_product(cost=Decimal(1), supplier="Acme")
     old_server_stores(product, cost="2.00")
     with monkeypatch.context() as dying:
-        dying.setattr(rows, "copy_details", lambda _: 1 / 0)
+        dying.setattr(product_rows, "copy_details", lambda _: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             finishing_upgrades.finish()
     assert not upgrades.read()

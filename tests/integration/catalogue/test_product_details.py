@@ -11,6 +11,7 @@ import pytest
 from PIL import ExifTags, Image
 
 from store_manager import clocks
+from store_manager.dao import products as product_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.maintenance.audit.order_money import find_wrong_money
@@ -308,15 +309,15 @@ def test_history_keeps_its_dates_and_numbers_and_touches_neither_stock_nor_takin
 
 
 def test_a_product_that_a_colleague_retires_during_its_restoration_is_not_called_unknown(api, monkeypatch):
-    product, find = create(api), products.products.find
+    product, find = create(api), product_rows.find
 
     def find_and_retire(product_id, **options):
-        monkeypatch.setattr(products.products, "find", find)
+        monkeypatch.setattr(product_rows, "find", find)
         found = find(product_id, **options)
         products.retire(product_id, None)
         return found
 
-    monkeypatch.setattr(products.products, "find", find_and_retire)
+    monkeypatch.setattr(product_rows, "find", find_and_retire)
     assert api.call("POST", f"{url(product)}/restoration")["sku"] == product["sku"]
     api.call("GET", url(product), status=404)
 

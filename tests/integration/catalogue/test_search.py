@@ -8,7 +8,8 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes, words
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import words as word_rows
 from store_manager.errors import RequestInvalid
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
@@ -168,13 +169,13 @@ def test_all_readings_of_a_search_take_one_statement_and_their_products_another(
 
 
 def test_a_frequent_term_hides_no_other_term_of_its_partition() -> None:
-    kind, keys = "product", [UUID(int=number * words.SHARDS) for number in range(12)]
+    kind, keys = "product", [UUID(int=number * word_rows.SHARDS) for number in range(12)]
     frequent, rare = (f"a{end}{letters()}" for end in "ab")
-    rows = [row for key in keys for row in words.rows_of(kind, key, clocks.now(), [frequent])]
-    rows += words.rows_of(kind, keys[0], clocks.now(), [rare])
-    indexes.add(rows)
-    found = words.read(kind, [frequent, rare], before=words.NEWEST, wanted=1)
-    indexes.remove(rows)
+    rows = [row for key in keys for row in word_rows.rows_of(kind, key, clocks.now(), [frequent])]
+    rows += word_rows.rows_of(kind, keys[0], clocks.now(), [rare])
+    index_rows.add(rows)
+    found = word_rows.read(kind, [frequent, rare], before=word_rows.NEWEST, wanted=1)
+    index_rows.remove(rows)
     assert (list(found[rare].keys.values()), found[rare].until) == ([keys[0]], None)
     assert found[frequent].until == min(found[frequent].keys)
 
@@ -199,7 +200,7 @@ def test_a_user_is_found_by_name_address_and_phone_number_and_forgotten_when_del
     erasures.erase(user.user_id, None)
     assert users.find_users(own, 5) == []
     rows = users.INDEXED.rows_of(user)
-    assert indexes.find_missing(rows) == rows
+    assert index_rows.find_missing(rows) == rows
 
 
 def test_all_users_are_found_though_a_page_of_them_is_short(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,7 +6,10 @@ from unittest.mock import patch
 
 import pytest
 
-from store_manager.dao import claims, indexes, mails, users
+from store_manager.dao import claims as claim_rows
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.findings import GracePeriod
@@ -86,7 +89,7 @@ def test_the_mail_of_a_similar_address_stays(api, customer):
 
 
 def test_a_sale_on_account_that_overtakes_an_erasure_keeps_the_customer_and_the_limit(api, customer, monkeypatch):
-    follow_once(monkeypatch, users, "change", lambda *_: customer.buy("STORE_ACCOUNT", user_id=customer.user_id))
+    follow_once(monkeypatch, user_rows, "change", lambda *_: customer.buy("STORE_ACCOUNT", user_id=customer.user_id))
     assert customer.erase(409)["code"] == "CUSTOMER_OWES"
     debt = api.call("GET", f"{customer.url}/account")["debt"]
     api.call("POST", f"{customer.url}/account/payments", amount=debt, method="CARD")
@@ -111,14 +114,14 @@ def test_once_the_account_is_closed_no_colleague_stops_the_erasure(api, customer
 
 
 def test_recovery_deletes_a_mail_that_the_erasure_has_overtaken(customer, database, monkeypatch):
-    follow_once(monkeypatch, mails, "add_to_listing", lambda *_: customer.erase())
+    follow_once(monkeypatch, mail_rows, "add_to_listing", lambda *_: customer.erase())
     customer.mail()
     recover()
     assert customer.find_tables(database) == set()
 
 
 @pytest.mark.parametrize(
-    "step", [(accounts, "close"), (indexes, "remove"), (claims, "release")], ids=lambda one: one[1]
+    "step", [(accounts, "close"), (index_rows, "remove"), (claim_rows, "release")], ids=lambda one: one[1]
 )
 @pytest.mark.parametrize("finisher", ["recovery", "request", "repair"])
 def test_an_interrupted_erasure_leaves_no_hidden_row(api, customer, database, request, step, finisher):

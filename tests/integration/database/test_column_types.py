@@ -13,7 +13,8 @@ from flask import Flask
 from flask_restx import Namespace
 from jsonschema import Draft4Validator
 
-from store_manager.dao import metadata, table_copies
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import table_copies as table_rows
 from store_manager.database.queries import param, prepare
 from store_manager.errors import OutcomeUnknown
 from store_manager.http import apis, openapi, requests
@@ -138,7 +139,7 @@ def test_swagger_describes_each_type():
 
 
 def test_an_interrupted_restore_is_repeated_exactly(database, store, monkeypatch):
-    names, add = [model.__table_name__ for model in ADDED], table_copies.TableCopier.add_counts
+    names, add = [model.__table_name__ for model in ADDED], table_rows.TableCopier.add_counts
     before = backups.dump(database, store.settings, names)
     declare(monkeypatch, *ADDED)
 
@@ -146,9 +147,9 @@ def test_an_interrupted_restore_is_repeated_exactly(database, store, monkeypatch
         add(*arguments)
         raise OutcomeUnknown("No response")
 
-    metadata.record(backup_records.RESTORING, "interrupted")
+    metadata_rows.record(backup_records.RESTORING, "interrupted")
     with monkeypatch.context() as patch, pytest.raises(RestoreRefused, match="Run the restore again"):  # noqa: PT012
-        patch.setattr(table_copies.TableCopier, "add_counts", lose_the_response)
+        patch.setattr(table_rows.TableCopier, "add_counts", lose_the_response)
         restoring.Restore(database, store.settings, store.path).run(quiet)
     restoring.Restore(database, store.settings, store.path).run(quiet)
     assert backups.dump(database, store.settings, names) == before
@@ -168,7 +169,7 @@ def test_what_is_gone_is_left_out_by_its_name(database, store, monkeypatch):
         points = columns.Set(columns.UserDefinedType(Point))
 
     declare(monkeypatch, Fewer, Shelf)
-    metadata.record(backup_records.RESTORING, "interrupted")
+    metadata_rows.record(backup_records.RESTORING, "interrupted")
     gone = {"table:tallies", "field:point.since"} | {f"column:specimens.{name}" for name in CASES if name != "points"}
     with pytest.raises(BackupInvalid) as refusal:
         restoring.Restore(database, store.settings, store.path, skipped=["table:tallies"])

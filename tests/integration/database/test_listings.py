@@ -8,7 +8,8 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.dao import indexes, listings
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.database.queries import run_batch
 from tests.support.database.statements import counted
 
@@ -32,29 +33,31 @@ def count_tombstones(database: Database, scope: str) -> int:
 def test_entries_that_were_removed_in_masses_are_passed_over_by_a_read(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(listings, "SETTLED_S", 0)
+    monkeypatch.setattr(listing_rows, "SETTLED_S", 0)
     scope = uuid.uuid4().hex
     keys = [uuid.UUID(int=uuid.uuid4().int // 8 * 8) for _ in range(200)]  # all in one shard
     moments = [CREATED_AT + timedelta(seconds=number) for number in range(len(keys))]
     for key, at in zip(keys, moments, strict=True):
-        indexes.add([listings.PRODUCTS.row(scope, key, at)])
+        index_rows.add([listing_rows.PRODUCTS.row(scope, key, at)])
     kept = keys[50]
     for key, at in zip(keys, moments, strict=True):
         if key != kept:
-            indexes.remove([listings.PRODUCTS.row(scope, key, at)])
+            index_rows.remove([listing_rows.PRODUCTS.row(scope, key, at)])
     assert count_tombstones(database, scope) > 100
-    monkeypatch.setattr(listings, "MERGE_EVERY", 1)
-    indexes.remove([listings.PRODUCTS.row(scope, keys[10], moments[10])])
-    indexes.remove([listings.PRODUCTS.row(scope, keys[190], moments[190])])
+    monkeypatch.setattr(listing_rows, "MERGE_EVERY", 1)
+    index_rows.remove([listing_rows.PRODUCTS.row(scope, keys[10], moments[10])])
+    index_rows.remove([listing_rows.PRODUCTS.row(scope, keys[190], moments[190])])
     assert count_tombstones(database, scope) <= 4
-    assert [entry.key for entry in listings.walk(listings.PRODUCTS, scope, limit=10).entries] == [kept]
-    indexes.add([listings.PRODUCTS.row(scope, keys[0], moments[0])])
-    assert len(listings.walk(listings.PRODUCTS, scope, limit=10).entries) == 2, "what is listed again later is there"
+    assert [entry.key for entry in listing_rows.walk(listing_rows.PRODUCTS, scope, limit=10).entries] == [kept]
+    index_rows.add([listing_rows.PRODUCTS.row(scope, keys[0], moments[0])])
+    assert len(listing_rows.walk(listing_rows.PRODUCTS, scope, limit=10).entries) == 2, (
+        "what is listed again later is there"
+    )
 
 
 def list_by_another_process(scope: str, at: datetime) -> uuid.UUID:
-    table, key = listings.PRODUCTS, uuid.uuid4()
-    day, shard = listings.bucket_of(table, key, at)
+    table, key = listing_rows.PRODUCTS, uuid.uuid4()
+    day, shard = listing_rows.bucket_of(table, key, at)
     run_batch([table.announce.part(scope=scope, day=day, shard=shard), table.row(scope, key, at).addition()])
     return key
 
@@ -66,7 +69,7 @@ def test_a_first_page_has_what_is_new_though_the_days_of_the_listing_are_remembe
 
     def read_first_page() -> tuple[list[uuid.UUID], int]:
         with counted() as used:
-            walk = listings.walk(listings.PRODUCTS, scope, limit=10)
+            walk = listing_rows.walk(listing_rows.PRODUCTS, scope, limit=10)
         return [entry.key for entry in walk.entries], used.statements
 
     old = list_by_another_process(scope, now - timedelta(days=9))
@@ -74,9 +77,9 @@ def test_a_first_page_has_what_is_new_though_the_days_of_the_listing_are_remembe
     new = list_by_another_process(scope, now)
     assert read_first_page() == ([new, old], 1)
     repaired = list_by_another_process(scope, now - timedelta(days=5))
-    monkeypatch.setattr(listings, "REMEMBERED_S", 0)
+    monkeypatch.setattr(listing_rows, "REMEMBERED_S", 0)
     assert read_first_page() == ([new, repaired, old], 2)
     monkeypatch.undo()
     mine = uuid.uuid4()
-    indexes.add([listings.PRODUCTS.row(scope, mine, now - timedelta(days=7))])
+    index_rows.add([listing_rows.PRODUCTS.row(scope, mine, now - timedelta(days=7))])
     assert read_first_page() == ([new, repaired, mine, old], 2)

@@ -14,7 +14,7 @@ from cassandra import ConsistencyLevel
 from cassandra.cqlengine import ValidationError, columns
 from cassandra.cqlengine.query import BatchQuery, LWTException
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.database.context import deadline
 from store_manager.database.queries import param, prepare
 from store_manager.database.statements import Statement
@@ -58,7 +58,7 @@ def stored(note):
 
 def test_the_audit_scans_a_column_that_is_stored_under_another_name():
     GuestNote.create(text="renamed")
-    assert "renamed" in [note.text for page in scans.scan_table(GuestNote) for note in page.items]
+    assert "renamed" in [note.text for page in scanned_rows.scan_table(GuestNote) for note in page.items]
 
 
 def test_a_plain_model_is_created_with_its_defaults_changed_and_deleted():

@@ -5,7 +5,7 @@ from uuid import uuid4
 import pytest
 from cassandra import ConsistencyLevel
 
-from store_manager.dao import products
+from store_manager.dao import products as product_rows
 from store_manager.database.replicas import Replicas
 from store_manager.database.statements import Kind, Statement
 from store_manager.errors import DatabaseUnavailable
@@ -59,10 +59,10 @@ def test_sales_go_on_and_lists_have_the_same_pages(api, fail_two_nodes):
 def test_a_key_that_is_listed_twice_or_has_no_row_adds_no_row(fail_two_nodes):
     ids = [shops.new_product().product_id for _ in range(2)]
     fail_two_nodes()
-    assert sorted(row.product_id for row in products.ROWS.find_many_query.all(keys=[*ids, ids[0], uuid4()])) == sorted(
-        ids
-    )
-    assert products.ROWS.find_many_query.all(keys=[]) == []
+    assert sorted(
+        row.product_id for row in product_rows.ROWS.find_many_query.all(keys=[*ids, ids[0], uuid4()])
+    ) == sorted(ids)
+    assert product_rows.ROWS.find_many_query.all(keys=[]) == []
 
 
 def test_a_scan_is_not_split(database, fail_two_nodes):

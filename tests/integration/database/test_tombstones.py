@@ -4,7 +4,8 @@ import re
 from decimal import Decimal
 from uuid import uuid4
 
-from store_manager.dao import scans, table_copies
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import table_copies as table_rows
 from store_manager.models import Product
 from store_manager.services.batches import runs
 
@@ -16,9 +17,9 @@ def test_scans_of_products_that_version_1_0_0_wrote_cause_no_warning(database, s
     write = f"UPDATE {table} SET state = 'REFUSED', {', '.join(f'{name} = null' for name in NULLS)}"
     database.raw.execute(f"{write} WHERE product_id IN ({', '.join(map(str, ids))})")
     try:
-        assert {one.product_id for page in scans.scan_products() for one in page.items} >= set(ids)
-        assert {one.product_id for page in scans.scan_keys(Product) for one in page.items} >= set(ids)
-        assert len(list(table_copies.TableCopier(Product, Product.columns_except(), is_owned=True).scan())) >= len(ids)
+        assert {one.product_id for page in scanned_rows.scan_products() for one in page.items} >= set(ids)
+        assert {one.product_id for page in scanned_rows.scan_keys(Product) for one in page.items} >= set(ids)
+        assert len(list(table_rows.TableCopier(Product, Product.columns_except(), is_owned=True).scan())) >= len(ids)
         assert "tombstone cells" not in caplog.text
     finally:
         database.raw.execute(f"DELETE FROM {table} WHERE product_id IN ({', '.join(map(str, ids))})")

@@ -8,7 +8,10 @@ import pytest
 from PIL import Image
 
 from store_manager import clocks
-from store_manager.dao import clock_resets, metadata, products, stocks
+from store_manager.dao import clock_resets as clock_reset_rows
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.services.catalogue import products as catalogue
 from store_manager.services.events import feed, watermark
 from store_manager.services.orders import crash_recovery
@@ -102,7 +105,7 @@ def test_photos_offline_sales_expiry_and_undo_have_events_for_the_roles_that_may
     item, photo = new_item(), BytesIO()
     key, unpaid = item["product_id"], api.place(item)["order_id"]
     stock = ("STOCK", key, "main")
-    sold = {"sku": products.find(UUID(key)).sku, "quantity": 1, "unit_price": 2}
+    sold = {"sku": product_rows.find(UUID(key)).sku, "quantity": 1, "unit_price": 2}
     past = {"number": uuid4().hex[:12], "sold_at": "2008-06-26T12:00Z", "items": [sold]}
     history = api.call("POST", "/batches/history", status=207, lines=[past])["batch_id"]
     [imported] = api.call("GET", f"/orders?search={past['number']}")["orders"]
@@ -153,16 +156,16 @@ def test_the_feed_waits_for_recovery(api, news):
 
 def test_a_write_that_arrives_after_its_event_is_refused(news, monkeypatch):
     key = UUID(new_item()["product_id"])
-    product, late = products.find(key), []
+    product, late = product_rows.find(key), []
     news()
-    with crash_in(products, "change"):
+    with crash_in(product_rows, "change"):
         catalogue.change(key, {"name": "Late"}, None)
     with monkeypatch.context() as planted, pytest.raises(ZeroDivisionError):  # noqa: PT012
-        planted.setattr(stocks, "commit", lambda *batch: late.append(batch) or 1 / 0)
+        planted.setattr(stock_rows, "commit", lambda *batch: late.append(batch) or 1 / 0)
         balances.count(key, 7, None)
     assert news() == {("PRODUCT", str(key), None), ("STOCK", str(key), "main")}
-    assert not products.change(product, {"name": "Late"})
-    assert not stocks.commit(*late[0])
+    assert not product_rows.change(product, {"name": "Late"})
+    assert not stock_rows.commit(*late[0])
 
 
 def test_a_program_without_a_cursor_catches_up_from_a_time(api, travel):
@@ -194,7 +197,7 @@ def test_a_time_from_which_the_feed_would_have_gaps_is_refused(api, travel, monk
     with monkeypatch.context() as patch:
         patch.setattr(restores, "find_time", clocks.now)
         api.call("GET", url, status=410)
-    monkeypatch.setattr(clock_resets, "find_mark", clocks.now().isoformat)
+    monkeypatch.setattr(clock_reset_rows, "find_mark", clocks.now().isoformat)
     api.call("GET", url, status=410)
 
 
@@ -209,7 +212,7 @@ def test_a_cursor_expires_by_age_and_by_a_restore(api, travel):
         api.call("GET", url, status=410)
         api.call("GET", f"/events?after={api.call('GET', '/events')['next']}")
     finally:
-        metadata.record(restores.RESTORED, "")
+        metadata_rows.record(restores.RESTORED, "")
 
 
 @pytest.mark.usefixtures("during_upgrade")

@@ -13,7 +13,8 @@ from standardwebhooks import Webhook
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import commits, metadata
+from store_manager.dao import commits
+from store_manager.dao import metadata as metadata_rows
 from store_manager.models.events import Event
 from store_manager.services.events import feed, http_sender
 from store_manager.services.events.deliveries import Deliveries
@@ -200,7 +201,7 @@ def test_a_restore_pauses_a_webhook_and_its_endpoint_is_told_of_the_gap(owner, a
         run_pass(receiver)
         assert [one["type"] for one in take(receiver)] == ["store.reset"]
     finally:
-        metadata.record(restores.RESTORED, "")
+        metadata_rows.record(restores.RESTORED, "")
 
 
 def test_a_host_is_checked_when_it_is_added_and_for_each_message(api, owner, add, monkeypatch):

@@ -8,7 +8,8 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import journal, orders
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import orders as order_rows
 from store_manager.hosting.run import timestamp_rewrite
 from store_manager.maintenance import clock_reset
 from store_manager.maintenance.backups import restoring, rolling_forward
@@ -39,7 +40,7 @@ def test_the_sales_of_a_future_clock_are_finished_and_listed_and_the_feed_goes_o
         with watermark.advancing(timedelta(0)):
             list(recovery.recover(recovery.limits_of(0, 0)))
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(journal, "add", crash)
+            patch.setattr(journal_rows, "add", crash)
             api.send("POST", "/sales", **sale)
         last = clocks.now()
     for _ in range(2):
@@ -60,7 +61,10 @@ def test_a_restore_finishes_the_interrupted_sales_of_a_clock_that_was_ahead(trav
     """The audit of the restore takes them for calls in flight, and does not repair them."""
     product_id, undecided, decided = shops.new_product(20).product_id, new_key(), new_key()
     with travel.by(minutes=1):
-        for key, units, step in ((undecided, 1, (orders, "complete_sale")), (decided, 2, (books, "record_booking"))):
+        for key, units, step in (
+            (undecided, 1, (order_rows, "complete_sale")),
+            (decided, 2, (books, "record_booking")),
+        ):
             with crash_in(*step):
                 sales.sell(Basket([Item(product_id, units)], "CAD"), [Tender("CASH")], None, key)
     order_ids = [undecided.resource_id, decided.resource_id]

@@ -3,13 +3,13 @@
 from datetime import timedelta
 from uuid import uuid4
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from tests.support.shop import shops
 from tests.support.shop.staff import Team, reopen
 
 
 def offline_sale(product_id):
-    sold_at = metadata.find_creation_time() - timedelta(hours=1)
+    sold_at = metadata_rows.find_creation_time() - timedelta(hours=1)
     item = {"product_id": str(product_id), "quantity": 1, "unit_price": "4.00"}
     return {"items": [item], "payments": [{"method": "CASH"}], "sold_at": f"{sold_at.isoformat()}Z"}
 

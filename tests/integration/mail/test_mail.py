@@ -7,7 +7,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.dao import mails, metadata
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.services.customers import personal_data
 from store_manager.services.mail import outbox
 from store_manager.services.mail.sending import Sender
@@ -188,12 +189,12 @@ def test_deleting_a_customer_deletes_their_mail(api, post, sale, monkeypatch, is
     post.sender.send_due()
     for mail in waiting:
         post.read(mail, 404)
-        row = mails.find(UUID(mail["mail_id"]))
+        row = mail_rows.find(UUID(mail["mail_id"]))
         assert (post.inbox.of(mail["to"]), row.address, row.text_body) == ([], None, None)
 
 
 def test_a_restore_pauses_mail_until_an_owner_resumes_it(api, post, sale):
-    before = metadata.find(restores.RESTORED)
+    before = metadata_rows.find(restores.RESTORED)
     try:
         for _ in range(2):
             restores.record()
@@ -204,7 +205,7 @@ def test_a_restore_pauses_mail_until_an_owner_resumes_it(api, post, sale):
             post.sender.send_due()
             assert len(post.inbox.of(to)) == 1
     finally:
-        metadata.record(restores.RESTORED, before or "")
+        metadata_rows.record(restores.RESTORED, before or "")
 
 
 def test_a_crash_at_any_write_loses_no_mail(api, post, database, monkeypatch):

@@ -23,8 +23,12 @@ from store_manager import clocks
 from store_manager.cli import main
 from store_manager.cli.shell import shell
 from store_manager.dao import claims as claim_rows
-from store_manager.dao import indexes, listings, order_numbers, scans, words
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import order_numbers as order_number_rows
 from store_manager.dao import orders as order_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import words as word_rows
 from store_manager.database import connections
 from store_manager.errors import (
     CountBelowReserved,
@@ -238,8 +242,8 @@ def test_a_store_in_which_everything_was_done_audits_clean_however_small_its_pag
     use_everything(monkeypatch)
     assert find() == []
     for name in ("ROWS", "HEADS", "VERSIONS", "OPERATIONS", "MOVEMENTS"):
-        monkeypatch.setattr(scans, f"{name}_PER_PAGE", 2)
-    monkeypatch.setattr(scans, "MAX_KEYS", 2)
+        monkeypatch.setattr(scanned_rows, f"{name}_PER_PAGE", 2)
+    monkeypatch.setattr(scanned_rows, "MAX_KEYS", 2)
     monkeypatch.setattr(reservation_audits, "MAX_UNPROVEN", 2)
     events = list(audit.run(audit.plan(GracePeriod(AT_ONCE))))
     assert [event for event in events if isinstance(event, Finding)] == []
@@ -261,7 +265,7 @@ def test_while_many_buy_nothing_is_wrong_and_a_repair_does_no_harm() -> None:
 @pytest.mark.parametrize("name", ["find_small_stocks", "find_orders", "find_reservations"])
 def test_an_order_that_is_cancelled_between_two_readings_is_right(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     order_id, product_id = place_one()
-    read = getattr(scans, name)
+    read = getattr(scanned_rows, name)
     if name == "find_reservations":  # only an order that differs gets that far
         monkeypatch.setattr(reservation_audits.StockProofs, "subtract_operation", Mock())
     cancelled: list[Order] = []
@@ -271,7 +275,7 @@ def test_an_order_that_is_cancelled_between_two_readings_is_right(monkeypatch: p
             cancelled.append(lifecycle.cancel(order_id))
         return read(*args)
 
-    monkeypatch.setattr(scans, name, cancel_first)
+    monkeypatch.setattr(scanned_rows, name, cancel_first)
     assert codes(order_id, product_id, by=[Code.RESERVATION_WRONG, Code.RESERVED_WRONG]) == set()
     assert cancelled
 
@@ -325,7 +329,7 @@ def test_more_sound_stocks_cost_no_more_statements(counter, database, monkeypatc
 
 def test_only_an_order_that_differs_is_read_again(counter, database):
     wrong, *others = (UUID(counter.sell_units()["order_id"]) for _ in range(3))
-    indexes.remove([order_numbers.row_of(wrong)])
+    index_rows.remove([order_number_rows.row_of(wrong)])
     events, statements = audit_and_record(database)
     assert [one.code for one in events if isinstance(one, Finding)] == [Code.LISTING_MISSING]
     read = str(reads_of_orders(statements))
@@ -375,15 +379,15 @@ def test_a_product_that_sells_while_it_is_read_is_judged_however_much_of_it_is_h
 ) -> None:
     product_id = shops.new_product(100).product_id
     kept, *sold = [place((product_id, 1)).head.order_id for _ in range(6)]
-    read = scans.find_orders
+    read = scanned_rows.find_orders
 
     def sell_first(order_ids: Any) -> Any:
         lifecycle.cancel(sold.pop(0))
         sold.append(place((product_id, 1)).head.order_id)
         return read(order_ids)
 
-    monkeypatch.setattr(scans, "OPERATIONS_PER_PAGE", 2)
-    monkeypatch.setattr(scans, "find_orders", sell_first)
+    monkeypatch.setattr(scanned_rows, "OPERATIONS_PER_PAGE", 2)
+    monkeypatch.setattr(scanned_rows, "find_orders", sell_first)
     walk = StockCheck(GracePeriod(AT_ONCE))
     assert walk.inspect(product_id) == []
     plants.run(
@@ -488,7 +492,7 @@ def test_a_movement_lost_from_the_ledger_and_one_that_came_back_are_found(
         shops.drain(monkeypatch, product_id)
     assert codes(lost, returned, by=[Code.MOVEMENT_MISSING]) == set()
     plants.run("DELETE FROM @stock_ledger WHERE product_id = %s AND span = 0 AND sequence = 2", lost)
-    [operation] = [moved.operation_id for moved in scans.scan_ledger(returned, until=1)]
+    [operation] = [moved.operation_id for moved in scanned_rows.scan_ledger(returned, until=1)]
     plants.run(
         "INSERT INTO @stocks (product_id, kind, sequence, operation_id, delta) VALUES (%s, 2, 1, %s, 5)",
         returned,
@@ -616,8 +620,10 @@ def test_a_fulfilment_long_ago_is_proven_by_its_movement_in_the_ledger(
     lifecycle.fulfil(order_id)
     shops.drain(monkeypatch, product_id)
     assert codes(order_id, by=[Code.FULFILMENT_WRONG]) == set()
-    [taken] = [moved for moved in scans.scan_ledger(product_id, until=LEDGER_SPAN) if moved.reason == "FULFILLED"]
-    assert not scans.find_reservations(product_id, [taken.operation_id])
+    [taken] = [
+        moved for moved in scanned_rows.scan_ledger(product_id, until=LEDGER_SPAN) if moved.reason == "FULFILLED"
+    ]
+    assert not scanned_rows.find_reservations(product_id, [taken.operation_id])
     plants.run(
         "UPDATE @stock_ledger SET operation_id = %s, delta = %s WHERE product_id = %s AND span = 0 AND sequence = %s",
         uuid4() if taken.delta == -quantity else taken.operation_id,
@@ -670,7 +676,7 @@ def test_an_order_that_a_crash_left_is_in_flight_until_it_is_old_and_then_it_is_
 
 
 def held_rows(product_id: UUID) -> list[Any]:
-    return [row for page in scans.scan_stock(product_id) for row in page.entries if row.kind == 1]
+    return [row for page in scanned_rows.scan_stock(product_id) for row in page.entries if row.kind == 1]
 
 
 @pytest.mark.usefixtures("plants")
@@ -691,7 +697,7 @@ def test_an_order_that_is_not_listed_is_listed_again(plants: Plants) -> None:
     order_id, _ = place_one()
     order = lifecycle.get(order_id)
     head = order.head
-    indexes.remove(order_listings.INDEXED.rows_of(order))
+    index_rows.remove(order_listings.INDEXED.rows_of(order))
     for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
         assert queries.find_page(**filters, limit=9, cursor=None).items == []
     assert len(find_about(order_id, by=[Code.LISTING_MISSING])) == 4
@@ -715,7 +721,9 @@ def test_an_order_that_has_left_a_status_is_taken_off_its_list(monkeypatch: pyte
 @pytest.mark.usefixtures("plants")
 def test_a_number_of_no_order_or_of_another_one_is_removed() -> None:
     (order_id, _), lost = place_one(), uuid4()
-    indexes.add([order_numbers.row_of(lost), indexes.IndexRow(order_numbers.TABLE, ("0000-0000", order_id))])
+    index_rows.add(
+        [order_number_rows.row_of(lost), index_rows.IndexRow(order_number_rows.TABLE, ("0000-0000", order_id))]
+    )
     assert len(find_about(order_id, lost, by=[Code.LISTING_DEAD])) == 2
     is_mended(order_id, lost, code=Code.LISTING_DEAD)
 
@@ -760,7 +768,7 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
     migrate(database, plants.settings, "0004")
     assert listed() == [[interrupted]] * 3
     assert find() == []
-    indexes.remove([listings.OPEN_ORDERS.row("REJECTED", interrupted, head.created_at)])
+    index_rows.remove([listing_rows.OPEN_ORDERS.row("REJECTED", interrupted, head.created_at)])
     is_mended(interrupted, code=Code.LISTING_MISSING)
 
 
@@ -768,7 +776,7 @@ def test_a_refused_order_that_is_still_listed_is_taken_off(monkeypatch: pytest.M
     product = shops.new_product(1)
     monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     with monkeypatch.context() as planted:
-        planted.setattr(indexes, "remove", lambda *_, **__: None)
+        planted.setattr(index_rows, "remove", lambda *_, **__: None)
         with pytest.raises(StockShort):
             place((product.product_id, 2))
     [left] = queries.find_page(limit=9, cursor=None).items
@@ -787,9 +795,9 @@ def product_in(category: str | None = None) -> Product:
 @pytest.mark.usefixtures("plants")
 def test_products_and_users_that_are_not_listed_are_listed_again() -> None:
     product, user = product_in(), shops.new_user()
-    indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
-    indexes.remove([listings.CATEGORIES.row(product.category, product.product_id, product.created_at)])
-    indexes.remove([listings.USERS.row(listings.ALL, user.user_id, user.created_at)])
+    index_rows.remove([listing_rows.PRODUCTS.row(listing_rows.ALL, product.product_id, product.created_at)])
+    index_rows.remove([listing_rows.CATEGORIES.row(product.category, product.product_id, product.created_at)])
+    index_rows.remove([listing_rows.USERS.row(listing_rows.ALL, user.user_id, user.created_at)])
     assert len(find_about(product.product_id, user.user_id, by=[Code.LISTING_MISSING])) == 3
     is_mended(product.product_id, user.user_id, code=Code.LISTING_MISSING)
     assert len(products.find_page(limit=9, cursor=None, category=product.category).items) == 1
@@ -807,7 +815,7 @@ def test_a_bucket_that_the_directory_does_not_name_is_announced_again(plants: Pl
 def test_listing_rows_of_what_is_gone_are_removed_once_they_are_old(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = product_in(), shops.new_user()
     with monkeypatch.context() as planted:
-        planted.setattr(indexes, "remove", lambda *_, **__: None)
+        planted.setattr(index_rows, "remove", lambda *_, **__: None)
         products.retire(product.product_id, None)
         erasures.erase(user.user_id, None)
     found = find_about(product.product_id, user.user_id, by=[Code.LISTING_DEAD], limit=LONG, repair=True)
@@ -817,43 +825,43 @@ def test_listing_rows_of_what_is_gone_are_removed_once_they_are_old(monkeypatch:
 
 
 @pytest.mark.parametrize(
-    ("shard", "day", "scope"), [(1, 0, listings.ALL), (0, 1, listings.ALL), (0, 0, "another scope")]
+    ("shard", "day", "scope"), [(1, 0, listing_rows.ALL), (0, 1, listing_rows.ALL), (0, 0, "another scope")]
 )
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_in_a_wrong_bucket_is_removed(shard: int, day: int, scope: str) -> None:
     product = product_in()
     table, (today, own_shard) = (
-        listings.PRODUCTS,
-        listings.bucket_of(listings.PRODUCTS, product.product_id, product.created_at),
+        listing_rows.PRODUCTS,
+        listing_rows.bucket_of(listing_rows.PRODUCTS, product.product_id, product.created_at),
     )
     listed = (
         scope,
         today + timedelta(days=day),
         (own_shard + shard) % table.shards,
-        listings.position_of(product.product_id, product.created_at),
+        listing_rows.position_of(product.product_id, product.created_at),
         product.product_id,
     )
-    indexes.add([indexes.IndexRow(table, listed)])
+    index_rows.add([index_rows.IndexRow(table, listed)])
     is_mended(product.product_id, code=Code.LISTING_DEAD)
 
 
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_that_was_written_anew_meanwhile_stays() -> None:
     product = product_in()
-    listed = listings.CATEGORIES.row(product.category, product.product_id, product.created_at)
-    indexes.remove_old(listed, written_before=clocks.now() - LONG)
+    listed = listing_rows.CATEGORIES.row(product.category, product.product_id, product.created_at)
+    index_rows.remove_old(listed, written_before=clocks.now() - LONG)
     assert codes(product.product_id, by=[Code.LISTING_MISSING]) == set()
 
 
 @pytest.mark.usefixtures("plants")
 def test_a_listing_row_of_what_never_was_is_removed() -> None:
     tables = (
-        *(listings.PRODUCTS, listings.CATEGORIES, listings.USERS),
-        *(listings.ORDERS, listings.USER_ORDERS, listings.OPEN_ORDERS),
+        *(listing_rows.PRODUCTS, listing_rows.CATEGORIES, listing_rows.USERS),
+        *(listing_rows.ORDERS, listing_rows.USER_ORDERS, listing_rows.OPEN_ORDERS),
     )
     keys = {uuid4(): table for table in tables}
     for key, table in keys.items():
-        indexes.add([table.row(listings.ALL, key, clocks.now())])
+        index_rows.add([table.row(listing_rows.ALL, key, clocks.now())])
     assert len(find_about(*keys, by=[Code.LISTING_DEAD])) == len(keys)
     is_mended(*keys, code=Code.LISTING_DEAD)
 
@@ -890,7 +898,7 @@ def test_a_product_and_a_user_that_lack_words_are_found_again(plants: Plants) ->
 def test_words_that_a_crash_left_are_removed_once_they_are_old(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = product_in(), shops.new_user()
     with monkeypatch.context() as planted:
-        planted.setattr(indexes, "remove", lambda *_, **__: None)
+        planted.setattr(index_rows, "remove", lambda *_, **__: None)
         products.change(product.product_id, {"name": "Keyboard"}, None)
         erasures.erase(user.user_id, None)
     assert {one.severity for one in find(Code.WORD_DEAD, limit=LONG, repair=True)} == {Severity.IN_FLIGHT}
@@ -935,7 +943,7 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
 
     def on_old_server(call, **values):
         with monkeypatch.context() as old:
-            old.setattr(words, "rows_of", lambda *_: [])
+            old.setattr(word_rows, "rows_of", lambda *_: [])
             old.setattr("store_manager.services.text.normalization._KEPT_IN_DOMAINS", {})
             return call(**values)
 
@@ -943,8 +951,8 @@ def test_search_works_on_old_and_new_servers_until_the_upgrade_is_finished(
         return sorted(row["beginning"] for row in plants.run("SELECT * FROM @words") if row["kind"] == kind)
 
     user = on_old_server(shops.new_user, **recorded["user"]["values"])
-    rows = words.former_rows_of("user", user.user_id, user.created_at, recorded["user"]["beginnings"])
-    indexes.add(rows, as_of=user.updated_at)
+    rows = word_rows.former_rows_of("user", user.user_id, user.created_at, recorded["user"]["beginnings"])
+    index_rows.add(rows, as_of=user.updated_at)
     migrate(database, plants.settings, "0006")
     for by in ({"search": "20123456"}, {"email": "z@straße.de"}):
         assert [one.user_id for one in users.find_page(**by, cursor=None, limit=9).items] == [user.user_id]
@@ -971,8 +979,8 @@ def test_the_shell_writes_for_old_servers_and_run_finishes_the_upgrade_of_its_ow
     monkeypatch.setattr("store_manager.database.connections.connect", Mock())
     monkeypatch.setattr(startup, "sync", Mock(return_value=Mock(was_empty=False, left=())))
     # Emptying `words` also hides the next minutes' writes, so only one test of this keyspace can use the table.
-    monkeypatch.setattr(words, "former_rows_of", written := Mock(return_value=[]))
-    monkeypatch.setattr(words, "clear_former", Mock())
+    monkeypatch.setattr(word_rows, "former_rows_of", written := Mock(return_value=[]))
+    monkeypatch.setattr(word_rows, "clear_former", Mock())
     assert CliRunner().invoke(shell, input=script).exit_code == 0
     assert "lamp" in written.call_args.args[-1]
 
@@ -998,7 +1006,7 @@ def test_the_upgrade_stays_unfinished_while_a_list_cannot_be_repaired(plants, mo
     monkeypatch.setattr(legacy_search, "finish", Mock())
     product = shops.new_product()
     if lacking == "list":
-        indexes.remove([listings.PRODUCTS.row(listings.ALL, product.product_id, product.created_at)])
+        index_rows.remove([listing_rows.PRODUCTS.row(listing_rows.ALL, product.product_id, product.created_at)])
     else:
         plants.run("TRUNCATE @search_terms")
     with unfinished_upgrade():
@@ -1090,7 +1098,7 @@ def test_what_was_left_half_made_is_finished_if_it_has_its_claim_and_refused_if_
     name = "email" if create is shops.new_user else "sku"
     with crash_in(claim_rows, "acquire"):
         create(**{name: unclaimed})
-    with crash_in(indexes, "add"):
+    with crash_in(index_rows, "add"):
         create(**{name: claimed})
     found = find_about(unclaimed, claimed, by=[Code.DRAFT_ORPHANED], limit=LONG, repair=True)
     assert [(one.severity, one.repaired) for one in found] == [(Severity.IN_FLIGHT, False)] * 2

@@ -16,7 +16,9 @@ import orjson
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import metadata, orders, table_copies
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import table_copies as table_rows
 from store_manager.errors import DatabaseUnavailable, PinLocked, RecoveryCodeInvalid, StoreError
 from store_manager.maintenance.audit.books import BookingCheck
 from store_manager.maintenance.audit.findings import GracePeriod
@@ -125,7 +127,7 @@ def sales_that_were_decided_before_the_backup_are_booked_during_it(shop):
 @story
 def sales_are_rejected_after_their_stock_was_read(shop):
     def take(units):
-        with crashes.crash_in(orders, "complete_sale"):
+        with crashes.crash_in(order_rows, "complete_sale"):
             sales.sell(Basket(shop.items(units), "CAD"), [CASH], shop.till, key := new_key())
         return key.resource_id
 
@@ -151,7 +153,7 @@ def sales_between_all_tables(shop):
     too_late = shop.sell()
     yield RESTORED
     assert shop.state() == (12, 0, 8 * UNIT, 8)
-    assert orders.find(too_late) is None
+    assert order_rows.find(too_late) is None
 
 
 @story
@@ -164,11 +166,11 @@ def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
     paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
     lifecycle.pay(paid, "CASH", None, till=shop.till)
     fulfilments.hand_over(paid, [Item(goods, 2)])
-    with crashes.crash_in(orders, "mark_settled"):
+    with crashes.crash_in(order_rows, "mark_settled"):
         fulfilments.hand_over(paid, [Item(goods, 1)])
     yield RESTORED
     assert held(goods) == (5, "5.00")
-    assert [value_goods(orders.find(one))[goods].value for one in (sold, paid)] == [2, 3]
+    assert [value_goods(order_rows.find(one))[goods].value for one in (sold, paid)] == [2, 3]
 
 
 @story
@@ -180,7 +182,7 @@ def a_delivery_of_which_goods_were_sold_is_undone_after_its_stock_was_read(shop)
     yield "orders"
     runs.undo(batch_id)
     yield RESTORED
-    assert (held(goods), value_goods(orders.find(sold))[goods].value) == ((8, "8.00"), 2)
+    assert (held(goods), value_goods(order_rows.find(sold))[goods].value) == ((8, "8.00"), 2)
     runs.undo(batch_id)  # the batch was read before its undo
     assert held(goods) == (8, "8.00")
 
@@ -195,7 +197,7 @@ def the_stock_has_some_hand_overs_of_an_order(shop):
     yield "orders"
     fulfilments.hand_over(paid, [Item(goods, 2)])
     yield RESTORED
-    values = orders.find(paid).head.stock_values
+    values = order_rows.find(paid).head.stock_values
     assert [values[version][goods] for version in sorted(values)] == [1, 5, 2]
 
 
@@ -211,13 +213,13 @@ def a_delivery_is_undone_after_its_sales_were_read(shop, undo=runs.undo):
     undo(batch_id)
     yield RESTORED
     assert held(goods) == (8, "8.00")
-    assert [one[goods] for one in orders.find(paid).head.stock_values.values()] == [2]
+    assert [one[goods] for one in order_rows.find(paid).head.stock_values.values()] == [2]
 
 
 @story
 def an_undo_has_not_reached_a_partly_handed_over_order_when_the_backup_ends(shop):
     def begin_undo(batch_id):
-        with crashes.crash_in(orders, "replace_stock_values"):
+        with crashes.crash_in(order_rows, "replace_stock_values"):
             runs.undo(batch_id)
 
     return a_delivery_is_undone_after_its_sales_were_read(shop, begin_undo)
@@ -535,7 +537,7 @@ def a_variant_keeps_its_options_and_its_prices_by_location(_shop):
 
 @story
 def an_address_moves_to_a_customer_on_a_later_page(shop):
-    for _ in range(2 * table_copies.ROWS_PER_PAGE):
+    for _ in range(2 * table_rows.ROWS_PER_PAGE):
         shops.new_user()
     first, *_, last = shop.database.raw.execute(f"SELECT * FROM {shop.database.session.keyspace}.users")
     yield "users 1"
@@ -594,7 +596,7 @@ def restored(database, settings, cassandra, tmp_path_factory):
             configured_shop(tills=[{"till": one} for one in tills]),
             pytest.MonkeyPatch.context() as patch,
         ):
-            patch.setattr(table_copies, "ROWS_PER_PAGE", 5)
+            patch.setattr(table_rows, "ROWS_PER_PAGE", 5)
             patch.setattr(saving, "MARGIN_S", 0)  # so that no order is recent just because the test is quick
             stories = {name: tell(Shop(database, tills.pop())) for name, tell in STORIES.items()}
             waiting.update({running: next(running) for running in stories.values()})
@@ -654,12 +656,12 @@ def test_an_older_backup_replaces_an_interrupted_restore_and_is_migrated(databas
     path.write_bytes(gzip.compress(b"\n".join([first, orjson.dumps(["store_facts", "expired", 0, [expired]]), rest])))
     (tmp_path / "0900_later.py").write_text(LATER_MIGRATION)
     with used(other):
-        metadata.record(backup_records.RESTORING, "interrupted")
+        metadata_rows.record(backup_records.RESTORING, "interrupted")
         with pytest.raises(DatabaseUnavailable, match="restore has not finished"):
             saving.save(database, path, on_progress=quiet)
         output = backups.run(replace(other, schema_migrations=str(tmp_path)), "restore", path, "--yes", "--keep-keys")
         assert "Marie (clerk)" in output
-        assert (keys.get(key.key_id).revoked_at, metadata.find("expired"), metadata.find("later")) == (
+        assert (keys.get(key.key_id).revoked_at, metadata_rows.find("expired"), metadata_rows.find("later")) == (
             None,
             None,
             "ran",

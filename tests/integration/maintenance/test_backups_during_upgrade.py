@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import files, restoring, tables
 from store_manager.models import StockMovement
 from store_manager.schema.packaged import PACKAGED
@@ -65,7 +65,7 @@ def test_a_backup_has_the_form_of_version_1_3_and_is_restored_whole(app, databas
         assert select_new(manifest.columns) == {}
         assert recorded == list(manifest.migrations) == list(PACKAGED[:12])
 
-        metadata.record(backup_records.RESTORING, "interrupted")  # so that the restore empties this keyspace
+        metadata_rows.record(backup_records.RESTORING, "interrupted")  # so that the restore empties this keyspace
         assert restoring.Restore(database, settings, backup).run(lambda *_: None).wrong == []
     assert {path: client.get(path).json for path in shown} == shown
     assert upgrades.list_unfinished() == [TO_1_4]
@@ -74,7 +74,7 @@ def test_a_backup_has_the_form_of_version_1_3_and_is_restored_whole(app, databas
 def test_a_backup_during_which_another_server_opens_the_gate_has_everything(app, database, settings, tmp_path):
     def open_gate(step, _rows):
         if step == "products":
-            metadata.record(TO_1_4.fact, "2026-01-01")
+            metadata_rows.record(TO_1_4.fact, "2026-01-01")
 
     unfinished_shop.fill(app.test_client())
     chain = Chain(database, settings, tmp_path)

@@ -10,7 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
 from store_manager.maintenance.audit.verdicts import Verdict
@@ -26,7 +26,7 @@ KEPT = kept_backups.NEWEST, kept_backups.BEFORE_AUDIT, kept_backups.BEFORE_PASSE
 
 def forget(*entries):
     for entry in entries:
-        metadata.record(entry, "")
+        metadata_rows.record(entry, "")
 
 
 @pytest.fixture
@@ -85,7 +85,7 @@ def test_generations_side_by_side_neither_continue_nor_delete_each_other_s_backu
     assert [dated_backups.number_of(one.name) for one in (new, old)] == [0, 1]
     with pytest.raises(BackupInvalid, match=f"{new}\n.*{old}"):
         shop.fetch()
-    metadata.record(generations.ENTRY, str(restored))
+    metadata_rows.record(generations.ENTRY, str(restored))
     newer = shop.save(keep=1)
     assert [one.exists() for one in (common, old, new)] == [True, True, False]
 

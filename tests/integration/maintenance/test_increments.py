@@ -9,7 +9,7 @@ import pytest
 
 from benchmarks.backup_comparisons import read_rows
 from store_manager import clocks
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.maintenance.backups import encryption, fetching, incremental_copy, saving
 from store_manager.maintenance.backups.errors import BackupInvalid
 from store_manager.models.parties import Party
@@ -118,7 +118,7 @@ def test_a_drawer_that_a_late_sale_has_explained_is_not_listed_again_by_a_restor
     copy_context().run(chain.save)  # recovery would make the patched caller the lasting one
     sale = TillClient(app).sell(item, payments=[{"method": "CASH"}], till=counter, sold_at=sold_at)
     monkeypatch.undo()
-    drawers.account_for_late_sale(orders.find(UUID(sale["order_id"])))
+    drawers.account_for_late_sale(order_rows.find(UUID(sale["order_id"])))
     assert chain.compare() == {}
     with chain.fetch() as merged:
         listed = [row for row in read_rows(merged)["changes"].values() if row.get("label") == counter]
@@ -128,7 +128,7 @@ def test_a_drawer_that_a_late_sale_has_explained_is_not_listed_again_by_a_restor
 def test_a_change_without_an_intent_is_caught(chain, counter):
     sold = sell(new_product(), counter)
     chain.save()
-    orders.fence(orders.find(sold))
+    order_rows.fence(order_rows.find(sold))
     assert chain.compare().keys() == {"orders"}
 
 

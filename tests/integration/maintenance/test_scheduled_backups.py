@@ -10,7 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
 from store_manager.hosting.run.deployments import SingleMachine
@@ -50,12 +50,12 @@ def test_a_schedule_reports_its_failure_and_then_makes_a_backup_that_age_decrypt
     old = folder / f"{keyed.cassandra_keyspace}-2020-01-01T000000Z.backup"
     for path in (old, folder / "notes.txt"):
         path.touch()
-    metadata.record(backup_records.LAST_BACKUP, "")
+    metadata_rows.record(backup_records.LAST_BACKUP, "")
     with pytest.raises(BackupFailed, match="backups of another store"):
         schedule.save_if_due(quiet)
     assert len(list(folder.iterdir())) == 2
 
-    metadata.record(backup_records.LAST_BACKUP, "2020-01-01")
+    metadata_rows.record(backup_records.LAST_BACKUP, "2020-01-01")
     saved = schedule.save_if_due(quiet)
     assert schedule.save_if_due(quiet) is None
     assert set(map(str, folder.iterdir())) == {saved.address, str(folder / "notes.txt")}
@@ -94,11 +94,11 @@ def test_a_shop_that_was_left_behind_does_not_bury_the_backups_of_the_one_that_m
     newer = {tmp_path / f"{keyed.cassandra_keyspace}-2020-01-0{day}T000000Z.backup" for day in (2, 3)}
     for path in newer:
         path.touch()
-    metadata.record(backup_records.LAST_BACKUP, "2020-01-01")
+    metadata_rows.record(backup_records.LAST_BACKUP, "2020-01-01")
     with pytest.raises(BackupFailed, match="backups of another store"):
         schedule.save_if_due(quiet)
     assert set(tmp_path.iterdir()) == newer
-    metadata.record(backup_records.LAST_BACKUP, "2020-01-02")  # the store died before it recorded its last backup
+    metadata_rows.record(backup_records.LAST_BACKUP, "2020-01-02")  # the store died before it recorded its last backup
     assert schedule.save_if_due(quiet)
 
 

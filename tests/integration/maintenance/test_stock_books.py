@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
@@ -67,7 +67,7 @@ def test_the_repair_finishes_an_interrupted_undo(new_keeper, monkeypatch):
     keeper.deliver_in_a_batch()
     keeper.sell(2)
     with monkeypatch.context() as broken:
-        broken.setattr(orders, "replace_stock_values", fail)
+        broken.setattr(order_rows, "replace_stock_values", fail)
         assert not keeper.undo()
     [finding] = audit(keeper)
     assert finding.code is Code.COST_OF_SALES_WRONG
@@ -83,5 +83,5 @@ def test_a_return_at_a_location_that_the_settings_lack_is_no_finding(settings, d
         order_id = keeper.sell(2)["order_id"]
         assert keeper.send("POST", f"/orders/{order_id}/returns", items=keeper.items(1), location="north")
     check = StockBooksCheck(GracePeriod(timedelta(seconds=-1)))
-    check.margins.add(orders.find(UUID(order_id)))
+    check.margins.add(order_rows.find(UUID(order_id)))
     assert check.inspect(UUID(keeper.key)) == []

@@ -17,7 +17,7 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import journal as journal_rows
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
@@ -182,7 +182,7 @@ def test_the_migration_writes_the_documents_of_older_orders(app, noon, database,
     migrate(database, settings, "0007")
 
     assert takings(counter, noon) == [[None, 1, "0.00"], ["cash", 1, "20.00"]]
-    derived = {one.position: one.figures for key in keys for one in bookings.of_order(orders.find(key))}
+    derived = {one.position: one.figures for key in keys for one in bookings.of_order(order_rows.find(key))}
     assert dict(journal.walk(noon, noon + timedelta(hours=1))) == derived
 
 
@@ -199,7 +199,7 @@ def close(till):
 
 def test_each_sale_is_in_one_shift_while_servers_post_it_twice_and_close(counter):
     with planted(books, "record_booking", lambda _: None):
-        sold = [bookings.of_order(orders.find(UUID(counter.sell_units()["order_id"])))[0] for _ in range(5)]
+        sold = [bookings.of_order(order_rows.find(UUID(counter.sell_units()["order_id"])))[0] for _ in range(5)]
     acts = [partial(books.record_booking, booking) for booking in sold * 2] + [partial(close, counter.till)] * 2
     with planted(shifts, "_turn", nullcontext):  # as if each thread were a server
         numbers = [posting.number for posting in shops.at_once(12, lambda index: acts[index]())[:10]]
@@ -219,7 +219,7 @@ def test_sales_that_crash_skip_no_number_and_lose_no_cent(counter, database, noo
     tried = [key.resource_id for key in keys[: died + 1]]
     assert all(crash_recovery.finish_placing(key, pending_before=clocks.now()) for key in tried)
 
-    sold = sum(order.head.status == "FULFILLED" for order in orders.find_many(tried).values())
+    sold = sum(order.head.status == "FULFILLED" for order in order_rows.find_many(tried).values())
     assert 1 < sold < died
     assert read_till(counter) == (1 + sold, 100 + 10 * sold)
     assert gift_cards.balance(UUID(card["card_id"])) == 100 - Decimal("1.50") * sold
@@ -267,7 +267,7 @@ def test_the_audit_finds_each_planted_bug_and_repairs_the_copies(counter, noon):
         expected[card["card_id"]] = {("CARD_BALANCE_WRONG", False)}
 
         close(counter.till)
-        shifts._add_receipt(shifts.current(counter.till), bookings.of_order(orders.find(UUID(twice)))[0])
+        shifts._add_receipt(shifts.current(counter.till), bookings.of_order(order_rows.find(UUID(twice)))[0])
         expected[twice] = {("POSTING_WRONG", False)}
         for bug, code in (
             (skip_a_number, "RECEIPT_NUMBER_WRONG"),

@@ -16,7 +16,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import intents
+from store_manager.dao import intents as intent_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import BarcodeTaken, StoreError
 from store_manager.maintenance.audit import runs as audit
@@ -197,7 +197,7 @@ def adjust_and_drain(product_id: UUID) -> None:
         for name, value in (("MIN_MOVEMENTS", 3), ("ARCHIVE_SIZE", 3), ("MIN_AGE", timedelta(0))):
             planted.setattr(ledger_archive, name, value)
         # Each further shard that a random id chooses costs a write, and the test counts them.
-        planted.setattr(intents.INTENTS, "shards", 1)
+        planted.setattr(intent_rows.INTENTS, "shards", 1)
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
         balances.GROUP_COMMITS._archiver._pool.shutdown()  # which waits for the copies
         balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})

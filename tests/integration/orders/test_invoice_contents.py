@@ -11,7 +11,7 @@ import pytest
 from lxml import etree
 
 from store_manager import clocks
-from store_manager.dao import invoices as rows
+from store_manager.dao import invoices as invoice_rows
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
@@ -98,14 +98,14 @@ def test_the_credit_notes_of_an_invoice_are_cancelled_before_it_and_then_name_th
 def test_no_credit_note_names_an_invoice_that_a_colleague_cancels_meanwhile(api, item, monkeypatch, cancels_first):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, pin = issue(api, sale), rows.pin
+    wrong, pin = issue(api, sale), invoice_rows.pin
 
     def let_a_colleague_act(wanted, *more):
-        monkeypatch.setattr(rows, "pin", pin)
+        monkeypatch.setattr(invoice_rows, "pin", pin)
         _ = invoices.cancel(wrong["number"], UTC) if cancels_first else invoices.issue(wanted.order_id, UTC, 2)
         return pin(wanted, *more)
 
-    monkeypatch.setattr(rows, "pin", let_a_colleague_act)
+    monkeypatch.setattr(invoice_rows, "pin", let_a_colleague_act)
     refusal = api.on(sale, "invoices", status=409, entry=2) if cancels_first else cancel(api, wrong, 409)
     assert wrong["number"] in refusal["detail"]
     assert len(invoices.standing(UUID(sale["order_id"]))) == (0 if cancels_first else 2)
@@ -115,16 +115,16 @@ def test_no_credit_note_names_an_invoice_that_a_colleague_cancels_meanwhile(api,
 def test_nor_does_it_when_the_colleague_acts_in_the_next_month(api, item, monkeypatch, travel, year, cancels_first):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, insert, order_id = issue(api, sale), rows.insert, UUID(sale["order_id"])
+    wrong, insert, order_id = issue(api, sale), invoice_rows.insert, UUID(sale["order_id"])
     steps = [partial(invoices.issue, order_id, UTC, 2), partial(invoices.cancel, wrong["number"], UTC)]
 
     def let_a_colleague_act(invoice):
-        monkeypatch.setattr(rows, "insert", insert)
+        monkeypatch.setattr(invoice_rows, "insert", insert)
         with travel.to(datetime(year, 2, 1, 0, 1)):  # noqa: DTZ001
             steps[cancels_first]()
         return insert(invoice)
 
-    monkeypatch.setattr(rows, "insert", let_a_colleague_act)
+    monkeypatch.setattr(invoice_rows, "insert", let_a_colleague_act)
     with travel.to(datetime(year, 1, 31, 23, 59)), pytest.raises(StoreError, match=wrong["number"]):  # noqa: DTZ001
         steps[not cancels_first]()
     assert len(invoices.standing(order_id)) == (0 if cancels_first else 2)
@@ -133,15 +133,15 @@ def test_nor_does_it_when_the_colleague_acts_in_the_next_month(api, item, monkey
 def test_two_documents_of_an_order_that_are_pinned_at_once_wait_in_one_series(api, item, monkeypatch, travel):
     sale = api.sell(item)
     api.on(sale, "returns", items=[one(item)])
-    wrong, pin = issue(api, sale), rows.pin
+    wrong, pin = issue(api, sale), invoice_rows.pin
 
     def let_a_colleague_begin(*values):
-        monkeypatch.setattr(rows, "pin", pin)
-        with travel.to(datetime(2039, 2, 1, 0, 1)), crash_in(rows, "insert"):  # noqa: DTZ001
+        monkeypatch.setattr(invoice_rows, "pin", pin)
+        with travel.to(datetime(2039, 2, 1, 0, 1)), crash_in(invoice_rows, "insert"):  # noqa: DTZ001
             invoices.cancel(wrong["number"], UTC)
         return pin(*values)
 
-    monkeypatch.setattr(rows, "pin", let_a_colleague_begin)
+    monkeypatch.setattr(invoice_rows, "pin", let_a_colleague_begin)
     with travel.to(datetime(2039, 1, 31, 23, 59)):  # noqa: DTZ001
         assert invoices.issue(UUID(sale["order_id"]), UTC, 2)[0].series == "2039-02"
 
@@ -353,7 +353,7 @@ def test_an_issued_invoice_keeps_every_byte_of_its_page_and_its_xml(api, edition
             taxes=[InvoiceTax(code="TVA", percent=Decimal(20), base=amount, amount=tax, exempt=exempt)],
             lines=[InvoiceLine(**line, sku="T", net=amount, taxes={"TVA": tax})],
         )
-        assert rows.insert(invoice)
+        assert invoice_rows.insert(invoice)
         for form in ("html", "html?lang=en", "xml"):
             found.update(text_of(api, {"number": invoice.number}, form).encode())
     assert found.hexdigest()[:16] == digest

@@ -10,8 +10,8 @@ from cassandra.cqlengine.connection import get_session
 
 from benchmarks.histories.invoicers import Invoicers
 from store_manager import clocks
-from store_manager.dao import invoices as rows
-from store_manager.dao import metadata
+from store_manager.dao import invoices as invoice_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.database.statements import Statement
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
@@ -221,7 +221,7 @@ def test_an_interrupted_invoice_stays_in_its_month_but_not_after_a_restore(api, 
     with travel.to(datetime(2032, 1, 31, 23, 59)):  # noqa: DTZ001
         issue_directly(done)
         for sale in (interrupted, restored):
-            with crash_in(rows, "insert"):
+            with crash_in(invoice_rows, "insert"):
                 issue_directly(sale)
     with travel.to(datetime(2032, 2, 1, 0, 1)):  # noqa: DTZ001
         assert [issue_directly(sale)[0].number for sale in (interrupted, later)] == ["2032-01-0002", "2032-02-0001"]
@@ -230,7 +230,7 @@ def test_an_interrupted_invoice_stays_in_its_month_but_not_after_a_restore(api, 
             number = issue_directly(restored)[0].number
             assert issue_directly(done)[0].number == "2032-01-0001"
         finally:
-            metadata.record(restores.RESTORED, "")
+            metadata_rows.record(restores.RESTORED, "")
     assert number.startswith("2032-02-R0201")
     assert api.get(f"/invoices/{number.lower()}")["sequence"] == 1
 
@@ -254,7 +254,7 @@ def test_the_audit_finds_a_gap_and_a_wrong_amount(api, item, travel, year, damag
 
 def test_the_audit_finds_a_second_invoice_of_a_booking(api, item):
     invoice, _ = issue_directly(api.sell(item))
-    assert rows.insert(invoice.replace(series="2036-01", sequence=1))
+    assert invoice_rows.insert(invoice.replace(series="2036-01", sequence=1))
     assert "INVOICE_NUMBER_WRONG" in audit("2036-01")
 
 

@@ -4,7 +4,7 @@ from uuid import UUID
 
 import pytest
 
-from store_manager.dao import indexes
+from store_manager.dao import indexes as index_rows
 from store_manager.services.indexes import order_search
 from store_manager.services.orders import lifecycle
 from store_manager.services.system import upgrades
@@ -121,7 +121,7 @@ def test_the_audit_restores_a_lost_term_and_asks_for_none_from_before_the_upgrad
         api.sell(item, payments=payments)
         assert api.place(item, reference="WEB-9", status=409)["code"] == "UPGRADE_UNFINISHED"
     sale = api.sell(item, payments=payments)
-    indexes.remove(order_search.rows_of(lifecycle.get(UUID(sale["order_id"]))))
+    index_rows.remove(order_search.rows_of(lifecycle.get(UUID(sale["order_id"]))))
     [finding] = audits.find_wrong()
     finding.repair()
     assert find(api, search="slip 9") == ids(sale)

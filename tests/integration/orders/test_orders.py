@@ -14,11 +14,11 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes
+from store_manager.dao import indexes as index_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
-from store_manager.dao import recovery as checkpoints
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.database.sessions import PreparingSession
@@ -333,7 +333,7 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
         with pytest.raises(OutcomeUnknown) as unknown, outcomes.deciding():
             place(user.user_id, (product.product_id, 1))
     pending, a_day = unknown.value.details["location"], (long_ago, long_ago + timedelta(days=1))
-    monkeypatch.setattr(checkpoints, "PENDING", shops.new_key())  # so that this test has checkpoints of its own
+    monkeypatch.setattr(checkpoint_rows, "PENDING", shops.new_key())  # so that this test has checkpoints of its own
 
     def find_pending() -> tuple[list[str], int]:
         with counted() as stats:
@@ -343,10 +343,12 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 
     shards = range(intent_rows.INTENTS.shards)
     for shard in shards[1:]:
-        checkpoints.save_checkpoint(checkpoints.PENDING, shard, listing_rows.position_of(uuid4(), finished_until))
+        checkpoint_rows.save_checkpoint(
+            checkpoint_rows.PENDING, shard, listing_rows.position_of(uuid4(), finished_until)
+        )
     found, without_all = find_pending()
     assert found == [pending], "of one shard nobody knows how far it is finished"
-    checkpoints.save_checkpoint(checkpoints.PENDING, 0, listing_rows.position_of(uuid4(), finished_until))
+    checkpoint_rows.save_checkpoint(checkpoint_rows.PENDING, 0, listing_rows.position_of(uuid4(), finished_until))
     found, statements = find_pending()
     assert found == [pending]
     assert statements == 4 < without_all, "the checkpoints, the directory, the day, the order"
@@ -355,10 +357,10 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 def test_a_day_that_was_forgotten_is_announced_again_by_the_next_row(long_ago: datetime) -> None:
     key, table = uuid4(), listing_rows.OPEN_ORDERS
     for _ in range(2):
-        indexes.add([table.row("PAID", key, long_ago)])
+        index_rows.add([table.row("PAID", key, long_ago)])
         assert ids_with("PAID", long_ago) == [key]
         day, shard = listing_rows.bucket_of(table, key, long_ago)
-        now = indexes.microseconds_of(clocks.system_time().replace(tzinfo=None))
+        now = index_rows.microseconds_of(clocks.system_time().replace(tzinfo=None))
         listing_rows._FORGET_OPEN_BUCKET.run(scope="PAID", day=day, shard=shard, timestamp=now)
         assert ids_with("PAID", long_ago) == []
 
@@ -453,7 +455,7 @@ def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch:
 
 def test_a_listing_row_without_its_order_is_left_out() -> None:
     user_id, now = uuid4(), clocks.system_time().replace(tzinfo=None)
-    indexes.add([listing_rows.USER_ORDERS.row(str(user_id), uuid4(), now)])
+    index_rows.add([listing_rows.USER_ORDERS.row(str(user_id), uuid4(), now)])
     assert queries.find_page(user_id=user_id, limit=9, cursor=None).items == []
 
 

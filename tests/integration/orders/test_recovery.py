@@ -10,12 +10,14 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes, listings, users
+from store_manager.dao import indexes as index_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import leases as lease_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
-from store_manager.dao import recovery as marks
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.dao import stocks as stock_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable, OrderGivenUp, OrderNotFound, OutcomeUnknown, ReferenceInvalid
 from store_manager.models.intents import Scope
 from store_manager.services.documents.intents import Intent
@@ -121,7 +123,7 @@ def test_an_order_that_is_listed_after_it_was_given_up_stays_off_the_list_of_ope
         planted.setattr(order_listings, "add", sleep_first)
         with pytest.raises(OrderGivenUp):
             placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
-    listed = listings.walk(listings.OPEN_ORDERS, "CONFIRMED", limit=100)
+    listed = listing_rows.walk(listing_rows.OPEN_ORDERS, "CONFIRMED", limit=100)
     assert seen
     assert seen[0] not in {entry.key for entry in listed.entries}
 
@@ -196,7 +198,7 @@ def test_a_cancellation_still_on_its_way_is_put_out_of_reach() -> None:
 def test_an_order_that_a_restored_snapshot_lacks_is_in_no_list() -> None:
     order_id, now = uuid4(), clocks.now()
     Intent(Scope.PLACING, order_id, now).write()
-    indexes.add([listings.ORDERS.row(listings.ALL, order_id, now)])
+    index_rows.add([listing_rows.ORDERS.row(listing_rows.ALL, order_id, now)])
     assert order_id in recover()
     assert order_id not in {order.head.order_id for order in queries.find_page(limit=20, cursor=None).items}
 
@@ -212,13 +214,15 @@ def test_the_end_of_an_order_that_a_restored_snapshot_lacks_is_no_work_for_ever(
 
 
 def test_an_order_that_was_refused_at_once_leaves_recovery_nothing_to_do(monkeypatch: pytest.MonkeyPatch) -> None:
-    key, before = IdempotencyKey(uuid4(), "digest", timedelta(0)), listings.time_of(clocks.now())
+    key, before = IdempotencyKey(uuid4(), "digest", timedelta(0)), listing_rows.time_of(clocks.now())
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
     with pytest.raises(ReferenceInvalid):
         placing.place(shops.new_user().user_id, [Item(uuid4(), 1)], shops.CURRENCY, key)
     assert key.resource_id not in recover()
     shard = key.resource_id.int % intent_rows.INTENTS.shards
-    assert marks.find_checkpoint(marks.PENDING, shard) > before, "each recovery would walk over refused orders again"
+    assert checkpoint_rows.find_checkpoint(checkpoint_rows.PENDING, shard) > before, (
+        "each recovery would walk over refused orders again"
+    )
 
 
 def test_an_order_that_the_database_kept_from_being_placed_can_be_placed_later(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -229,7 +233,7 @@ def test_an_order_that_the_database_kept_from_being_placed_can_be_placed_later(m
 
     with monkeypatch.context() as planted:
         planted.setattr(parallel, "run_in_background", lambda what: what())
-        planted.setattr(users, "find", lose_the_database)
+        planted.setattr(user_rows, "find", lose_the_database)
         with pytest.raises(DatabaseUnavailable):
             placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY, key)
     recover()

@@ -6,7 +6,8 @@ import pytest
 from structlog.testing import capture_logs
 
 from store_manager import clocks
-from store_manager.dao import changes, shifts
+from store_manager.dao import changes as change_rows
+from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable
 from tests.support.servers.printers import PULSE, printer_of
 from tests.support.shop.locations import NORTH, chain_of_shops, limit_caller
@@ -148,8 +149,8 @@ def test_an_opening_without_a_sale_is_listed_once_and_before_the_pulse(app, till
         raise DatabaseUnavailable("down")
 
     with monkeypatch.context() as patch:
-        patch.setattr(changes, "add", fail)
-        patch.setattr(shifts, "find", fail)
+        patch.setattr(change_rows, "add", fail)
+        patch.setattr(shift_rows, "find", fail)
         api.request("POST", path, {"pulse": True}, status=503)
         assert send(app, till, PULSE) == 204  # for the cash of an offline sale
     assert printer.pulses == 2

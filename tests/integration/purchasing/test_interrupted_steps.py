@@ -8,7 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import KeyReused, KeySpent
 from store_manager.maintenance.audit.findings import Code
 from store_manager.services.purchasing import purchases, queries, settling, transfers, transit
@@ -81,7 +81,7 @@ def test_an_interrupted_creation_is_listed_once_or_spends_its_key(database):
     recover()
     listed = [one.head.consignment_id for one in queries.list_open("TRANSFER")]
     for key, repeat in prepared:
-        found = consignments.find(key.resource_id)
+        found = consignment_rows.find(key.resource_id)
         outcomes.add(status := found and found.head.status)
         assert listed.count(key.resource_id) == (status == "DRAFT")
         if status == "VOID":
@@ -97,7 +97,7 @@ def test_an_interrupted_creation_is_listed_once_or_spends_its_key(database):
 def test_a_write_that_comes_after_recovery_is_not_applied(api, before):
     product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 2))
-    before(consignments, "add_step", recover)
+    before(consignment_rows, "add_step", recover)
     late = api.app.test_client().post(f"{moving.url}/dispatch", headers={"If-Match": f'"{moving.draft["version"]}"'})
     assert (late.status_code, held(product)) == (412, (5, "5.00"))
 

@@ -5,7 +5,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.services.system import upgrades
 from tests.support.shop.purchasing import item, new_goods, purchase, transfer
 from tests.support.upgrades import unfinished_upgrade
@@ -27,7 +27,7 @@ def test_a_shops_reports_have_the_same_figures_without_the_consignments_of_other
     supplier = api.call("POST", "/suppliers", name=uuid4().hex, lead_days=90)
     product = new_goods(20, supplier=supplier["name"])
     own, others = (send_goods(api, product, location) for location in ("north", "south"))
-    today, find_many = clocks.now().date(), consignments.find_many
+    today, find_many = clocks.now().date(), consignment_rows.find_many
     reports = {
         "/stocks/reports/value?": "total_in_transit",
         f"/stocks/reports/write-offs?from={today}&product_id={product}": "write_offs",
@@ -39,7 +39,7 @@ def test_a_shops_reports_have_the_same_figures_without_the_consignments_of_other
 
     def read(url):
         asked = set()
-        monkeypatch.setattr(consignments, "find_many", lambda ids: asked.update(ids := list(ids)) or find_many(ids))
+        monkeypatch.setattr(consignment_rows, "find_many", lambda ids: asked.update(ids := list(ids)) or find_many(ids))
         return api.call("GET", f"{url}&location=north")[reports[url]], asked
 
     with unfinished_upgrade(upgrades.TO_1_2):

@@ -7,7 +7,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.services.purchasing import transit
 from store_manager.services.stock import balances
 from tests.support.shop.locations import limit_caller
@@ -118,7 +118,7 @@ def test_a_refused_request_writes_nothing(api):
 def test_a_sale_between_the_check_and_the_dispatch_makes_the_line_short(api, before):
     product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 4))
-    before(consignments, "add_step", lambda: balances.adjust(UUID(product), {"delta": -3, "reason": "LOST"}))
+    before(consignment_rows, "add_step", lambda: balances.adjust(UUID(product), {"delta": -3, "reason": "LOST"}))
     sent = moving.post("dispatch")
     assert pick(sent["items"][0], "quantity sent in_transit_value") == (4, 2, "2.00")
     assert pick(sent["steps"][0]["items"][0], "requested quantity") == (4, 2)
@@ -128,7 +128,7 @@ def test_a_sale_between_the_check_and_the_dispatch_makes_the_line_short(api, bef
 def test_two_clerks_can_not_both_receive_the_same_units(api, before):
     product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 3)).sent()
-    before(consignments, "add_step", lambda: moving.post("arrivals", item(product, 2)))
+    before(consignment_rows, "add_step", lambda: moving.post("arrivals", item(product, 2)))
     assert moving.post("arrivals", item(product, 2), status=409)["code"] == "TOO_MANY_UNITS"
     assert held(product, "north") == (2, "2.00")
 

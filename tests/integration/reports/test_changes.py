@@ -12,7 +12,8 @@ import pytest
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import changes as change_rows
-from store_manager.dao import conditional, metadata
+from store_manager.dao import conditional
+from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.dao.listings import position_of
@@ -263,7 +264,7 @@ def test_a_busy_day_gets_partitions_of_its_own_once_no_old_server_runs(
         )
 
     with monkeypatch.context() as upgrading:
-        upgrading.setattr(metadata, "find", {metadata.UPGRADE_BEGUN: "2026-12-25"}.get)
+        upgrading.setattr(metadata_rows, "find", {metadata_rows.UPGRADE_BEGUN: "2026-12-25"}.get)
         product_id = new_product(marie)
         for _ in range(2):
             place(marie, product_id)

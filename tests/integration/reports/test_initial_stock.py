@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.services.reports import initial_stock, stock_scans
@@ -121,9 +121,11 @@ def test_a_long_history_costs_at_most_a_page_of_its_oldest_movements(app, travel
     play(shop := Shop(app), f"cost 4, count 20, {'break 1, ' * 9}wait 4, {last}", travel)
     monkeypatch.setattr(initial_stock, "_PAGE_SIZE", 3)
     monkeypatch.setattr(stock_scans, "FIRST_MOVEMENTS", 3)
-    limits, list_movements = [], stocks.list_movements
+    limits, list_movements = [], stock_rows.list_movements
     monkeypatch.setattr(
-        stocks, "list_movements", lambda stock, **page: limits.append(page["limit"]) or list_movements(stock, **page)
+        stock_rows,
+        "list_movements",
+        lambda stock, **page: limits.append(page["limit"]) or list_movements(stock, **page),
     )
     read(shop, today + timedelta(days=2), today + timedelta(days=6))
     assert limits == [3] * pages

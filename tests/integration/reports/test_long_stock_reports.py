@@ -10,7 +10,11 @@ from unittest.mock import Mock
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import caches, consignments, former_costs, scans, stocks
+from store_manager.dao import caches
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import former_costs as former_cost_rows
+from store_manager.dao import scans as scanned_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, ReportNotReady
 from store_manager.services.reports import estimates, stock_journal, stock_scans, stock_value
@@ -90,10 +94,10 @@ def test_the_value_of_a_chain_goes_on_after_its_request_and_keeps_its_moment(app
     api.call("PATCH", f"/products/{items[2]['product_id']}", prices={"north": "77.00"})
     at = api.call("GET", "/stocks/reports/inventory")["at"]
     travel.by(minutes=2)
-    may_go_on, scan_heads = threading.Event(), scans.scan_heads
-    monkeypatch.setattr(scans, "HEADS_PER_PAGE", 2)
+    may_go_on, scan_heads = threading.Event(), scanned_rows.scan_heads
+    monkeypatch.setattr(scanned_rows, "HEADS_PER_PAGE", 2)
     monkeypatch.setattr(estimates, "MAX_REMEMBERED", 1)
-    monkeypatch.setattr(scans, "scan_heads", lambda: may_go_on.wait(60) and scan_heads())
+    monkeypatch.setattr(scanned_rows, "scan_heads", lambda: may_go_on.wait(60) and scan_heads())
     with monkeypatch.context() as hurried:
         hurried.setattr(long_reports, "wait", Mock())
         first = api.call("GET", url)
@@ -116,7 +120,7 @@ def test_the_later_pages_of_a_report_share_the_transfers(app, monkeypatch, repor
     for _ in range(3):
         transfer(api, one(new_item(on_hand=5), quantity=2)).sent().post("closing")
     transfer(api, one(new_item(on_hand=5))).sent()
-    monkeypatch.setattr(consignments, "find_many", reads := Mock(wraps=consignments.find_many))
+    monkeypatch.setattr(consignment_rows, "find_many", reads := Mock(wraps=consignment_rows.find_many))
     api.call("GET", url)
     of_one_page = reads.call_count
     pages = read_pages(api, url)
@@ -134,7 +138,7 @@ def test_estimates_of_a_past_stock_read_the_former_costs_together(app, monkeypat
     travel.by(seconds=1)
     for item in items:
         api.call("PATCH", f"/products/{item['product_id']}", cost=9)
-    monkeypatch.setattr(former_costs, "list_many", reads := Mock(wraps=former_costs.list_many))
+    monkeypatch.setattr(former_cost_rows, "list_many", reads := Mock(wraps=former_cost_rows.list_many))
     lines = api.call("GET", f"/stocks/reports/inventory?at={at}&limit=100")["stocks"]
     values = {line["product_id"]: line["value"] for line in lines}
     assert ([values[item["product_id"]] for item in items], reads.call_count) == (["2.00", "4.00", "6.00"], 1)
@@ -154,8 +158,8 @@ def test_the_stock_in_the_journal_goes_on_after_its_request(app, monkeypatch):
 
 
 def test_a_report_gives_way_while_a_sale_is_being_written(app, monkeypatch):
-    api, item, commit, is_free = Stockroom(app), new_item(on_hand=5), stocks.commit, []
-    monkeypatch.setattr(stocks, "commit", lambda *given: is_free.append(throttling.give_way(0)) or commit(*given))
+    api, item, commit, is_free = Stockroom(app), new_item(on_hand=5), stock_rows.commit, []
+    monkeypatch.setattr(stock_rows, "commit", lambda *given: is_free.append(throttling.give_way(0)) or commit(*given))
     api.sell(one(item))
     assert (set(is_free), throttling.give_way(0)) == ({False}, True)
     pauses = []

@@ -9,7 +9,8 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import stock_heads, stocks
+from store_manager.dao import stock_heads as stock_head_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.reports import accounting, roll_forward, stock_scans, stock_value
@@ -142,14 +143,18 @@ def test_a_shop_reads_only_its_own_stocks_and_follows_an_older_servers_cursor(ap
         keys = {lamp, *(new_goods(1) for _ in range(4))}
         for key in keys - {lamp}:
             api.call("PUT", f"/stocks/{key}?location=north", quantity=1)
-    url, find_many, asked = "/stocks/reports/inventory?location=north&day=2020-01-01&limit=3", stocks.find_many, set()
-    first, *_, last = (head for head in stock_heads.list_after(None, 500) if head.place.location == "north")
+    url, find_many, asked = (
+        "/stocks/reports/inventory?location=north&day=2020-01-01&limit=3",
+        stock_rows.find_many,
+        set(),
+    )
+    first, *_, last = (head for head in stock_head_rows.list_after(None, 500) if head.place.location == "north")
     older = api.get(f"{url}0&cursor={encode_cursor(f'2020-01-01T23:00:00.000/{first.stock_id.hex}')}")["stocks"]
     assert (len(older), older[-1]["product_id"]) == (4, str(last.place.product_id))
 
     monkeypatch.setattr(stock_scans, "PRODUCTS_PER_READ", 2)
-    monkeypatch.delattr(stock_heads, "list_after")
-    monkeypatch.setattr(stocks, "find_many", lambda ids: asked.update(ids) or find_many(ids))
+    monkeypatch.delattr(stock_head_rows, "list_after")
+    monkeypatch.setattr(stock_rows, "find_many", lambda ids: asked.update(ids) or find_many(ids))
     assert sorted(line["product_id"] for page in read_pages(api, url) for line in page["stocks"]) == sorted(keys)
     assert asked.isdisjoint(stock_id_of(UUID(key)) for key in keys)
 

@@ -8,7 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import shop_versions
+from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.maintenance.backups import tables
 from store_manager.services.orders import lifecycle
@@ -81,14 +81,14 @@ def test_versions_of_the_settings_share_their_promotions_and_keep_the_former_one
     api.call("PUT", "/shop/favourites", favourites=[new_item()["product_id"]])
     change(api, promotion, percent=20)
     with monkeypatch.context() as dying:
-        dying.setattr(shop_versions, "insert", lambda *_, **__: 1 / 0)
+        dying.setattr(shop_version_rows, "insert", lambda *_, **__: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             promotions.change(UUID(promotion["promotion_id"]), {"percent": Decimal(30)})
 
     shop._newest.value = None  # as in another process
     assert shop.read().version == first + 2
     assert [shop.at_version(first + later).promotions[0].percent for later in range(3)] == [10, 10, 20]
-    assert shop_versions.find(first).promotions_id == shop_versions.find(first + 1).promotions_id
+    assert shop_version_rows.find(first).promotions_id == shop_version_rows.find(first + 1).promotions_id
     backed_up = list(tables.list_copiers())
     assert backed_up.index("shop_versions") < backed_up.index("promotion_lists")
 

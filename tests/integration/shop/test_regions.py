@@ -6,7 +6,8 @@ from uuid import UUID
 import pytest
 
 from store_manager.app import create_app
-from store_manager.dao import caches, metadata
+from store_manager.dao import caches
+from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.http.contexts import EXTENSION
 from store_manager.models.facts import CURRENCY
@@ -96,7 +97,7 @@ def test_the_choice_takes_the_samples_along_and_outlasts_a_restart(api, own):
     assert prices(api)["MOUSE-1"] == ("24.95", "EUR")
     assert products.restore(UUID(retired)).currency == "EUR"
     assert {api.get(f"/products/{id_of(api, sku)}/photo").mimetype for sku in prices(api)} == {"image/jpeg"}
-    assert (sell(api).json["currency"], metadata.find(CURRENCY)) == ("EUR", "EUR")
+    assert (sell(api).json["currency"], metadata_rows.find(CURRENCY)) == ("EUR", "EUR")
     assert [api.get("/shop").json[name] for name in names] == ["EUR", 2, "PRICES", "Asia/Tokyo", "CHOICE"]
 
 
@@ -169,7 +170,7 @@ def test_a_store_of_an_older_version_keeps_the_currency_of_its_prices(api, own, 
     create(api)
     for has_record in (True, False):
         database.raw.execute(f"DELETE FROM {own.cassandra_keyspace}.shop_versions WHERE scope = 'currency'")
-        metadata.record(CURRENCY, "EUR" if has_record else "")
+        metadata_rows.record(CURRENCY, "EUR" if has_record else "")
         caches.forget()
         with pytest.raises(SettingError, match="STORE_CURRENCY is JPY, but the prices of this store are in EUR"):
             currency_changes.prepare(replace(own, store_currency="JPY"))

@@ -17,7 +17,7 @@ from openpyxl import Workbook
 
 from store_manager.app import create_app
 from store_manager.cli.spreadsheets import import_command
-from store_manager.dao import batches
+from store_manager.dao import batches as batch_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.batches import runs
 from store_manager.services.catalogue import products
@@ -76,7 +76,7 @@ def test_an_import_refuses_the_rows_whose_values_a_colleague_has_changed_since_i
 def test_an_import_goes_on_after_the_write_of_its_record_has_timed_out(run, tmp_path):
     sku, file = shops.new_key(), tmp_path / "lamps.csv"
     file.write_text(f"sku,name,price\n{sku},Lamp,5\n")
-    with patch.object(batches, "insert", wraps=batches.insert, side_effect=[OutcomeUnknown("planted"), DEFAULT]):
+    with patch.object(batch_rows, "insert", wraps=batch_rows.insert, side_effect=[OutcomeUnknown("planted"), DEFAULT]):
         assert (run("import", str(file), "--yes").exit_code, is_sold(sku)) == (0, True)
 
 

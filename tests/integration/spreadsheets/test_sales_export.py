@@ -16,7 +16,8 @@ import duckdb
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import metadata, sales_sums
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import sales_sums as sum_rows
 from store_manager.services.indexes import sales_sums as sums
 from store_manager.services.orders import lifecycle, settling
 from store_manager.services.reports import sales_lines
@@ -209,21 +210,21 @@ def test_a_restore_takes_the_lost_sales_out_of_the_files(store, monkeypatch):
     tea = new_item()
     _, lost, _ = (store.sell_at(datetime(2019, *day), tea) for day in ((1, 8), (1, 9), (2, 9)))
     store.export()
-    find_days = sales_sums.find_days
+    find_days = sum_rows.find_days
     lost_days = {date(2019, 2, 9), date(2019, 1, 9)}
     with monkeypatch.context() as snapshot:  # of the nodes: the store does not know of it
-        snapshot.setattr(sales_sums, "find_days", lambda *days: find_days(*days) - lost_days)
+        snapshot.setattr(sum_rows, "find_days", lambda *days: find_days(*days) - lost_days)
         snapshot.setattr(sales_lines, "sum_with_write_offs", lambda *_: {})
         assert store.export() == {"2019-01": "written", "2019-02": "removed"}
     store.export()
 
-    find_orders = sales_sums.find_orders
+    find_orders = sum_rows.find_orders
     others = lambda ids: [one for one in find_orders(ids) if str(one.head.order_id) != lost["order_id"]]  # noqa: E731
-    monkeypatch.setattr(sales_sums, "find_orders", others)
+    monkeypatch.setattr(sum_rows, "find_orders", others)
     restores.record()
     assert store.export() == {"2019-01": "written"}
-    find = metadata.find
-    monkeypatch.setattr(metadata, "find", lambda name: name == backup_records.RESTORING or find(name))
+    find = metadata_rows.find
+    monkeypatch.setattr(metadata_rows, "find", lambda name: name == backup_records.RESTORING or find(name))
     assert "A restore has not finished" in store.refusal("sales")
 
 

@@ -8,7 +8,7 @@ from uuid import UUID, uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import consignments
+from store_manager.dao import consignments as consignment_rows
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
 from store_manager.models.stocks import StockPlace
@@ -84,7 +84,7 @@ def test_a_retry_finishes_freight_that_died_while_it_reached_goods_in_transit(sh
     order = shop.buy(10, 4)
     on_its_way = transfer(shop, shop.units(6)).sent()
     request = {"path": f"{order.url}/freight", "json": {"freight": 20}, "headers": {"Idempotency-Key": str(uuid4())}}
-    with patch.object(consignments, "mark_settled", side_effect=CrashError):
+    with patch.object(consignment_rows, "mark_settled", side_effect=CrashError):
         assert client.post(**request).status_code == 500
     assert client.post(**request).status_code == 201
     assert on_its_way.read()["items"][0]["in_transit_value"] == "36.00"

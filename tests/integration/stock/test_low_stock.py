@@ -8,8 +8,9 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import indexes, listings
-from store_manager.dao import low_stock as rows
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import low_stock as low_stock_rows
 from store_manager.database import context
 from store_manager.services.catalogue import low_stock, products
 from store_manager.services.orders import items as order_items
@@ -41,7 +42,7 @@ def _foreground(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def lists_of(product: Product) -> set[str]:
     scopes = (low_stock.OWN, *low_stock.STEPS)
-    return {scope for scope in scopes if not indexes.find_missing(rows.rows_of(product, [scope]))}
+    return {scope for scope in scopes if not index_rows.find_missing(low_stock_rows.rows_of(product, [scope]))}
 
 
 def sell(product: Product, quantity: int) -> Order:
@@ -94,7 +95,7 @@ def test_a_product_that_is_not_low_any_more_is_passed_over_and_taken_off(monkeyp
     with counted():
         assert product.product_id not in find_low()
     assert lists_of(product) == {"own", "10", "100", "1000"}, "it was listed a moment ago, perhaps for another sale"
-    monkeypatch.setattr(rows, "SETTLED_S", -1)
+    monkeypatch.setattr(low_stock_rows, "SETTLED_S", -1)
     with context.statements(stats=None):
         find_low()
     assert "own" in lists_of(product), "nobody knows whether this read has missed something"
@@ -167,7 +168,7 @@ def test_a_branch_finds_its_low_stock_without_reading_the_other_products(
     assert find_low_at_north(api, "&counted=false") & set(ids) == {uncounted}
     assert find_low_at_north(api, "") & set(ids) == set(ids) - {plenty}
     assert not {str(key) for key in find_low()} & set(ids)
-    monkeypatch.setattr(listings, "walk", lambda *_, **__: pytest.fail("it reads all products"))
+    monkeypatch.setattr(listing_rows, "walk", lambda *_, **__: pytest.fail("it reads all products"))
     assert few in find_low_at_north(api)
 
 

@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.http import access
 from store_manager.maintenance.audit.findings import Code, GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
@@ -100,7 +100,7 @@ def test_a_branch_lists_its_own_shortage(shop):
 
 
 def test_an_interrupted_sale_leaves_no_shortage(shop):
-    with crash_in(orders, "complete_sale"):
+    with crash_in(order_rows, "complete_sale"):
         sales.sell(Basket([Item(UUID(shop.product_id), 30)], "CAD", allow_short=True), [Tender("CARD")])
     note_moment()
     assert all(one.finished for one in recovery.recover(recovery.limits_of(0, 0)))

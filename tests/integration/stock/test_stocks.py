@@ -10,7 +10,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
     CountBelowReserved,
@@ -281,7 +281,7 @@ def test_old_movements_leave_for_the_ledger_and_nothing_is_lost(monkeypatch: pyt
         reservations.reserve(order_ids[-1], {product.product_id: 1})
         reservations.release(order_ids[-1], [product.product_id])
     stock = balances.get(product.product_id)
-    in_partition = scans.scan_recent_movements(product.product_id, until=stock.version)
+    in_partition = scanned_rows.scan_recent_movements(product.product_id, until=stock.version)
     assert min(moved.version for moved in in_partition) == stock.drained + 1
     assert versions(product.product_id) == list(range(stock.version, 0, -1))
     assert sums(product.product_id) == (100, 0)
@@ -299,8 +299,8 @@ def test_a_stock_from_which_much_has_left_is_walked_in_slices_and_whole(monkeypa
     movement = StockMovement(product_id=head.product_id, kind=2, sequence=after.version, operation_id=uuid4())
     copied = stock_rows.LedgerCopy(0, 12, ())
     assert stock_rows.commit(head, after, [stock_rows.StockChange(movement)], copied)
-    monkeypatch.setattr(scans, "MAX_DELETED_PER_SLICE", 2)
-    pages = list(scans.scan_stock(product.product_id))
+    monkeypatch.setattr(scanned_rows, "MAX_DELETED_PER_SLICE", 2)
+    pages = list(scanned_rows.scan_stock(product.product_id))
     assert len(pages) > 4
     assert [entry.kind for entry in pages[0].entries] == [0]
     walked = [entry.operation_id for page in pages[1:] for entry in page.entries]

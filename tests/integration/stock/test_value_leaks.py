@@ -9,7 +9,8 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import orders, stocks
+from store_manager.dao import orders as order_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
@@ -250,7 +251,7 @@ def test_recovery_finishes_an_undo_or_beside_older_servers_its_next_attempt(api,
     batch = api.deliver_in_batch(item, 400)
     api.sell(one(item))
     api.adjust(item, 10, unit_cost=4)
-    interrupt_undo(api, batch, orders, "replace_stock_values")
+    interrupt_undo(api, batch, order_rows, "replace_stock_values")
     assert api.margin(item)[0] == ("4.00" if is_upgraded else "400.00")
     travel.by(minutes=5)  # the batch waits for late writes
     assert api.undo(batch) == []
@@ -262,7 +263,7 @@ def test_an_undo_that_reaches_the_stock_after_recovery_changes_nothing(api):
     item = api.stocked()
     batch = api.deliver_in_batch(item, 400)
     api.sell(one(item))
-    stocks.commit(*interrupt_undo(api, batch, stocks, "commit"))
+    stock_rows.commit(*interrupt_undo(api, batch, stock_rows, "commit"))
     assert (api.worth(item), api.margin(item)[0]) == ((19, "3838.00"), "202.00")
 
 
@@ -273,7 +274,7 @@ def test_a_persons_note_makes_no_undo_in_the_stock_or_in_its_ledger(api):
     assert api.undo(api.deliver_in_batch(item, 4)) == []
     api.adjust(item, -1, reason="CORRECTION", note="Taken back: by the driver")
     stock = balances.get(UUID(item["product_id"]))
-    stocks.copy_to_ledger(stock, stocks.list_unarchived(stock, limit=10))
+    stock_rows.copy_to_ledger(stock, stock_rows.list_unarchived(stock, limit=10))
     for read in (stock, stock.replace(drained=stock.version)):
         corrections = [row for row in stock_scans.walk_back(read) if row.delta < 0]
         assert [flows.is_undo(row) for row in corrections] == [False, True, True]
@@ -345,7 +346,7 @@ def test_what_is_left_of_a_retired_or_untracked_product_has_one_value_and_can_be
 def test_an_undo_corrects_a_restored_sale_that_has_no_value_yet(api):
     item = api.stocked()
     batch = api.deliver_in_batch(item, 400)
-    assert orders.replace_stock_values(orders.find(UUID(api.sell(one(item))["order_id"])), {})
+    assert order_rows.replace_stock_values(order_rows.find(UUID(api.sell(one(item))["order_id"])), {})
     assert api.undo(batch) == []
     assert (api.margin(item)[0], books_of(item)) == ("4.00", {"purchases": 40, "cost_of_sales": -4})
 
@@ -353,7 +354,7 @@ def test_an_undo_corrects_a_restored_sale_that_has_no_value_yet(api):
 def test_a_restored_sale_keeps_the_cost_that_an_undo_corrects_at_the_same_time(api):
     corrected, restored = api.stocked(), api.stocked()
     batch = api.deliver_in_batch(corrected, 400)
-    read_before_undo = orders.find(UUID(api.sell(one(corrected), one(restored))["order_id"]))
+    read_before_undo = order_rows.find(UUID(api.sell(one(corrected), one(restored))["order_id"]))
     assert api.undo(batch) == []
     taken = stock_replay.Taken(read_before_undo.head.order_id, FULFILMENT, UUID(restored["product_id"]), Decimal(3))
     stock_replay.store_values(read_before_undo, [taken])

@@ -6,7 +6,7 @@ from uuid import uuid4
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.database.context import statements
 from store_manager.database.stats import StatementStats
 from store_manager.errors import OutcomeUnknown, UpgradeUnfinished
@@ -45,7 +45,7 @@ def test_asking_sends_no_statement():
 @pytest.mark.usefixtures("database")
 def test_nothing_is_refused_once_another_process_has_finished_the_upgrade(upgrade):
     with unfinished_upgrade(upgrade):
-        metadata.record(upgrade.fact, "just now")
+        metadata_rows.record(upgrade.fact, "just now")
         upgrade.require_finished("A gift")
         assert upgrade.is_finished()
 
@@ -68,17 +68,17 @@ def test_a_later_upgrade_does_not_make_the_audit_excuse_bookings_as_those_of_ver
 
 @pytest.mark.usefixtures("during_upgrade")
 def test_an_interrupted_finish_has_opened_only_the_older_gates(monkeypatch):
-    record = metadata.record
+    record = metadata_rows.record
 
     def record_and_fail(name, value):
         record(name, value)
         raise OutcomeUnknown("no response")
 
     with monkeypatch.context() as failing, suppress(OutcomeUnknown):
-        failing.setattr(metadata, "record", record_and_fail)
+        failing.setattr(metadata_rows, "record", record_and_fail)
         upgrades.finish()
     upgrades.read()
     assert upgrades.list_unfinished() == list(UPGRADES[1:])
     upgrades.finish()
     assert upgrades.read()
-    assert metadata.find("upgrade_from_1_0_finished"), "servers of 1.1.0 read this name"
+    assert metadata_rows.find("upgrade_from_1_0_finished"), "servers of 1.1.0 read this name"

@@ -10,7 +10,10 @@ from structlog.testing import capture_logs
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import metadata, orders, till_records, users
+from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import till_records as till_record_rows
+from store_manager.dao import users as user_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.backups import saving
 from store_manager.models.orders import Order
@@ -231,13 +234,13 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         seen.spent_twice, changed = busy.sell_card("20.00")["code"], sly.sell_units(2)
         half_done = {"items": side.items(), "payments": [{"method": "CASH"}], "till": "side"}
         with pytest.MonkeyPatch.context() as patch:
-            decide = orders.complete_sale
+            decide = order_rows.complete_sale
 
             def back_up_first(*arguments, **options):
                 saving.save(database, path, on_progress=quiet)
                 return decide(*arguments, **options)
 
-            patch.setattr(orders, "complete_sale", back_up_first)
+            patch.setattr(order_rows, "complete_sale", back_up_first)
             seen.half_done = side.post("/sales", half_done)
         seen.codes = work_a_day(front, side, early)
         seen.points = use_points(side, seen.regular)
@@ -262,7 +265,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         seen.store_ids.append(identity.read_id())
         for till in tills:
             till.app = app
-        metadata.record(restores.RESTORED, restored_at.isoformat())
+        metadata_rows.record(restores.RESTORED, restored_at.isoformat())
         uploads.await_tills()
         front.post("/users", {"name": "Cyril", "email": "Cy@example.ca"})
         sly.take_back(changed, 2)
@@ -309,8 +312,14 @@ def apply_with_crashes(till, product_id):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(stock_replay, "apply_orders", follow_and_die)
         patch.setattr(reservations, "MAX_MOVEMENTS_SINCE_SALE", 10)
-        steps = (orders, "insert"), (orders, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
-        for module, name in (*steps, (users, "insert"), (users, "change"), (shifts, "open_next"), (journal, "add")):
+        steps = (order_rows, "insert"), (order_rows, "overwrite"), (lost_cards, "apply"), (shifts, "add_posting")
+        for module, name in (
+            *steps,
+            (user_rows, "insert"),
+            (user_rows, "change"),
+            (shifts, "open_next"),
+            (journal, "add"),
+        ):
             patch.setattr(module, name, failing(getattr(module, name), [True, False, True]))
         for _ in range(40):
             response = till.app.test_client().post("/restore/applications")
@@ -394,12 +403,12 @@ def test_an_erased_customer_does_not_return_and_no_upload_keeps_a_customers_deta
     assert story.side.post("/restore/erasure-checks", asked) == {"erased": [story.erased]}
     story.side.upload()
     restored_at = restores.find_time()
-    rows = [one for one in till_records.walk(restored_at) if one.kind == "CUSTOMER"]
-    assert [till_records.find(restored_at, one.position).sealed for one in rows] == ["", ""]
+    rows = [one for one in till_record_rows.walk(restored_at) if one.kind == "CUSTOMER"]
+    assert [till_record_rows.find(restored_at, one.position).sealed for one in rows] == ["", ""]
 
 
 def test_orders_have_the_value_that_an_interrupted_application_took_from_the_restored_stock(story):
-    stored = [orders.find(one).head.stock_values for one in story.sold_after_delivery]
+    stored = [order_rows.find(one).head.stock_values for one in story.sold_after_delivery]
     assert [[one[version][story.delivered] for version in sorted(one)] for one in stored] == [[8], [12, 4]]
     assert pick(story.side.get(f"/stocks/{story.delivered}"), "quantity value") == [14, "56.00"]
 

@@ -10,7 +10,11 @@ from typing import TYPE_CHECKING, Any
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import caches, consignments, intents, journal, listings
+from store_manager.dao import caches
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import journal as journal_rows
+from store_manager.dao import listings as listing_rows
 from store_manager.models import MODELS
 from store_manager.services.indexes import busy_days
 from store_manager.services.shop import currencies
@@ -118,9 +122,9 @@ def finish_background_work() -> None:
 
 def forget_buckets() -> None:
     """Announce every bucket again, in every keyspace: a drill calls this while it has no connection."""
-    journal.announced.by_keyspace.clear()
+    journal_rows.announced.by_keyspace.clear()
     busy_days._announced.by_keyspace.clear()
     busy_days._counts.by_keyspace.clear()
-    for table in (*vars(listings).values(), intents.INTENTS, consignments.LISTING):
-        if isinstance(table, listings.ListingTable):
+    for table in (*vars(listing_rows).values(), intent_rows.INTENTS, consignment_rows.LISTING):
+        if isinstance(table, listing_rows.ListingTable):
             table.announced.by_keyspace.clear()

@@ -8,8 +8,9 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
-from store_manager.dao import conditional, products
+from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
+from store_manager.dao import products as product_rows
 from store_manager.models.claims import ACTIVE
 from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
@@ -66,7 +67,7 @@ class MemoryStore:
         for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
-        planted.setattr(products, "find_many", self.find_products)
+        planted.setattr(product_rows, "find_many", self.find_products)
         planted.setattr(reservations, "_run_operations", self.change_stocks)
         planted.setattr(balances, "find_last_movement", self.find_last_movement)
         planted.setattr(order_rows, "insert", self.insert)

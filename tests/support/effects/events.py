@@ -1,7 +1,7 @@
 """The event feed and webhooks."""
 
 from store_manager import clocks
-from store_manager.dao import webhooks
+from store_manager.dao import webhooks as webhook_rows
 from store_manager.services.events import feed, http_sender
 from tests.support.effects import Call, case
 from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
@@ -23,7 +23,7 @@ def list_events(shop):
 @case("create_webhook")
 def create_webhook(shop):
     shop.callback(setattr, http_sender, "resolve", http_sender.resolve)
-    shop.callback(lambda: [webhooks.delete(one) for one in webhooks.list_all()])
+    shop.callback(lambda: [webhook_rows.delete(one) for one in webhook_rows.list_all()])
     http_sender.resolve = lambda _: []
     vary = {"url": "https://other.test/", "kinds": ["STOCK"]}
     return Call("/webhooks", {"url": "https://shop.test/"}, vary, only=("url", "kinds"))

@@ -1,6 +1,6 @@
 """The uploads and waivers of tills after a restore."""
 
-from store_manager.dao import metadata
+from store_manager.dao import metadata as metadata_rows
 from store_manager.services.customers import erasures
 from store_manager.services.system import restores
 from tests.support.effects import Call, Refused, case
@@ -10,7 +10,7 @@ from tests.support.shop.tills import configured_shop
 
 def restored_till(shop):
     restores.record()
-    shop.callback(lambda: metadata.record(restores.RESTORED, ""))
+    shop.callback(lambda: metadata_rows.record(restores.RESTORED, ""))
     return shop.enter_context(configured_shop())
 
 

@@ -13,7 +13,8 @@ from typing import NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
-from store_manager.dao import mails, scans
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import scans as scanned_rows
 from store_manager.models import GiftCard
 from store_manager.models.shop import LoyaltyRule
 from store_manager.models.staff import MAX_PIN_ATTEMPTS, Approval
@@ -282,7 +283,7 @@ def correct_an_arrival_that_settled_a_shortage(shop):
 
 
 def count_rows(model):
-    return lambda: sum(len(page.items) for page in scans.scan_keys(model))
+    return lambda: sum(len(page.items) for page in scanned_rows.scan_keys(model))
 
 
 case("issue_gift_card")(lambda _: Special("/gift-cards", probe=count_rows(GiftCard)))
@@ -441,7 +442,7 @@ def rename_supplier(shop):
 def mail(shop, status, user_id):
     invoices.allow_mail(shop)
     mail_id = shop.send("POST", sell(shop, shop.product(5), user_id=user_id) + "/mails")["mail_id"]
-    assert mails.change(mails.find(UUID(mail_id)), {"status": status}, clocks.now())
+    assert mail_rows.change(mail_rows.find(UUID(mail_id)), {"status": status}, clocks.now())
     return f"/mails/{mail_id}"
 
 

@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from store_manager.dao import mails
+from store_manager.dao import mails as mail_rows
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.documents.intents import Intent
 from store_manager.services.purchasing import settling
@@ -27,12 +27,12 @@ def ignore_the_key_of_an_adjustment(planted):
 
 
 def accept_a_mail_that_is_not_stored(planted):
-    def insert(mail, store=mails.insert):
+    def insert(mail, store=mail_rows.insert):
         with suppress(DatabaseUnavailable):
             store(mail)
         return True
 
-    planted.setattr(mails, "insert", insert)
+    planted.setattr(mail_rows, "insert", insert)
 
 
 BUGS = [

@@ -7,8 +7,9 @@ from datetime import timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from store_manager import clocks
-from store_manager.dao import intents, listings
-from store_manager.dao import recovery as checkpoints
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import recovery as checkpoint_rows
 from store_manager.services.events import watermark
 from store_manager.services.recovery import recovery
 from tests.support.waiting import until
@@ -67,10 +68,10 @@ def _next_millisecond():
 def skip_earlier_events():
     """Move recovery and the watermark to the present, past what other tests have left."""
     _next_millisecond()
-    now = listings.time_of(clocks.now())
+    now = listing_rows.time_of(clocks.now())
     for purpose in (*watermark.PURPOSES.values(), watermark.WATERMARK):
-        for shard in range(intents.INTENTS.shards):
-            checkpoints.save_checkpoint(purpose, shard, now)
+        for shard in range(intent_rows.INTENTS.shards):
+            checkpoint_rows.save_checkpoint(purpose, shard, now)
 
 
 def advance_feed():

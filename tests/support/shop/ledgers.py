@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.dao import stocks
+from store_manager.dao import stocks as stock_rows
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -12,16 +12,16 @@ if TYPE_CHECKING:
 
 def balance(product_id: UUID) -> tuple[int, int]:
     """On hand and reserved."""
-    head = stocks.find(product_id, serial=True)
+    head = stock_rows.find(product_id, serial=True)
     assert head is not None
     return head.on_hand, head.reserved
 
 
 def movements_of(product_id: UUID) -> list[Any]:
     """All movements, the newest first."""
-    head = stocks.find(product_id, serial=True)
+    head = stock_rows.find(product_id, serial=True)
     assert head is not None
-    return list(stocks.list_movements(head, before=2**40, limit=1000))
+    return list(stock_rows.list_movements(head, before=2**40, limit=1000))
 
 
 def sums(product_id: UUID) -> tuple[int, int]:

@@ -5,7 +5,7 @@ from decimal import Decimal
 from functools import cached_property
 from uuid import uuid4
 
-from store_manager.dao import shop_versions
+from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.services.money import gift_cards
 from store_manager.services.shop import presets, shop
 from tests.support.shop import shops
@@ -22,7 +22,7 @@ def configured_shop(preset="quebec", **settings):
         yield till
     finally:  # not by `change`, which keeps the tax classes that products have
         empty = shop.Shop(version=shop.read().version + 1, locations=locations)
-        assert shop_versions.insert(empty.version, empty.encode())
+        assert shop_version_rows.insert(empty.version, empty.encode())
         shop.read()
 
 

@@ -20,7 +20,8 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from store_manager import clocks
 from store_manager.app import create_app
-from store_manager.dao import consignments, orders
+from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import orders as order_rows
 from store_manager.services.orders import crash_recovery
 from store_manager.services.purchasing import settling
 from tests.support.crashes import CrashError
@@ -254,7 +255,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     def interrupt_sale(self, caller, request):
         """Let the same sale die before its decision. Recovery must give back its units, their value and its debits."""
-        order = self.crash(caller, request | {"headers": {}}, orders, "complete_sale")
+        order = self.crash(caller, request | {"headers": {}}, order_rows, "complete_sale")
         crash_recovery.finish_placing(order.head.order_id, pending_before=clocks.now() + timedelta(hours=1))
 
     def interrupt_step(self, caller, request):
@@ -262,7 +263,7 @@ class StoreMachine(RuleBasedStateMachine):
         if self.one_in(2):
             document_id = self.crash(caller, request, settling, "move_stock").row.consignment_id
         else:
-            document_id = self.crash(caller, request, consignments, "mark_settled").head.consignment_id
+            document_id = self.crash(caller, request, consignment_rows, "mark_settled").head.consignment_id
         if self.one_in(2):
             settling.finish(document_id)
 

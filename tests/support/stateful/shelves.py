@@ -12,7 +12,7 @@ from unittest.mock import patch
 from uuid import uuid4
 
 from store_manager import clocks
-from store_manager.dao import orders
+from store_manager.dao import orders as order_rows
 from store_manager.services.orders import crash_recovery
 from tests.support.crashes import CrashError
 from tests.support.shop.owners import made
@@ -315,7 +315,7 @@ class Staff:
             self.interrupt(sale)
 
     def interrupt(self, sale):
-        with patch.object(orders, "complete_sale", side_effect=CrashError) as planted:
+        with patch.object(order_rows, "complete_sale", side_effect=CrashError) as planted:
             assert self.send("POST", "/sales", **sale).status_code >= 500
         order_id = planted.call_args.args[0].head.order_id
         crash_recovery.finish_placing(order_id, pending_before=clocks.now() + timedelta(hours=1))

@@ -19,6 +19,7 @@ from structlog.testing import capture_logs
 from store_manager import clocks, logs
 from store_manager.app import create_app
 from store_manager.cli import main
+from store_manager.dao import access_keys as access_key_rows
 from store_manager.database.connections import Database
 from store_manager.errors import DatabaseUnavailable, SettingError
 from store_manager.http.contexts import EXTENSION
@@ -88,7 +89,7 @@ def app() -> Flask:
 def read(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """What the database says when it is asked for the keys."""
     found = Mock(return_value=KEYS)
-    monkeypatch.setattr(callers.access_keys, "list_all", found)
+    monkeypatch.setattr(access_key_rows, "list_all", found)
     return found
 
 

@@ -6,7 +6,7 @@ from uuid import UUID
 import pytest
 
 from store_manager import clocks
-from store_manager.dao import words
+from store_manager.dao import words as word_rows
 from store_manager.models import Product
 from store_manager.services.catalogue.products import INDEXED
 
@@ -25,6 +25,6 @@ def test_a_million_products_that_begin_alike_fill_no_partition_with_100_mb(name,
         product = Product(
             product_id=UUID(int=number), state="ACTIVE", created_at=clocks.now(), category="Screens", **values
         )
-        for row in INDEXED.rows_of(product, words.TABLE):
+        for row in INDEXED.rows_of(product, word_rows.TABLE):
             sizes[row.values[:3]] += step * (ROW_BYTES + len(row.primary_key["term"]))
     assert 10e6 < max(sizes.values()) < 100e6

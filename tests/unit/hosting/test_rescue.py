@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from store_manager.cli import main
-from store_manager.dao import repairs
+from store_manager.dao import repairs as repair_rows
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.high_availability.cluster_view import Status
 from store_manager.hosting.high_availability.rosters import Member, Roster
@@ -84,7 +84,7 @@ def test_a_superseded_machine_is_refused(is_member):
 
 @pytest.mark.parametrize(("repair", "is_complete"), [(None, False), (Mock(nodes=1), False), (Mock(nodes=3), True)])
 def test_the_third_machine_has_all_rows_only_after_the_last_repair_of_the_growth(monkeypatch, repair, is_complete):
-    monkeypatch.setattr(repairs, "find_repair", lambda _: repair)
+    monkeypatch.setattr(repair_rows, "find_repair", lambda _: repair)
     assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(FACTOR_3))) is is_complete
     assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(FACTOR_3), machine_id="id2"))
 

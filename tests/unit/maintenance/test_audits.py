@@ -16,7 +16,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from store_manager import clocks
-from store_manager.dao import scans
+from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.scans import ScannedMovement, StockPage
 from store_manager.database.statements import Rows
@@ -107,8 +107,8 @@ def test_movements_are_added_up_wherever_they_stand(
     drained: int,
     found: dict[str, str],
 ) -> None:
-    monkeypatch.setattr(scans, "scan_recent_movements", lambda *_, **__: iter(recent))
-    monkeypatch.setattr(scans, "scan_ledger", lambda *_, **__: iter(ledger))
+    monkeypatch.setattr(scanned_rows, "scan_recent_movements", lambda *_, **__: iter(recent))
+    monkeypatch.setattr(scanned_rows, "scan_ledger", lambda *_, **__: iter(ledger))
     head = stock_audits._Head(3, 0, 3, drained)
     findings = list(stock_audits._check_movements(PRODUCT, head, stock_audits._scan_movements(PRODUCT, head)))
     assert len(findings) == len(found)
@@ -167,9 +167,9 @@ class BusyStock:
                 )
                 for one in there[:3]
             ]
-            until = there[2] if len(there) > 3 else scans.LAST_OPERATION
+            until = there[2] if len(there) > 3 else scanned_rows.LAST_OPERATION
             yield StockPage(entries, until)
-            if until == scans.LAST_OPERATION:
+            if until == scanned_rows.LAST_OPERATION:
                 return
             self.sell()
             entries = []
@@ -182,8 +182,8 @@ class BusyStock:
 def test_what_is_held_on_many_pages_is_added_up_while_the_product_sells(seed: int) -> None:
     stock = BusyStock(seed)
     with pytest.MonkeyPatch.context() as planted:
-        planted.setattr(scans, "scan_stock", stock.walk_partition)
-        planted.setattr(scans, "scan_recent_movements", stock.walk_recent)
+        planted.setattr(scanned_rows, "scan_stock", stock.walk_partition)
+        planted.setattr(scanned_rows, "scan_recent_movements", stock.walk_recent)
         planted.setattr(stock_rows, "find", stock.find)
         reading = stock_audits._Reading(PRODUCT)
         assert all(one.operation_state == HELD for page in reading.read() for one in page)
@@ -217,7 +217,7 @@ def test_a_table_is_walked_page_by_page_and_a_page_to_which_no_answer_came_is_as
             raise DatabaseUnavailable("planted")
         return Rows([row("a", -(2**63)), row("b", 0)], paging_state=b"2", fetch=fetch)
 
-    monkeypatch.setattr(scans, "get_session", lambda: SimpleNamespace(execute=execute))
-    pages = list(scans.scan_products())
+    monkeypatch.setattr(scanned_rows, "get_session", lambda: SimpleNamespace(execute=execute))
+    pages = list(scanned_rows.scan_products())
     assert [[product.name for product in page.items] for page in pages] == [["a", "b"], ["c"]]
     assert [page.reached for page in pages] == [0.5, 1.0], "how far round the ring the last row of each is"

@@ -17,7 +17,7 @@ import pytest
 from click.testing import CliRunner
 
 from store_manager.cli import main
-from store_manager.dao import repairs as repair_records
+from store_manager.dao import repairs as repair_rows
 from store_manager.database.node_settings import UnsafeSetting
 from store_manager.maintenance.cluster import management, repairs, replication
 from store_manager.maintenance.cluster.errors import MaintenanceFailed, ManagementError
@@ -240,8 +240,8 @@ def ring(monkeypatch):
     managed = [(node(ONE), ring.management), (replace(node(TWO), datacenter="east"), ring.management)]
     monkeypatch.setattr("store_manager.database.connections.connect", lambda _: ring.database)
     monkeypatch.setattr("store_manager.cli.cluster._managed", lambda *_, **__: nullcontext(managed))
-    monkeypatch.setattr(repair_records, "find_repair", Mock())
-    monkeypatch.setattr(repair_records, "note_repair", ring.note_repair)
+    monkeypatch.setattr(repair_rows, "find_repair", Mock())
+    monkeypatch.setattr(repair_rows, "note_repair", ring.note_repair)
     return ring
 
 

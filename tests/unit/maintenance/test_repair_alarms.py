@@ -10,7 +10,7 @@ from unittest.mock import create_autospec
 
 import pytest
 
-from store_manager.dao import repairs as records
+from store_manager.dao import repairs as repair_rows
 from store_manager.database.connections import Database
 from store_manager.database.health import Availability, Coverage, Health, NodeHealth
 from store_manager.database.keyspace_ages import KeyspaceAge
@@ -65,14 +65,14 @@ def test_a_short_grace_is_told_in_hours() -> None:
 def test_nobody_is_alarmed_where_it_is_turned_off_or_there_is_nothing_to_compare(
     ages: KeyspaceAge | None, limits: tuple[int, int], copies: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(records, "find_repair", lambda _: pytest.fail("the database was asked"))
+    monkeypatch.setattr(repair_rows, "find_repair", lambda _: pytest.fail("the database was asked"))
     assert repair_alarms.find_overdue(ages, copies, percent=limits[0], paxos_hours=limits[1]) == []
 
 
 def find_alarms(monkeypatch: pytest.MonkeyPatch, percent: int = 70, paxos_hours: int = 6, **began: float) -> list[str]:
     """What is said ten days after the keyspace was made, if the last repairs began so many days after that."""
     noted = {kind: SimpleNamespace(started_at=after(days)) for kind, days in began.items()}
-    monkeypatch.setattr(records, "find_repair", noted.get)
+    monkeypatch.setattr(repair_rows, "find_repair", noted.get)
     with at(after(10)):
         return repair_alarms.find_overdue(AGES, 3, percent=percent, paxos_hours=paxos_hours)
 
@@ -110,7 +110,7 @@ def overdue(store_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Any:
     database.replication_factor.return_value = 3
     connector = SimpleNamespace(require=lambda: database)
     monkeypatch.setitem(store_app.extensions, EXTENSION, replace(store_app.extensions[EXTENSION], connector=connector))
-    monkeypatch.setattr(records, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
+    monkeypatch.setattr(repair_rows, "find_repair", lambda _: SimpleNamespace(started_at=MADE))
     monkeypatch.setattr(backup_records, "find_age_s", lambda: None)
     monkeypatch.setattr(backup_records, "find_file_and_failure", lambda: (None, None))
     monkeypatch.setattr(backup_records, "find_download_time", lambda: None)

@@ -9,8 +9,8 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from store_manager.dao import products as rows
-from store_manager.dao import traces as written
+from store_manager.dao import products as product_rows
+from store_manager.dao import traces as trace_rows
 from store_manager.database import context
 from store_manager.database.failures import NO_RESPONSE, TOO_FEW_ALIVE, Failure
 from store_manager.database.tracing import TracedStatement
@@ -63,7 +63,7 @@ def follow(operation: Access = Access.READ) -> traces.Trace:
 def test_a_read_is_answered_with_the_product_its_place_and_its_replicas_in_order(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(rows, "find_at", sends(product()))
+    monkeypatch.setattr(product_rows, "find_at", sends(product()))
 
     found = follow()
 
@@ -75,8 +75,8 @@ def test_a_read_is_answered_with_the_product_its_place_and_its_replicas_in_order
 @pytest.mark.parametrize("operation", Access)
 def test_a_level_that_can_t_be_met_is_an_outcome_in_numbers(monkeypatch: pytest.MonkeyPatch, operation: Access) -> None:
     failing = sends(DatabaseUnavailable("The database did not answer"), Failure(TOO_FEW_ALIVE, 2, 1))
-    monkeypatch.setattr(rows, "find_at", failing)
-    monkeypatch.setattr(rows, "find", failing)
+    monkeypatch.setattr(product_rows, "find_at", failing)
+    monkeypatch.setattr(product_rows, "find", failing)
 
     found = follow(operation)
 
@@ -85,7 +85,7 @@ def test_a_level_that_can_t_be_met_is_an_outcome_in_numbers(monkeypatch: pytest.
 
 
 def test_a_read_that_was_not_even_sent_has_failed_for_a_reason(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(rows, "find_at", Mock(side_effect=DatabaseUnavailable("Others have asked in vain")))
+    monkeypatch.setattr(product_rows, "find_at", Mock(side_effect=DatabaseUnavailable("Others have asked in vain")))
     assert follow().failure == Failure(NO_RESPONSE)
 
 
@@ -94,9 +94,9 @@ def test_a_read_that_was_not_even_sent_has_failed_for_a_reason(monkeypatch: pyte
 def test_a_product_that_is_not_shown_is_not_followed(
     monkeypatch: pytest.MonkeyPatch, operation: Access, there: Product | None
 ) -> None:
-    monkeypatch.setattr(rows, "find_at", sends(there))
-    monkeypatch.setattr(rows, "find", sends(there))
-    monkeypatch.setattr(rows, "touch", sends(AssertionError("it is written")))
+    monkeypatch.setattr(product_rows, "find_at", sends(there))
+    monkeypatch.setattr(product_rows, "find", sends(there))
+    monkeypatch.setattr(product_rows, "touch", sends(AssertionError("it is written")))
 
     with pytest.raises(ProductNotFound):
         follow(operation)
@@ -114,8 +114,8 @@ def test_a_product_that_is_not_shown_is_not_followed(
 def test_a_write_ends_as_its_condition_and_its_coordinator_say(
     monkeypatch: pytest.MonkeyPatch, answer: Any, outcome: Outcome
 ) -> None:
-    monkeypatch.setattr(rows, "find", sends(product()))
-    monkeypatch.setattr(rows, "touch", sends(answer))
+    monkeypatch.setattr(product_rows, "find", sends(product()))
+    monkeypatch.setattr(product_rows, "touch", sends(answer))
 
     assert follow(Access.WRITE).outcome == outcome
 
@@ -160,9 +160,9 @@ def gather(monkeypatch: pytest.MonkeyPatch) -> Callable[[Book], traces.TraceReco
     def read(book: Book) -> traces.TraceRecord:
         monkeypatch.setattr(traces, "PAUSE_S", 0)
         monkeypatch.setattr(traces, "MAX_WAIT_S", 0.2)
-        monkeypatch.setattr(written, "find_session", book.find_session)
-        monkeypatch.setattr(written, "list_events", book.list_events)
-        monkeypatch.setattr(rows, "find_at", sends(product(), trace_id=uuid4()))
+        monkeypatch.setattr(trace_rows, "find_session", book.find_session)
+        monkeypatch.setattr(trace_rows, "list_events", book.list_events)
+        monkeypatch.setattr(product_rows, "find_at", sends(product(), trace_id=uuid4()))
         return follow().record
 
     return read

@@ -14,7 +14,9 @@ import pytest
 from cassandra import WriteTimeout, WriteType
 from structlog.testing import capture_logs
 
-from store_manager.dao import intents, products, stocks
+from store_manager.dao import intents as intent_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
@@ -36,7 +38,7 @@ if TYPE_CHECKING:
 
 @pytest.fixture(autouse=True)
 def _no_intents(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(intents, "note_versions", lambda *_: None)
+    monkeypatch.setattr(intent_rows, "note_versions", lambda *_: None)
 
 
 PATIENCE_S = 20.0
@@ -62,7 +64,7 @@ class Rows:
         return {}
 
     def commit(
-        self, before: Stock | None, after: Stock, changes: list[stocks.StockChange], copied: LedgerCopy | None
+        self, before: Stock | None, after: Stock, changes: list[stock_rows.StockChange], copied: LedgerCopy | None
     ) -> bool:
         if self.gate is not None:
             self.gate.wait(10)
@@ -96,10 +98,10 @@ class Rows:
 def rows(monkeypatch: pytest.MonkeyPatch) -> Rows:
     made = Rows()
     for name in ("find", "find_operations", "commit", "list_unarchived", "copy_to_ledger"):
-        monkeypatch.setattr(stocks, name, getattr(made, name))
+        monkeypatch.setattr(stock_rows, name, getattr(made, name))
     monkeypatch.setattr(leases, "hold_for_a_term", lambda *_: True)
     monkeypatch.setattr(averages, "find", lambda *_: None)
-    monkeypatch.setattr(products, "find", lambda _: None)  # a product that no list of low stock can have
+    monkeypatch.setattr(product_rows, "find", lambda _: None)  # a product that no list of low stock can have
     return made
 
 
@@ -272,7 +274,7 @@ def test_whatever_happens_while_old_movements_leave_the_next_one_is_served(monke
 
     monkeypatch.setattr(ledger_archive, "MIN_MOVEMENTS", 1)
     monkeypatch.setattr(ledger_archive, "PAUSE_S", 0.0)
-    monkeypatch.setattr(stocks, "list_unarchived", fail)
+    monkeypatch.setattr(stock_rows, "list_unarchived", fail)
     writers, product_id = GroupCommits(), uuid4()
     with capture_logs() as told, deadline(10):
         assert [await_completion(count(writers, product_id)).decision.after.version for _ in range(3)] == [1, 2, 3]
@@ -324,7 +326,7 @@ def test_a_sale_waits_for_no_copy(rows: Rows, monkeypatch: pytest.MonkeyPatch) -
         copied.wait(10)
         return rows.copy_to_ledger(stock, movements)
 
-    monkeypatch.setattr(stocks, "copy_to_ledger", copy_slowly)
+    monkeypatch.setattr(stock_rows, "copy_to_ledger", copy_slowly)
     writers, product_id = GroupCommits(), uuid4()
     for number in range(1, 9):
         await_completion(count(writers, product_id, number))

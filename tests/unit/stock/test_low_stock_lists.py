@@ -9,8 +9,10 @@ import pytest
 from cassandra import ConsistencyLevel
 
 from store_manager import clocks
-from store_manager.dao import low_stock as rows
-from store_manager.dao import products, shared_writes, stocks
+from store_manager.dao import low_stock as low_stock_rows
+from store_manager.dao import products as product_rows
+from store_manager.dao import shared_writes
+from store_manager.dao import stocks as stock_rows
 from store_manager.dao.listings import Entry, Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.claims import ACTIVE, DRAFT
@@ -40,7 +42,7 @@ def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
         raise error("too few replicas")
 
     monkeypatch.setattr(shared_writes, "run_batch", fail)
-    monkeypatch.setattr(rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
+    monkeypatch.setattr(low_stock_rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
     product = make_product(1, ACTIVE)
     low_stock.add_before_fall(StockPlace(product.product_id), product, 12, 9)
     assert written == [("own", ConsistencyLevel.LOCAL_ONE), ("10", ConsistencyLevel.LOCAL_ONE)]
@@ -62,10 +64,10 @@ def test_the_report_removes_a_retired_product_but_none_that_is_being_created(mon
     def remove(entries: Iterable[Any], *_: Any, **__: Any) -> None:
         removed.extend(entry.key for entry in entries)
 
-    monkeypatch.setattr(rows, "walk", lambda *_, **__: Walk([Entry(str(key), key) for key in found], None))
-    monkeypatch.setattr(rows, "remove", remove)
-    monkeypatch.setattr(products, "find_many", lambda _: found)
-    monkeypatch.setattr(stocks, "find_many", lambda _: {})
+    monkeypatch.setattr(low_stock_rows, "walk", lambda *_, **__: Walk([Entry(str(key), key) for key in found], None))
+    monkeypatch.setattr(low_stock_rows, "remove", remove)
+    monkeypatch.setattr(product_rows, "find_many", lambda _: found)
+    monkeypatch.setattr(stock_rows, "find_many", lambda _: {})
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
     with counted():
         page = stock_lists.find_low(below=None, limit=10, cursor=None)
