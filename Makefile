@@ -142,8 +142,17 @@ containers:  ## Check compose/: three nodes, one that is replaced, a fourth that
 lint: $(INSTALLED) lint-pages  ## Check style, types and the way of the imports
 	@$(BIN)/ruff check .
 	@$(BIN)/ruff format --check .
+	@$(MAKE) --no-print-directory lint-complexity
 	@$(BIN)/mypy
 	@$(BIN)/lint-imports
+
+# Ruff counts a function's `if` and `for`. Radon also counts `and`, `or` and conditional expressions; its rank D begins at 21.
+COUNTED := store_manager benchmarks
+
+.PHONY: lint-complexity
+lint-complexity: $(INSTALLED)  ## Refuse functions with more than 20 paths, `and` and `or` included
+	@found=$$($(BIN)/radon cc --min=D --show-complexity --show-closures $(COUNTED)); test -z "$$found" || { echo "$$found"; \
+	  echo "error: these functions have more than 20 paths; name their conditions and steps (docs/contributing.md)" >&2; exit 1; }
 
 .PHONY: lint-pages
 lint-pages: $(INSTALLED) node_modules  ## Check style and types of the pages' JavaScript (needs Node.js)

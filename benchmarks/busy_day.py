@@ -32,7 +32,7 @@ from store_manager.database.queries import prepare
 from store_manager.hosting.server import memory
 from store_manager.models.journal import Figure, Figures, JournalDocument
 from store_manager.models.order_money import LinePricing
-from store_manager.models.orders import FULFILLED, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.services.indexes import periods, sales_sums
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import accounting
@@ -62,7 +62,13 @@ def make_sales(number: int, product_ids: list[UUID], customers: int, opened_at: 
             )
             for row, item in enumerate(chance.sample(range(len(product_ids)), LINES))
         )
-        head = {"status": FULFILLED, "order_total": LINES * PAYABLE, "created_at": at, "updated_at": at, "version": 2}
+        head = {
+            "status": OrderStatus.FULFILLED,
+            "order_total": LINES * PAYABLE,
+            "created_at": at,
+            "updated_at": at,
+            "version": 2,
+        }
         yield Order((first.replace(**head, user_id=chance.choice(users), settled=True), *others))
 
 

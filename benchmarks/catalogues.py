@@ -18,8 +18,8 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import users as user_rows
 from store_manager.models import Product, Stock, User
-from store_manager.models.claims import ACTIVE
-from store_manager.models.orders import CONFIRMED, OrderRow
+from store_manager.models.claims import ResourceState
+from store_manager.models.orders import OrderRow, OrderStatus
 from store_manager.models.stocks import HEAD, NO_OPERATION
 
 if TYPE_CHECKING:
@@ -73,7 +73,7 @@ def write(
             description="Seven buttons and a cable",
             created_at=(at := today - timedelta(days=(number - 1 - place) // a_day, seconds=number - place)),
             updated_at=at,
-            state=ACTIVE,
+            state=ResourceState.ACTIVE,
             version=2,
             change_id=uuid4(),
         )
@@ -113,7 +113,7 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
         email=f"{user_id}@example.ca",
         created_at=today,
         updated_at=today,
-        state=ACTIVE,
+        state=ResourceState.ACTIVE,
         version=2,
         change_id=uuid4(),
     )
@@ -123,12 +123,12 @@ def _write_user(writer: Writer, product: Product, today: datetime, apart: timede
             order_id=uuid4(),
             line=0,
             user_id=user_id,
-            status=CONFIRMED,
+            status=OrderStatus.CONFIRMED,
             order_total=product.price,
             currency=product.currency,
             created_at=(at := today - number * (apart + timedelta(seconds=1))),
             updated_at=at,
-            reached={CONFIRMED: at},
+            reached={OrderStatus.CONFIRMED: at},
             version=2,
             change_id=uuid4(),
             settled=True,

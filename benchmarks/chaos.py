@@ -67,7 +67,7 @@ from benchmarks.histories.stocktakers import Stocktakers
 from benchmarks.server_processes import ChaosError, ServerProcess, run_command
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit.findings import Code, Severity
-from store_manager.models.orders import PENDING
+from store_manager.models.orders import OrderStatus
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -288,7 +288,7 @@ def wait_until_settled(testbed: Testbed, journal: Journal) -> Settling:
 
 def _is_pending(server: HttpServer, order_id: str) -> bool:
     reply = get_until_answered(server, f"/orders/{order_id}")
-    return reply.status == HTTPStatus.OK and parse_order(reply).status == PENDING
+    return reply.status == HTTPStatus.OK and parse_order(reply).status == OrderStatus.PENDING
 
 
 def read_store(testbed: Testbed, shop: Shop, journal: Journal) -> FinalState:

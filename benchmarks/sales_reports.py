@@ -35,7 +35,7 @@ from store_manager.database import connections, context
 from store_manager.database.stats import StatementStats
 from store_manager.hosting.server import memory
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import CONFIRMED, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.services.indexes import periods, sales_totals
 from store_manager.services.indexes import sales_sums as sums
 from store_manager.services.indexes.sales_totals import Dimension
@@ -68,10 +68,15 @@ def make_orders(number: int, customers: int, products: int, now: datetime) -> It
             row.total = quantity * row.unit_price
             lines.append(row)
         head: Any = lines[0]
-        head.user_id, head.status, head.currency, head.settled = chance.choice(users), CONFIRMED, "CAD", True
+        head.user_id, head.status, head.currency, head.settled = (
+            chance.choice(users),
+            OrderStatus.CONFIRMED,
+            "CAD",
+            True,
+        )
         head.order_total = sum(row.total for row in lines)
         head.created_at = head.updated_at = at.replace(microsecond=at.microsecond // 1000 * 1000)
-        head.reached, head.version, head.change_id = {CONFIRMED: head.created_at}, 2, order_id
+        head.reached, head.version, head.change_id = {OrderStatus.CONFIRMED: head.created_at}, 2, order_id
         yield Order(tuple(lines))
 
 

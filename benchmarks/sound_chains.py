@@ -21,7 +21,7 @@ from store_manager.dao import chunks
 from store_manager.database.connections import connect
 from store_manager.database.queries import prepare
 from store_manager.models import Claim, Product
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.services.catalogue import low_stock, products
 from store_manager.services.indexes import periods, sales_sums, sales_totals
@@ -68,7 +68,14 @@ def write(settings: Settings, product_count: int, location_count: int, months: i
 
 
 def _write_products(writer: Writer, count: int, at: datetime) -> list[UUID]:
-    same = {"price": PRICE, "cost": COST, "currency": "CAD", "category": "peripherals", "state": ACTIVE, "version": 2}
+    same = {
+        "price": PRICE,
+        "cost": COST,
+        "currency": "CAD",
+        "category": "peripherals",
+        "state": ResourceState.ACTIVE,
+        "version": 2,
+    }
     same |= {"created_at": at, "updated_at": at, "change_id": uuid4()}
     made = [Product(product_id=uuid4(), sku=f"SKU-{n:06}", name=f"Product {n:06}", **same) for n in range(count)]
     claims = (

@@ -26,7 +26,7 @@ from benchmarks.histories.histories import (
 )
 from benchmarks.histories.indexes import FOUND, RELEASED, RESERVED, SETTLING, TAKEN, VOIDED, build_index
 from benchmarks.histories.money_checks import MoneyRule, check_money
-from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING, REJECTED, STATUSES
+from store_manager.models.orders import STATUSES, OrderStatus
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -39,25 +39,29 @@ MISSING = ""
 """The status of an order that does not exist."""
 
 EXPECTED_MOVEMENTS: dict[str, tuple[list[str], ...]] = {
-    CONFIRMED: ([RESERVED],),
-    PAID: ([RESERVED],),
-    FULFILLED: ([RESERVED, TAKEN],),
-    CANCELLED: ([RESERVED, RELEASED],),
-    REJECTED: ([], [RESERVED, RELEASED]),
+    OrderStatus.CONFIRMED: ([RESERVED],),
+    OrderStatus.PAID: ([RESERVED],),
+    OrderStatus.FULFILLED: ([RESERVED, TAKEN],),
+    OrderStatus.CANCELLED: ([RESERVED, RELEASED],),
+    OrderStatus.REJECTED: ([], [RESERVED, RELEASED]),
     MISSING: ([], [RESERVED, RELEASED]),
 }
 """By the final status of an order, the movements that each of its products may have."""
 
-MAY_HAVE_VOIDS = (CANCELLED, REJECTED, MISSING)
+MAY_HAVE_VOIDS = (OrderStatus.CANCELLED, OrderStatus.REJECTED, MISSING)
 """The statuses whose orders may also have VOID movements, which change nothing."""
 
-REQUIRED_STEPS = {CANCELLED: OperationKind.CANCEL, FULFILLED: OperationKind.FULFIL, PAID: OperationKind.PAY}
+REQUIRED_STEPS = {
+    OrderStatus.CANCELLED: OperationKind.CANCEL,
+    OrderStatus.FULFILLED: OperationKind.FULFIL,
+    OrderStatus.PAID: OperationKind.PAY,
+}
 """By status, the step that a client must have requested for an order to get it."""
 
 ALLOWED_STATUSES = {
-    OperationKind.CANCEL: (CONFIRMED, PAID, CANCELLED),
-    OperationKind.FULFIL: (PAID,),
-    OperationKind.PAY: (CONFIRMED,),
+    OperationKind.CANCEL: (OrderStatus.CONFIRMED, OrderStatus.PAID, OrderStatus.CANCELLED),
+    OperationKind.FULFIL: (OrderStatus.PAID,),
+    OperationKind.PAY: (OrderStatus.CONFIRMED,),
 }
 """By step, the statuses in which an order must not refuse it."""
 
@@ -239,11 +243,11 @@ def _check_presence(order: OrderHistory) -> Iterator[Breach]:
     if order.placing.outcome is Outcome.OK:
         if order.final is None or not order.listed:
             yield Breach(Rule.READABLE, order.order_id, "is not listed" if order.final else "is lost")
-        elif status == REJECTED:
+        elif status == OrderStatus.REJECTED:
             yield Breach(Rule.STATUS, order.order_id, f"was answered by 201, but is {status}")
-    if order.placing.outcome is Outcome.FAIL and status not in (MISSING, REJECTED):
+    if order.placing.outcome is Outcome.FAIL and status not in (MISSING, OrderStatus.REJECTED):
         yield Breach(Rule.REFUSED, order.order_id, f"was refused ({order.placing.result.code}), but is {status}")
-    if status == PENDING:
+    if status == OrderStatus.PENDING:
         yield Breach(Rule.DECIDED, order.order_id, f"is PENDING: {order.final}")
 
 
@@ -256,7 +260,7 @@ def _check_steps(order: OrderHistory) -> Iterator[Breach]:
             yield Breach(Rule.STATUS, order.order_id, f"is {status}, but no client requested that without a refusal")
     if reached and _final_status(order) != reached[-1]:
         yield Breach(Rule.STATUS, order.order_id, f"is {_final_status(order)}, but its history ends with {reached}")
-    if CANCELLED in reached and FULFILLED in reached:
+    if OrderStatus.CANCELLED in reached and OrderStatus.FULFILLED in reached:
         yield Breach(Rule.STATUS, order.order_id, f"reached {reached}")
 
 
@@ -435,7 +439,9 @@ def _check_refused_step(operation: Operation, order: OrderHistory) -> Iterator[B
     reached = order.final.reached if order.final else ()
     possible = [one for one in reached if first <= STATUSES.index(one) <= last]
     # No client needs to request a cancellation: the store itself may cancel orders that are not paid in time.
-    unrequested = status in (PAID, FULFILLED) and not order.is_possible(REQUIRED_STEPS[status], refusal.ended_s)
+    unrequested = status in (OrderStatus.PAID, OrderStatus.FULFILLED) and not order.is_possible(
+        REQUIRED_STEPS[status], refusal.ended_s
+    )
     if status in ALLOWED_STATUSES[operation.kind] or status not in possible or unrequested:
         detail = f"{operation.kind} refused because the order was {status}, but possible were {possible}"
         yield Breach(Rule.REASON, order.order_id, detail)

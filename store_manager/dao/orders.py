@@ -13,7 +13,7 @@ from store_manager.dao import chunks, conditional
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare, run_batch
 from store_manager.models.gift_cards import UNVERIFIED
-from store_manager.models.orders import CONFIRMED, FULFILLED, FULFILMENT, PAID, PENDING, Order, OrderRow
+from store_manager.models.orders import FULFILMENT, Order, OrderRow, OrderStatus
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -171,9 +171,13 @@ def complete_sale(
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    added = _reach([CONFIRMED, PAID, FULFILLED], order.head.created_at, order.name_for(PENDING))
+    added = _reach(
+        [OrderStatus.CONFIRMED, OrderStatus.PAID, OrderStatus.FULFILLED],
+        order.head.created_at,
+        order.name_for(OrderStatus.PENDING),
+    )
     added |= {"stock_values": {FULFILMENT: values}} if values else {}
-    changed = {"status": FULFILLED, "terms": terms.encode(), "updated_at": at}
+    changed = {"status": OrderStatus.FULFILLED, "terms": terms.encode(), "updated_at": at}
     return _advance(order, changed, added, payments, keeps_settled=True)
 
 
@@ -219,7 +223,7 @@ def set_customer(order: Order, user_id: UUID, terms: Terms, edit_id: UUID, *, at
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"user_id": user_id, "customer_set_at": at, "has_late_points": PAID in order.head.reached}
+    changed = {"user_id": user_id, "customer_set_at": at, "has_late_points": OrderStatus.PAID in order.head.reached}
     changed |= {"terms": terms.encode(), "updated_at": at, "settled": False, "edit_id": edit_id}
     return _with_head(order, ROWS.apply(_SET_CUSTOMER, order.head, changed))
 
@@ -244,8 +248,8 @@ def add_handover(
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"updated_at": handover.at, "status": FULFILLED if fulfils else order.head.status}
-    added = _reach([FULFILLED] if fulfils else [], handover.at, handover.by)
+    changed = {"updated_at": handover.at, "status": OrderStatus.FULFILLED if fulfils else order.head.status}
+    added = _reach([OrderStatus.FULFILLED] if fulfils else [], handover.at, handover.by)
     return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds)
 
 

@@ -15,18 +15,15 @@ from cassandra.query import UNSET_VALUE
 from store_manager.dao import chunks, conditional
 from store_manager.database.queries import BatchPart, param, params, prepare, run_batch
 from store_manager.models.stocks import (
-    DONE,
     DONE_TTL_S,
-    FULFILLED,
     HEAD,
     LEDGER_SPAN,
     MOVEMENT,
     NO_OPERATION,
     OPERATION,
-    RELEASED,
     RETURN_TTL_S,
-    VOID,
     LedgerMovement,
+    OperationState,
     Stock,
     StockId,
     StockMovement,
@@ -201,7 +198,7 @@ def _write_head(before: Stock | None, after: Stock) -> BatchPart:
 
 
 def _write_operation(operation: StockOperation, before: RecordedOperation | None) -> BatchPart:
-    if before is None and operation.operation_state == DONE:
+    if before is None and operation.operation_state == OperationState.DONE:
         is_recovered = operation.order_id is not None or operation.consignment_id is not None
         return _INSERT_DONE.part(operation, ttl=RETURN_TTL_S if is_recovered else DONE_TTL_S)
     if before is None:
@@ -271,5 +268,9 @@ def copy_to_ledger(stock: Stock, movements: list[StockMovement]) -> LedgerCopy:
         by_span.setdefault(span, []).append(_INSERT_OLD_MOVEMENT.part(copy))
     for parts in by_span.values():
         run_batch(parts)
-    ended = tuple(row.operation_id for row in movements if row.reason in (RELEASED, FULFILLED, VOID))
+    ended = tuple(
+        row.operation_id
+        for row in movements
+        if row.reason in (OperationState.RELEASED, OperationState.FULFILLED, OperationState.VOID)
+    )
     return LedgerCopy(stock.drained, movements[-1].sequence, ended)

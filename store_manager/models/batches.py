@@ -7,6 +7,7 @@ from cassandra.cqlengine import columns
 from store_manager.models.base import StoreModel
 from store_manager.models.changes import CHANGE_OPTIONS
 from store_manager.models.exposure import hidden, shown, staff_name, writable
+from store_manager.models.text_enums import TextEnum
 
 PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS = "products", "prices", "adjustments", "counts", "customers"
 HISTORY, BALANCES = "history", "balances"
@@ -14,8 +15,16 @@ SUPPLIERS, PURCHASES, ARRIVALS = "suppliers", "purchases", "arrivals"
 KINDS = (PRODUCTS, PRICES, ADJUSTMENTS, COUNTS, CUSTOMERS, HISTORY, BALANCES, SUPPLIERS, PURCHASES, ARRIVALS)
 """What the lines of a batch can be."""
 
-CREATED, CHANGED, UNCHANGED, REFUSED, UNKNOWN = "created", "changed", "unchanged", "refused", "unknown"
-"""What can become of a line. The record has no outcome for one that is unknown."""
+
+class LineOutcome(TextEnum):
+    """What can become of a line. The record has no outcome for one that is unknown."""
+
+    CREATED = "created"
+    CHANGED = "changed"
+    UNCHANGED = "unchanged"
+    REFUSED = "refused"
+    UNKNOWN = "unknown"
+
 
 MAX_LINES = 100
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
+from store_manager.models.text_enums import TextEnum
 
 SKU, BARCODE, EMAIL, KEY = "sku", "barcode", "email", "key"
 """The kinds of claims: a product's SKU and barcode, a user's e-mail address, the idempotency key of a count."""
@@ -12,8 +13,20 @@ SKU, BARCODE, EMAIL, KEY = "sku", "barcode", "email", "key"
 VARIANT, SCALE_CODE = "variant", "scale_code"
 """More kinds of claims: a product's options within its family, and the beginning of its scale labels."""
 
-DRAFT, REFUSED, ACTIVE = "DRAFT", "REFUSED", "ACTIVE"
-"""The states of a row that needs a claim: before it has the claim, if another row has it, and once it has it."""
+
+class ResourceState(TextEnum):
+    """The state of a row that needs a claim, such as a product or a customer. Callers see only ACTIVE rows."""
+
+    DRAFT = "DRAFT"
+    """It does not have its claim yet."""
+    REFUSED = "REFUSED"
+    """Another row has the claim."""
+    ACTIVE = "ACTIVE"
+    """It has the claim."""
+    RETIRED = "RETIRED"
+    """A product that is no longer sold."""
+    DELETED = "DELETED"
+    """A customer who was erased."""
 
 
 class Claim(StoreModel):

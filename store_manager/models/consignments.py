@@ -21,6 +21,7 @@ from store_manager.models.exposure import hidden, shown, staff_name
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.orders import number_of
 from store_manager.models.products import Cost, UnitCost
+from store_manager.models.text_enums import TextEnum
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
@@ -30,20 +31,39 @@ if TYPE_CHECKING:
 
 TRANSFER, PURCHASE_ORDER = "TRANSFER", "PURCHASE_ORDER"
 
-STATUSES = DRAFT, SENT, CLOSED = "DRAFT", "SENT", "CLOSED"
-VOID = "VOID"
-"""The status of a row that takes the place of a consignment whose creation was abandoned."""
 
-DISPATCH, ARRIVAL, RECALL, RETURN, CLOSING = "DISPATCH", "ARRIVAL", "RECALL", "RETURN", "CLOSING"
-"""The actions of steps. A recall is an arrival at the source, and a return goes to the supplier."""
+class ConsignmentStatus(TextEnum):
+    """How far a consignment has come."""
 
-CORRECTION, FREIGHT = "CORRECTION", "FREIGHT"
-"""A correction reverses units that were booked but never came. Freight that is billed later adds only value."""
+    DRAFT = "DRAFT"
+    SENT = "SENT"
+    CLOSED = "CLOSED"
+    VOID = "VOID"
+    """Takes the place of a consignment whose creation was abandoned."""
 
-COST = "COST"
-"""Corrects the cost or the freight of earlier steps. Its items have what it adds to the value of the kept goods."""
 
-OUTFLOWS = (DISPATCH, RETURN, CORRECTION)
+class StepAction(TextEnum):
+    """What a step of a consignment does."""
+
+    DISPATCH = "DISPATCH"
+    ARRIVAL = "ARRIVAL"
+    RECALL = "RECALL"
+    """An arrival at the source."""
+    RETURN = "RETURN"
+    """Goods go back to the supplier."""
+    CLOSING = "CLOSING"
+    CORRECTION = "CORRECTION"
+    """Reverses units that were booked but never came."""
+    FREIGHT = "FREIGHT"
+    """Freight that is billed later. It adds only value."""
+    COST = "COST"
+    """Corrects the cost or the freight of earlier steps. Its items have what it adds to the kept goods' value."""
+
+
+STATUSES = (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
+"""The statuses that callers see."""
+
+OUTFLOWS = (StepAction.DISPATCH, StepAction.RETURN, StepAction.CORRECTION)
 
 UNDONE, WITHDRAWN = "undone", "withdrawn"
 """The endings of the key of a step that undoes an import: it reverses units, or the whole order."""
@@ -73,7 +93,7 @@ class ConsignmentRow(VersionedModel):
     line = hidden(columns.SmallInt(primary_key=True))
 
     kind = hidden(columns.Text(static=True))
-    status = shown(columns.Text(static=True), "DRAFT, SENT or CLOSED", example=SENT, nullable=False)
+    status = shown(columns.Text(static=True), "DRAFT, SENT or CLOSED", example=ConsignmentStatus.SENT, nullable=False)
     source = hidden(columns.Text(static=True))
     """Null for goods from a supplier."""
     destination = hidden(columns.Text(static=True))
@@ -96,7 +116,7 @@ class ConsignmentRow(VersionedModel):
     action = shown(
         columns.Text(),
         "DISPATCH, ARRIVAL, RECALL, RETURN, CORRECTION, FREIGHT, COST or CLOSING",
-        example=ARRIVAL,
+        example=StepAction.ARRIVAL,
         nullable=False,
     )
     location = shown(columns.Text(), "The location whose stock it changed; null if none", example="main")
@@ -189,7 +209,7 @@ class Step(NamedTuple):
     @property
     def is_reversal(self) -> bool:
         """Whether its items never came: it is a correction, or the undo of an import."""
-        return self.row.action == CORRECTION or (self.row.step_key or "").endswith((UNDONE, WITHDRAWN))
+        return self.row.action == StepAction.CORRECTION or (self.row.step_key or "").endswith((UNDONE, WITHDRAWN))
 
     @property
     def moving(self) -> tuple[ConsignmentRow, ...]:
@@ -287,12 +307,12 @@ class Consignment:
     @property
     def was_dispatched(self) -> bool:
         """Whether it was ever sent. A closed one may be a draft that was given up."""
-        return any(step.row.action == DISPATCH for step in self.steps)
+        return any(step.row.action == StepAction.DISPATCH for step in self.steps)
 
     @property
     def was_closed_by_hand(self) -> bool:
         """Whether somebody has closed it. The arrival of its last unit closes it, too, but without such a step."""
-        return any(step.row.action == CLOSING for step in self.steps)
+        return any(step.row.action == StepAction.CLOSING for step in self.steps)
 
     @cached_property
     def lines(self) -> dict[UUID, Line]:
@@ -304,7 +324,7 @@ class Consignment:
             for name in filter(None, (action, is_lost and _TURNED_UP, step.row.expects_more and _REPLACED)):
                 for item in step.items:
                     items.setdefault((item.product_id, name), []).append(self.amend(item))
-            is_lost |= action == CLOSING
+            is_lost |= action == StepAction.CLOSING
         rows = (row.replace(quantity=0, value=ZERO) if row.step else row for row in self.rows if row.sku)
         return {row.product_id: self._sum_line(row, items) for row in rows}
 
@@ -326,18 +346,20 @@ class Consignment:
     @property
     def arrival_versions(self) -> dict[UUID, int]:
         """By product, the version of the stock that its latest arrival has made."""
-        items = (item for step in self.steps if step.row.action == ARRIVAL for item in step.items)
+        items = (item for step in self.steps if step.row.action == StepAction.ARRIVAL for item in step.items)
         return {item.product_id: item.stock_version for item in items if item.stock_version}
 
     def list_arrivals(self, product_id: UUID) -> list[tuple[ConsignmentRow, int]]:
         """Return a product's items of arrivals, oldest first, each with its units that were not reversed, if any."""
         came: list[tuple[ConsignmentRow, int]] = []
         for step, item in self.list_items(product_id):
-            if step.row.action == ARRIVAL and item.quantity:
+            if step.row.action == StepAction.ARRIVAL and item.quantity:
                 came.append((item, item.quantity))
             elif step.is_reversal:
                 left = item.quantity
-                if step.row.action != CORRECTION:  # an undo takes its own arrival, which need not be the latest
+                if (
+                    step.row.action != StepAction.CORRECTION
+                ):  # an undo takes its own arrival, which need not be the latest
                     mark = step.row.step_key.split()[-2][-32:]
                     came.sort(key=lambda one: (self.steps[one[0].step - 1].row.step_key or "").endswith(mark))
                 while left and came:
@@ -359,16 +381,25 @@ class Consignment:
         def count(column: str, action: str) -> int:
             return sum(getattr(item, column) or 0 for item in items.get((row.product_id, action), ()))
 
-        sent, arrived, lost = total(DISPATCH), total(ARRIVAL, RECALL), total(CLOSING)
-        free, damaged = count("free", ARRIVAL) - count("free", CORRECTION), count("damaged", ARRIVAL)
+        sent, arrived, lost = (
+            total(StepAction.DISPATCH),
+            total(StepAction.ARRIVAL, StepAction.RECALL),
+            total(StepAction.CLOSING),
+        )
+        free, damaged = (
+            count("free", StepAction.ARRIVAL) - count("free", StepAction.CORRECTION),
+            count("damaged", StepAction.ARRIVAL),
+        )
         if self.head.source:
             lost = lost.less(total(_TURNED_UP))
             outstanding, lacking = sent.less(arrived).less(lost), 0
         else:
-            arrived = arrived.less(total(CORRECTION)).less(Goods(0, ZERO - (total(FREIGHT).value or ZERO)))
+            arrived = arrived.less(total(StepAction.CORRECTION)).less(
+                Goods(0, ZERO - (total(StepAction.FREIGHT).value or ZERO))
+            )
             lacking = max(row.quantity - arrived.units + free + total(UNDONE, _REPLACED).units, 0)
-            outstanding = Goods(lacking if self.head.status == SENT else 0, None)
-        left = (one for action in (CORRECTION, UNDONE) for one in items.get((row.product_id, action), ()))
+            outstanding = Goods(lacking if self.head.status == ConsignmentStatus.SENT else 0, None)
+        left = (one for action in (StepAction.CORRECTION, UNDONE) for one in items.get((row.product_id, action), ()))
         waiting = sum((one.late_freight or ZERO for one in left if one.quantity == one.requested), ZERO)
-        sums = sent, arrived, total(RECALL), lost, total(RETURN, UNDONE), outstanding
-        return Line(row, *sums, free, damaged, lacking, waiting - count("late_freight", ARRIVAL))
+        sums = sent, arrived, total(StepAction.RECALL), lost, total(StepAction.RETURN, UNDONE), outstanding
+        return Line(row, *sums, free, damaged, lacking, waiting - count("late_freight", StepAction.ARRIVAL))

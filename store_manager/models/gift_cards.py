@@ -15,6 +15,7 @@ from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.text_enums import TextEnum
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
@@ -30,11 +31,16 @@ GIFT_CARD, STORE_CREDIT, POINTS, ACCOUNT = "GIFT_CARD", "STORE_CREDIT", "STORE_P
 UNVERIFIED = "UNVERIFIED_"
 """Begins the method of an entry that names a kind of card, although no card of the store was debited."""
 
-OPENING, VOID, NEW_CODE = "OPENING", "VOID", "NEW_CODE"
-"""The kinds of operations that neither an order nor a payout makes."""
 
-LIMIT, DEBT_PAYMENT, WRITE_OFF = "LIMIT", "PAYMENT", "WRITE_OFF"
-"""The kinds of operations that only an account has."""
+class CardAction(TextEnum):
+    """The kinds of operations that neither an order nor a payout makes. Only an account has the last three."""
+
+    OPENING = "OPENING"
+    VOID = "VOID"
+    NEW_CODE = "NEW_CODE"
+    LIMIT = "LIMIT"
+    DEBT_PAYMENT = "PAYMENT"
+    WRITE_OFF = "WRITE_OFF"
 
 
 USUAL_DUE_DAYS, MAX_DUE_DAYS = 30, 365
@@ -172,7 +178,7 @@ class CustomerAccount(Card):
 
     def plan_limit(self, limit: Decimal) -> CardOperation:
         """Return the operation that sets this limit, and leaves the debt as it is."""
-        return CardOperation(kind=LIMIT, amount=limit - self.limit, held=self.limit - limit)
+        return CardOperation(kind=CardAction.LIMIT, amount=limit - self.limit, held=self.limit - limit)
 
 
 class GiftCard(Card):

@@ -12,12 +12,20 @@ import orjson
 
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts, sum_taxes
+from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-HANDED_OVER, RETURNED, GIVEN_UP = "HANDED_OVER", "RETURNED", "GIVEN_UP"
-"""The kinds of handovers. Units that are given up were paid, but never handed over."""
+
+class HandoverKind(TextEnum):
+    """What happens to the units of a handover."""
+
+    HANDED_OVER = "HANDED_OVER"
+    RETURNED = "RETURNED"
+    GIVEN_UP = "GIVEN_UP"
+    """They were paid, but never handed over."""
+
 
 NOTHING = (0, Decimal(0))
 """The sum of a line without handovers."""

@@ -8,13 +8,24 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.text_enums import TextEnum
 
 RECEIPT, PURCHASE_ORDER = "RECEIPT", "PURCHASE_ORDER"
 """The kinds of mail, beside those of `store_manager.models.invoices`."""
 
-WAITING, SENT, FAILED = STATUSES = "WAITING", "SENT", "FAILED"
-DELETED = "DELETED"
-"""The status of a mail whose customer was deleted. The emptied row stays, so that its version never comes back."""
+
+class MailStatus(TextEnum):
+    """How far a mail has come."""
+
+    WAITING = "WAITING"
+    SENT = "SENT"
+    FAILED = "FAILED"
+    DELETED = "DELETED"
+    """Its customer was deleted. The emptied row stays, so that its version never comes back."""
+
+
+STATUSES = (MailStatus.WAITING, MailStatus.SENT, MailStatus.FAILED)
+"""The statuses that callers see."""
 
 KEPT = timedelta(days=7)
 """How long a mail is kept after it was queued."""
@@ -38,7 +49,9 @@ class Mail(VersionedModel):
     address = shown(columns.Text(), "The recipient's address", name="to", example="jd@example.ca")
     subject = shown(columns.Text(), "The subject", example="Receipt 7KQ4-M2XD")
     language = shown(columns.Text(), "The language, `en` or `fr`", example="fr")
-    status = shown(columns.Text(required=True), "WAITING, SENT (the mail server has taken it) or FAILED", example=SENT)
+    status = shown(
+        columns.Text(required=True), "WAITING, SENT (the mail server has taken it) or FAILED", example=MailStatus.SENT
+    )
     reason = shown(columns.Text(), "Why the last attempt failed; null if it did not", example="550 No such user")
     attempts = shown(columns.Integer(default=0), "The attempts to send it since it was queued", example=1)
     queued_at = shown(columns.DateTime(required=True), "When it was requested, or last retried by a person, UTC")

@@ -17,13 +17,20 @@ from uuid import UUID
 
 import orjson
 
+from store_manager.models.text_enums import TextEnum
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
 ZERO = Decimal(0)
 
-PAYMENT, REFUND, CORRECTION = "PAYMENT", "REFUND", "CORRECTION"
-"""The kinds of entries."""
+
+class EntryKind(TextEnum):
+    """What an entry does with an order's money."""
+
+    PAYMENT = "PAYMENT"
+    REFUND = "REFUND"
+    CORRECTION = "CORRECTION"
 
 
 def read_amounts(stored: Mapping[str, str]) -> dict[str, Decimal]:
@@ -290,4 +297,4 @@ class Entry(JsonValue):
     @property
     def collected(self) -> Decimal:
         """The money that the shop received by this method; negative if it paid out."""
-        return -(self.amount + self.rounding) if self.kind == REFUND else self.amount + self.rounding
+        return -(self.amount + self.rounding) if self.kind == EntryKind.REFUND else self.amount + self.rounding

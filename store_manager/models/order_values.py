@@ -12,7 +12,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from store_manager.models.handovers import HANDED_OVER, RETURNED
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.orders import FULFILMENT
 from store_manager.money import ZERO, round_amount, round_to_step
 
@@ -82,9 +82,9 @@ def value_goods(order: Order) -> dict[UUID, SoldGoods]:
 
     for handover in order.handovers:
         for product_id, units in _count_units(handover).items():
-            if product_id in goods and handover.kind == HANDED_OVER:
+            if product_id in goods and handover.kind == HandoverKind.HANDED_OVER:
                 add(product_id, units, handover.version)
-            elif product_id in goods and handover.kind == RETURNED:
+            elif product_id in goods and handover.kind == HandoverKind.RETURNED:
                 if units > goods[product_id].units:
                     add(product_id, remaining.pop(product_id, 0), FULFILMENT)
                 restocked = handover.restocked.get(product_id, 0)

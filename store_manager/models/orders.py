@@ -16,29 +16,44 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, NOTHING, RETURNED, Handover, HandoverItem, sum_by_line
+from store_manager.models.handovers import (
+    NOTHING,
+    Handover,
+    HandoverItem,
+    HandoverKind,
+    sum_by_line,
+)
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import (
-    PAYMENT,
-    REFUND,
     ZERO,
     Entry,
+    EntryKind,
     LinePricing,
     Terms,
     read_pricing,
     read_terms,
     sum_taxes,
 )
+from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import datetime
 
-PENDING, CONFIRMED, PAID, FULFILLED = "PENDING", "CONFIRMED", "PAID", "FULFILLED"
-REJECTED, CANCELLED = "REJECTED", "CANCELLED"
-VOID = "VOID"
-"""Takes the place of an order that must never be written; callers don't see it."""
+
+class OrderStatus(TextEnum):
+    """How far an order has come. `TRANSITIONS` says which status may follow which."""
+
+    PENDING = "PENDING"
+    CONFIRMED = "CONFIRMED"
+    PAID = "PAID"
+    FULFILLED = "FULFILLED"
+    REJECTED = "REJECTED"
+    CANCELLED = "CANCELLED"
+    VOID = "VOID"
+    """Takes the place of an order that must never be written; callers don't see it."""
+
 
 FLAGGED = "FLAGGED"
 """Not a status, but listed like one: the offline sales whose flags no manager has cleared."""
@@ -48,10 +63,10 @@ INTENT_TTL_S = 30 * 24 * 3600
 
 INTENT_OPTIONS: dict[str, str | int] = {**TABLE_OPTIONS, "default_time_to_live": INTENT_TTL_S}
 
-OPEN_STATUSES = (CONFIRMED, PAID)
+OPEN_STATUSES = (OrderStatus.CONFIRMED, OrderStatus.PAID)
 """The statuses in which an order waits for somebody, in their order."""
 
-STATUSES_LISTED_APART = (*OPEN_STATUSES, REJECTED, CANCELLED)
+STATUSES_LISTED_APART = (*OPEN_STATUSES, OrderStatus.REJECTED, OrderStatus.CANCELLED)
 """The statuses whose orders have a list of their own, because there may be few among a million others."""
 
 FULFILMENT = 0
@@ -63,22 +78,29 @@ CARD_NOT_LOADED = UUID("ca4d0000-0000-0000-0000-000000000000")
 NUMBER_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """The digits of order numbers (Crockford's base 32): without I, L, O and U, which are misread."""
 
-STATUSES = (PENDING, CONFIRMED, PAID, FULFILLED, REJECTED, CANCELLED)
+STATUSES = (
+    OrderStatus.PENDING,
+    OrderStatus.CONFIRMED,
+    OrderStatus.PAID,
+    OrderStatus.FULFILLED,
+    OrderStatus.REJECTED,
+    OrderStatus.CANCELLED,
+)
 """The statuses of an order. Of two that the same order reaches, the later one comes later here."""
 
 TRANSITIONS: dict[str, frozenset[str]] = {
-    PENDING: frozenset({CONFIRMED, REJECTED}),
-    CONFIRMED: frozenset({PAID, CANCELLED}),
-    PAID: frozenset({FULFILLED, CANCELLED}),
-    FULFILLED: frozenset(),
-    REJECTED: frozenset(),
-    CANCELLED: frozenset(),
+    OrderStatus.PENDING: frozenset({OrderStatus.CONFIRMED, OrderStatus.REJECTED}),
+    OrderStatus.CONFIRMED: frozenset({OrderStatus.PAID, OrderStatus.CANCELLED}),
+    OrderStatus.PAID: frozenset({OrderStatus.FULFILLED, OrderStatus.CANCELLED}),
+    OrderStatus.FULFILLED: frozenset(),
+    OrderStatus.REJECTED: frozenset(),
+    OrderStatus.CANCELLED: frozenset(),
 }
 """For each status of an order, the statuses that it can have next."""
 
 FINAL_STATUSES = frozenset(status for status, following in TRANSITIONS.items() if not following)
 
-SALE_STATUSES = frozenset({CONFIRMED, PAID, FULFILLED})
+SALE_STATUSES = frozenset({OrderStatus.CONFIRMED, OrderStatus.PAID, OrderStatus.FULFILLED})
 """An order with one of these statuses counts as a sale."""
 
 
@@ -109,7 +131,7 @@ class OrderRow(VersionedModel):
     line = hidden(columns.SmallInt(primary_key=True))
 
     user_id = shown(columns.UUID(static=True), "The customer, if the sale names one")
-    status = shown(columns.Text(static=True), "The present status", example=CONFIRMED, nullable=False)
+    status = shown(columns.Text(static=True), "The present status", example=OrderStatus.CONFIRMED, nullable=False)
     order_total = shown(
         columns.Decimal(static=True),
         "What it costs, after discounts and with taxes",
@@ -269,7 +291,7 @@ class Order:
 
         Only an order that was read with its `short_lines` can tell.
         """
-        return bool(self.head.status == REJECTED and self.head.short_lines)
+        return bool(self.head.status == OrderStatus.REJECTED and self.head.short_lines)
 
     @property
     def takes_at_once(self) -> bool:
@@ -281,7 +303,7 @@ class Order:
         """The units of each product that were neither handed over in parts nor given up."""
         remaining = self.demand
         for handover in self.handovers:
-            if handover.kind != RETURNED:
+            if handover.kind != HandoverKind.RETURNED:
                 for item in handover.items:
                     remaining[item.product_id] -= item.quantity
         return remaining
@@ -320,7 +342,7 @@ class Order:
     @property
     def returns(self) -> list[Handover]:
         """The handovers with a refund, in their order: returns, and units that were given up."""
-        return [handover for handover in self.handovers if handover.kind != HANDED_OVER]
+        return [handover for handover in self.handovers if handover.kind != HandoverKind.HANDED_OVER]
 
     @property
     def refunded(self) -> Decimal:
@@ -330,7 +352,7 @@ class Order:
     @property
     def present_lines(self) -> list[OrderLine]:
         """The lines that were not taken off, with what was handed over and returned."""
-        is_done = self.head.status == FULFILLED
+        is_done = self.head.status == OrderStatus.FULFILLED
         if not self.head.transfers:
             return [
                 OrderLine(row, row.quantity if is_done else 0, 0, ZERO, 0, read_pricing(row.pricing))
@@ -339,7 +361,7 @@ class Order:
             ]
         sums = [
             sum_by_line(handover for handover in self.handovers if handover.kind == kind)
-            for kind in (HANDED_OVER, RETURNED, GIVEN_UP)
+            for kind in (HandoverKind.HANDED_OVER, HandoverKind.RETURNED, HandoverKind.GIVEN_UP)
         ]
         lines = []
         for row in self.lines:
@@ -396,7 +418,7 @@ class Order:
     @cached_property
     def entries(self) -> tuple[Entry, ...]:
         """The payments, refunds and corrections, in their order."""
-        if self.head.status in (PENDING, REJECTED):
+        if self.head.status in (OrderStatus.PENDING, OrderStatus.REJECTED):
             return ()
         return self.stored_entries or self._imply_entries()
 
@@ -409,7 +431,11 @@ class Order:
     def latest_entries(self) -> list[Entry]:
         """The entries that the last change of an unsettled order added."""
         head = self.head
-        if not head.entries and head.status in (PAID, CANCELLED) and self.unsettled_handover is None:
+        if (
+            not head.entries
+            and head.status in (OrderStatus.PAID, OrderStatus.CANCELLED)
+            and self.unsettled_handover is None
+        ):
             return list(self.entries[-1:])  # it is implied, so its version is not known
         return [entry for entry in self.entries if entry.version == head.version]
 
@@ -419,35 +445,51 @@ class Order:
         The versions of the payment and the cancellation are not known. They count as 1 and 2, before every handover.
         """
         head = self.head
-        if PAID not in head.reached:
+        if OrderStatus.PAID not in head.reached:
             return ()
-        total, method, by = head.order_total, head.payment_method, self.name_for(PAID)
-        entries = [Entry(1, PAYMENT, 1, head.reached[PAID], total, method, by, head.payment_reference, completes=True)]
+        total, method, by = head.order_total, head.payment_method, self.name_for(OrderStatus.PAID)
+        entries = [
+            Entry(
+                1,
+                EntryKind.PAYMENT,
+                1,
+                head.reached[OrderStatus.PAID],
+                total,
+                method,
+                by,
+                head.payment_reference,
+                completes=True,
+            )
+        ]
         for one in self.returns:
             if one.refund:
                 refund = (one.version, one.at, one.refund, method, one.by)
                 entries.append(
-                    Entry(len(entries) + 1, REFUND, *refund, taxes=one.taxes, transfer=one.number, payment=1)
+                    Entry(len(entries) + 1, EntryKind.REFUND, *refund, taxes=one.taxes, transfer=one.number, payment=1)
                 )
-        if head.status == CANCELLED and total:
-            refund = (2, head.reached[CANCELLED], total, method, self.name_for(CANCELLED))
-            entries.append(Entry(len(entries) + 1, REFUND, *refund, taxes=self.taxes, payment=1))
+        if head.status == OrderStatus.CANCELLED and total:
+            refund = (2, head.reached[OrderStatus.CANCELLED], total, method, self.name_for(OrderStatus.CANCELLED))
+            entries.append(Entry(len(entries) + 1, EntryKind.REFUND, *refund, taxes=self.taxes, payment=1))
         return tuple(entries)
 
     @property
     def paid(self) -> Decimal:
         """The sum of the payments."""
-        return sum((entry.amount for entry in self.entries if entry.kind == PAYMENT), ZERO)
+        return sum((entry.amount for entry in self.entries if entry.kind == EntryKind.PAYMENT), ZERO)
 
     @property
     def paid_back(self) -> Decimal:
         """The sum of the refunds, including that of a cancellation."""
-        return sum((entry.amount for entry in self.entries if entry.kind == REFUND), ZERO)
+        return sum((entry.amount for entry in self.entries if entry.kind == EntryKind.REFUND), ZERO)
 
     @property
     def due(self) -> Decimal:
         """What the customer still has to pay."""
-        return self.head.order_total - self.paid if self.head.status in (PENDING, CONFIRMED) else ZERO
+        return (
+            self.head.order_total - self.paid
+            if self.head.status in (OrderStatus.PENDING, OrderStatus.CONFIRMED)
+            else ZERO
+        )
 
     @property
     def history(self) -> list[StatusChange]:

@@ -16,7 +16,6 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
-RETIRED = "RETIRED"
 
 UNITS = ("g", "ml", "mm")
 USUAL_PRICE_PER = 1000

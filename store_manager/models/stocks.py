@@ -26,6 +26,7 @@ from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreMod
 from store_manager.models.exposure import hidden, on_create, shown, staff_name
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Cost
+from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -36,9 +37,43 @@ HEAD, OPERATION, MOVEMENT = 0, 1, 2
 
 NO_OPERATION = UUID(int=0)
 
-HELD, RELEASED, FULFILLED, VOID, DONE = "HELD", "RELEASED", "FULFILLED", "VOID", "DONE"
-"""The states of an operation. VOID takes the place of one that must never happen; DONE is a count, an adjustment, a
-revaluation, a return, or a step of a consignment."""
+
+class OperationState(TextEnum):
+    """The state of a `StockOperation`."""
+
+    HELD = "HELD"
+    RELEASED = "RELEASED"
+    FULFILLED = "FULFILLED"
+    VOID = "VOID"
+    """Takes the place of an operation that must never happen."""
+    DONE = "DONE"
+    """A count, an adjustment, a revaluation, a return, or a step of a consignment."""
+
+
+class MovementReason(TextEnum):
+    """Why a stock was adjusted. Any other movement has its `services.stock.operations.Action` as its reason."""
+
+    CORRECTION = "CORRECTION"
+    DAMAGED = "DAMAGED"
+    FOUND = "FOUND"
+    LOST = "LOST"
+    RECEIVED = "RECEIVED"
+    RETURNED = "RETURNED"
+    ALREADY_SOLD = "ALREADY_SOLD"
+    """Takes off a delivery what was sold before the delivery was booked."""
+    SETTLED = "SETTLED"
+    """The same for units that came or were freed without a delivery. The sales keep their cost."""
+
+
+CALLERS_REASONS = (
+    MovementReason.CORRECTION,
+    MovementReason.DAMAGED,
+    MovementReason.FOUND,
+    MovementReason.LOST,
+    MovementReason.RECEIVED,
+    MovementReason.RETURNED,
+)
+"""The reasons that a request may give."""
 
 DONE_TTL_S = 7 * 24 * 3600
 """How long a count or an adjustment with an idempotency key is remembered."""
@@ -215,7 +250,7 @@ class MovementColumns(StoreModel):
         columns.Text(),
         "Why the stock changed. DAMAGED and LOST only remove units; FOUND, RECEIVED and RETURNED only add some",
         example="DAMAGED",
-        enum=["CORRECTION", "DAMAGED", "FOUND", "LOST", "RECEIVED", "RETURNED"],
+        enum=list(CALLERS_REASONS),
         required=True,
     )
     note = on_create(columns.Text(), "Any text", maxLength=500)

@@ -6,25 +6,31 @@ from cassandra.cqlengine import columns
 
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, staff_name
+from store_manager.models.text_enums import TextEnum
 
-WAITING, BOOKED, PRESENT = "WAITING", "BOOKED", "PRESENT"
-ORDER_CHANGED, REFUSED, UNREADABLE = "ORDER_CHANGED", "REFUSED", "UNREADABLE"
-"""The outcomes of a record. With the last three, it did not come back."""
 
-PRODUCT_UNKNOWN, CUSTOMER_UNKNOWN, STOCK_FOUND = "PRODUCT_UNKNOWN", "CUSTOMER_UNKNOWN", "STOCK_FOUND"
-CARD_SHORT, CASH_DIFFERS, SHIFT_CLOSED = "CARD_SHORT", "CASH_DIFFERS", "SHIFT_CLOSED"
-EMAIL_TAKEN, LIMIT_RAISED = "EMAIL_TAKEN", "LIMIT_RAISED"
-REMARKS = (
-    PRODUCT_UNKNOWN,
-    CUSTOMER_UNKNOWN,
-    STOCK_FOUND,
-    CARD_SHORT,
-    CASH_DIFFERS,
-    SHIFT_CLOSED,
-    EMAIL_TAKEN,
-    LIMIT_RAISED,
-)
-"""What an owner should know about a record that came back."""
+class RecordOutcome(TextEnum):
+    """What became of a record. With ORDER_CHANGED, REFUSED or UNREADABLE, it did not come back."""
+
+    WAITING = "WAITING"
+    BOOKED = "BOOKED"
+    PRESENT = "PRESENT"
+    ORDER_CHANGED = "ORDER_CHANGED"
+    REFUSED = "REFUSED"
+    UNREADABLE = "UNREADABLE"
+
+
+class Remark(TextEnum):
+    """What an owner should know about a record that came back."""
+
+    PRODUCT_UNKNOWN = "PRODUCT_UNKNOWN"
+    CUSTOMER_UNKNOWN = "CUSTOMER_UNKNOWN"
+    STOCK_FOUND = "STOCK_FOUND"
+    CARD_SHORT = "CARD_SHORT"
+    CASH_DIFFERS = "CASH_DIFFERS"
+    SHIFT_CLOSED = "SHIFT_CLOSED"
+    EMAIL_TAKEN = "EMAIL_TAKEN"
+    LIMIT_RAISED = "LIMIT_RAISED"
 
 
 class UploadedRecord(StoreModel):

@@ -9,8 +9,6 @@ from store_manager.models.exposure import RARELY_SET, hidden, shown, staff_name,
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.parties import detail
 
-DELETED = "DELETED"
-
 ERASURE_MARK = ("erasure_begun_at", "erasure_begun_by")
 """The columns that are set while an erasure is unfinished."""
 

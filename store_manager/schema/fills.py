@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, Any
 from cassandra.metadata import protect_name
 
 from store_manager.models import MODELS
-from store_manager.models.claims import REFUSED
-from store_manager.models.users import DELETED
+from store_manager.models.claims import ResourceState
 from store_manager.schema.backfills import change, put
 from store_manager.schema.errors import MigrationFailed, MigrationInvalid
 from store_manager.schema.tables import declared_tables
@@ -120,7 +119,10 @@ def plan_writes(
 
     def write(row: Row) -> Write | None:
         # A copy would bring back the erased data of a customer or a mail.
-        if row.get("state") in (DELETED, REFUSED) or row.get("status") == DELETED:
+        if (
+            row.get("state") in (ResourceState.DELETED, ResourceState.REFUSED)
+            or row.get("status") == ResourceState.DELETED
+        ):
             return None
         key = {name: row[name] for name in key_names}
         is_no_row = None in key.values() and not shape[column].is_static  # a partition with only static values

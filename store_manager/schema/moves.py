@@ -19,7 +19,7 @@ from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import words as word_rows
 from store_manager.dao.indexes import IndexTable, microseconds_of
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.schema import fills, own_tables
 from store_manager.schema.backfills import Backfill, Change, Create, Put, change, create, execute, put
 from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, MigrationFailed, MigrationInvalid
@@ -78,7 +78,7 @@ def put_words(table: str, row: Mapping[str, Any]) -> list[Put]:
     """
     indexed = next(indexed for indexed in INDEXED_RESOURCES if indexed.name == table)
     one = indexed.model(**row)
-    if one["state"] != ACTIVE or None in (one["created_at"], one["updated_at"]):
+    if one["state"] != ResourceState.ACTIVE or None in (one["created_at"], one["updated_at"]):
         return []  # a draft gets its words when it is finished, and the audit names a row that lacks a column
     return [
         put(word_rows.TABLE.name, term.primary_key | {"key": term.key}, written_at=microseconds_of(one["updated_at"]))

@@ -11,7 +11,7 @@ import pytest
 
 from store_manager.dao import stocks as stock_rows
 from store_manager.models import OrderRow, Product
-from store_manager.models.orders import CONFIRMED, Order
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.orders import queries
 
 ID = UUID("0f8fad5b-d9cb-469f-a165-70867728950e")
@@ -26,12 +26,12 @@ ROW = OrderRow(
     order_id=ID,
     line=0,
     user_id=ID,
-    status=CONFIRMED,
+    status=OrderStatus.CONFIRMED,
     order_total=Decimal("59.98"),
     currency="CAD",
     created_at=NOW,
     updated_at=NOW,
-    reached={CONFIRMED: NOW},
+    reached={OrderStatus.CONFIRMED: NOW},
     version=2,
     product_id=ID,
     sku="A",

@@ -23,7 +23,7 @@ from store_manager.cli.spreadsheets.connection import connected
 from store_manager.cli.spreadsheets.import_reports import count_rows, describe_file, describe_outcome, out
 from store_manager.controllers.batches.line_checks import check_line, read_lines
 from store_manager.errors import DatabaseUnavailable, KeyReused, OutcomeUnknown, SpreadsheetUnreadable
-from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED, UNKNOWN
+from store_manager.models.batches import LineOutcome
 from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.shop import locations, regions
 from store_manager.services.spreadsheets import corrections, imports, reading, sending, surprises
@@ -49,12 +49,12 @@ SHOWN = 20
 LIMITS = replace(COMMAND_LIMITS, guards_invoices=sys.platform != "win32")
 """Windows can't limit the memory of a child process."""
 
-_OUTCOMES = {
-    CREATED: "new",
-    CHANGED: "changed",
-    UNCHANGED: "unchanged",
-    REFUSED: "refused",
-    UNKNOWN: "not answered",
+_OUTCOMES: dict[str, str] = {
+    LineOutcome.CREATED: "new",
+    LineOutcome.CHANGED: "changed",
+    LineOutcome.UNCHANGED: "unchanged",
+    LineOutcome.REFUSED: "refused",
+    LineOutcome.UNKNOWN: "not answered",
 }
 
 
@@ -291,7 +291,9 @@ def _hints_of(options: dict[str, Any], settings: Settings) -> Hints:
 def _preview(sender: sending.Sender, shown: int) -> None:
     """Show what would become of each row. Of those that were sent before, only the refused ones are shown."""
     with _progress("Comparing with the store", sender.sheet.accepted) as advance:
-        sender.preview(partial(_show_row, sender, {CREATED, CHANGED, REFUSED}, shown), advance)
+        sender.preview(
+            partial(_show_row, sender, {LineOutcome.CREATED, LineOutcome.CHANGED, LineOutcome.REFUSED}, shown), advance
+        )
     if begun := sender.sheet.accepted - sender.counts.total():
         out.print(f"{count_rows(begun)} imported before as “{sender.plan.reference}”.")
         advice = "" if sender.sheet.layout.invoice else " To book them again, give a new --reference."
@@ -316,7 +318,7 @@ def _confirm_and_run(sender: sending.Sender, options: dict[str, Any], shown: int
 def _run(sender: sending.Sender, shown: int) -> None:
     try:
         with _progress("Importing", sender.sheet.accepted) as advance:
-            sender.run(partial(_show_row, sender, {REFUSED, UNKNOWN}, shown), advance)
+            sender.run(partial(_show_row, sender, {LineOutcome.REFUSED, LineOutcome.UNKNOWN}, shown), advance)
     except (KeyboardInterrupt, DatabaseUnavailable, OutcomeUnknown) as error:
         why = "Interrupted." if isinstance(error, KeyboardInterrupt) else error.message
         done = sender.rows_sent
@@ -349,7 +351,7 @@ def _sum_up(sender: sending.Sender, title: str) -> None:
 
 def _show_row(sender: sending.Sender, outcomes: set[str], shown: int, line: Line, done: runs.Line) -> None:
     """Show a row that is among the first with one of these outcomes, or that the store takes only in part."""
-    is_partial = done.problem is not None and done.outcome in (CREATED, CHANGED)
+    is_partial = done.problem is not None and done.outcome in (LineOutcome.CREATED, LineOutcome.CHANGED)
     if is_partial or (done.outcome in outcomes and sender.counts[done.outcome] <= shown):
         out.print(f"  {describe_outcome(sender.sheet, line, done)}")
 
@@ -369,9 +371,14 @@ def _undo(reference: str, shown: int, file_name: str = "") -> None:
             for line in sending.undo(header.batch_id).lines:
                 if line.taken_back is not None:
                     counts[line.taken_back] += 1
-                if line.taken_back == REFUSED and line.problem is not None and counts[REFUSED] <= shown:
+                if (
+                    line.taken_back == LineOutcome.REFUSED
+                    and line.problem is not None
+                    and counts[LineOutcome.REFUSED] <= shown
+                ):
                     out.print(f"  {sending.name_of(line)}: {line.problem.message}")
             advance(1)
-    summary = f"{count_rows(counts[CHANGED] - earlier)} undone, {counts[REFUSED] + counts[UNKNOWN]:,} refused"
+    not_undone = counts[LineOutcome.REFUSED] + counts[LineOutcome.UNKNOWN]
+    summary = f"{count_rows(counts[LineOutcome.CHANGED] - earlier)} undone, {not_undone:,} refused"
     out.print(f"{summary}, {earlier:,} undone before" if earlier else summary)
-    raise SystemExit(bool(counts[REFUSED] or counts[UNKNOWN]))
+    raise SystemExit(bool(not_undone))

@@ -26,8 +26,8 @@ from store_manager.http.fields import (
 from store_manager.http.representations import Representation, shown_fields
 from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
-from store_manager.models.handovers import GIVEN_UP, RETURNED
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND
+from store_manager.models.handovers import HandoverKind
+from store_manager.models.order_money import EntryKind
 from store_manager.models.orders import STATUSES
 from store_manager.services.money import loyalty
 from store_manager.services.orders.offline import Difference
@@ -252,7 +252,7 @@ ORDER_RETURN = Representation(
         "kind": TextField(
             description="GIVEN_UP if the units never left the shop",
             required=True,
-            limits={"enum": [RETURNED, GIVEN_UP]},
+            limits={"enum": [HandoverKind.RETURNED, HandoverKind.GIVEN_UP]},
         ),
     },
 )
@@ -260,7 +260,11 @@ ENTRY = Representation(
     "OrderEntry",
     {
         "number": WholeField(description="The number of the entry in its order, from 1", required=True, example=1),
-        "kind": TextField(description="What it is", required=True, limits={"enum": [PAYMENT, REFUND, CORRECTION]}),
+        "kind": TextField(
+            description="What it is",
+            required=True,
+            limits={"enum": [EntryKind.PAYMENT, EntryKind.REFUND, EntryKind.CORRECTION]},
+        ),
         "at": TimeField(description="When the money changed hands, UTC", required=True),
         "by": StaffField(description="Who booked it; null if unknown"),
         "method": TextField(description="How it was paid or paid back", example="CASH", **OPTIONAL),

@@ -10,7 +10,7 @@ from flask import render_template
 from store_manager import clocks, money
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, write_quantity
 from store_manager.http.html import read_texts
-from store_manager.models.consignments import DISPATCH
+from store_manager.models.consignments import StepAction
 from store_manager.services.catalogue import suppliers
 from store_manager.services.shop import locations, shop
 
@@ -26,7 +26,7 @@ TEXTS = read_texts("purchase-order")
 def render(order: Consignment, language: str, timezone: tzinfo) -> str:
     """Return the page, with the present addresses of the shop and the supplier. `timezone` is that of the store."""
     head, settings, places = order.head, shop.current(), money.decimal_places(order.head.currency)
-    sent_at = next((step.row.made_at for step in order.steps if step.row.action == DISPATCH), None)
+    sent_at = next((step.row.made_at for step in order.steps if step.row.action == StepAction.DISPATCH), None)
 
     def write_amount(value: Decimal) -> str:
         needed = max(places, -int(value.normalize().as_tuple().exponent))

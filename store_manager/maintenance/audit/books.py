@@ -15,7 +15,7 @@ from store_manager.maintenance.audit import liabilities
 from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, Severity, inspect_repeatedly
 from store_manager.models import JournalDocument, JournalSum, OrderRow
-from store_manager.models.gift_cards import VOID
+from store_manager.models.gift_cards import CardAction
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.tills import RECEIPT, Posting
 from store_manager.services.indexes import periods
@@ -156,7 +156,7 @@ def _judge_operations(order: Order) -> Iterator[Finding]:
         amount, held = (0, 0) if found is None or found.undone else (found.amount, found.held or 0)
         if isinstance(credit, effects.PointsCredit):  # the balance of that moment decides how much of it is missing
             amount, held = amount + held, 0
-        is_voided = found is not None and found.kind == VOID  # before the review could release it
+        is_voided = found is not None and found.kind == CardAction.VOID  # before the review could release it
         if held != credit.held or (amount != credit.amount and not is_voided):
             what = f"The order changed the card by {credit.amount}, but the card does not show that"
             yield Finding(Code.CARD_OPERATION_WRONG, what, f"gift_cards {credit.card_id}, {credit.key}")

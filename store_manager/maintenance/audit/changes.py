@@ -16,7 +16,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.models import Product
 from store_manager.models.changes import KEPT_DAYS
-from store_manager.models.claims import DRAFT, REFUSED
+from store_manager.models.claims import ResourceState
 from store_manager.services.indexes import change_log
 
 if TYPE_CHECKING:
@@ -45,7 +45,9 @@ class ChangeCheck(Check[Any, UUID]):
         named = [
             self._resource.last_change_of(row)
             for row in items
-            if row.updated_by and row.state not in (DRAFT, REFUSED) and row.updated_at > since
+            if row.updated_by
+            and row.state not in (ResourceState.DRAFT, ResourceState.REFUSED)
+            and row.updated_at > since
         ]
         yield from (change.key for change in change_rows.find_missing(named))
 

@@ -16,9 +16,9 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.dao import users as user_rows
 from store_manager.dao import write_times as write_time_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
-from store_manager.models.claims import ACTIVE, DRAFT, REFUSED, SKU, Claim
-from store_manager.models.products import RETIRED, Product
-from store_manager.models.users import DELETED, User
+from store_manager.models.claims import SKU, Claim, ResourceState
+from store_manager.models.products import Product
+from store_manager.models.users import User
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
 from store_manager.services.unique_values import claims
@@ -70,7 +70,7 @@ PRODUCTS = Holders(
     scan=scanned_rows.scan_products,
     find_many=product_rows.find_many,
     required=("sku", "name", "price", "created_at", "version"),
-    ended=(REFUSED, RETIRED),
+    ended=(ResourceState.REFUSED, ResourceState.RETIRED),
 )
 USERS = Holders(
     resource=users.USERS,
@@ -78,7 +78,7 @@ USERS = Holders(
     scan=scanned_rows.scan_users,
     find_many=user_rows.find_many,
     required=("name", "created_at", "version"),
-    ended=(REFUSED, DELETED),
+    ended=(ResourceState.REFUSED, ResourceState.DELETED),
 )
 HOLDERS = {kind: holders for holders in (PRODUCTS, USERS) for kind in holders.kinds}
 """By kind of claim. The claims of idempotency keys have no holder to check."""
@@ -103,7 +103,7 @@ class HolderCheck(Check[Any, UUID]):
     def select_suspects(self, items: list[UniqueModel]) -> Iterator[UUID]:
         """Return the rows that are incomplete or unfinished, lack a claim, or should be erased."""
         holders = self._holders
-        active = [row for row in items if row.state == ACTIVE and not self._find_missing_columns(row)]
+        active = [row for row in items if row.state == ResourceState.ACTIVE and not self._find_missing_columns(row)]
         finished = {holders.id_of(row) for row in active if holders.resource.pending_claim_of(row) is None}
         unfinished = [row for row in items if row.state not in holders.ended and holders.id_of(row) not in finished]
         yield from map(holders.id_of, unfinished)
@@ -150,10 +150,10 @@ class HolderCheck(Check[Any, UUID]):
                 yield Finding(Code.PERSONAL_DATA_LEFT, text, self._holders.name(row), repair=erase)
             return
         missing = self._find_missing_columns(row)
-        if missing or row.state not in (ACTIVE, DRAFT):
+        if missing or row.state not in (ResourceState.ACTIVE, ResourceState.DRAFT):
             text = f"It is {row.state}" + (f" and has no {', '.join(missing)}" if missing else "")
             yield Finding(Code.ROW_INCOMPLETE, text, self._holders.name(row))
-        elif row.state == DRAFT:
+        elif row.state == ResourceState.DRAFT:
             yield self._judge_draft(row)
         else:
             yield from self._judge_claims(row)

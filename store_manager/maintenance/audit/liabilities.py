@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import gift_cards as card_rows
 from store_manager.maintenance.audit.findings import Code, Finding, Severity
 from store_manager.models.journal import Figures
-from store_manager.models.order_money import PAYMENT
+from store_manager.models.order_money import EntryKind
 from store_manager.services.money import gift_cards, methods
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import effects
@@ -47,7 +47,7 @@ def is_from_before_the_upgrade(order: Order) -> bool:
     return any(
         KINDS[kind].payment_gate.was_unfinished_at(order.terms.received_at or one.at)
         for one in order.entries
-        if one.kind == PAYMENT and not one.card_id and (kind := methods.card_method(one.method))
+        if one.kind == EntryKind.PAYMENT and not one.card_id and (kind := methods.card_method(one.method))
     )
 
 

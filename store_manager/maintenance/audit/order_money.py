@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, sum_taxes
-from store_manager.models.orders import CANCELLED, PAID
+from store_manager.models.order_money import EntryKind, sum_taxes
+from store_manager.models.orders import OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.orders import baskets
 
@@ -53,12 +53,12 @@ def _check_total(order: Order) -> Iterator[str]:
 
 
 def _check_payments(order: Order) -> Iterator[str]:
-    total, is_paid = order.head.order_total, PAID in order.head.reached
+    total, is_paid = order.head.order_total, OrderStatus.PAID in order.head.reached
     if [entry.number for entry in order.entries] != list(range(1, len(order.entries) + 1)):
         yield "an entry is missing"
     if order.paid != total if is_paid else order.paid and order.paid >= total:
         yield f"it is {order.head.status} with a total of {total}, but its payments add up to {order.paid}"
-    if moved := sum(entry.amount for entry in order.entries if entry.kind == CORRECTION):
+    if moved := sum(entry.amount for entry in order.entries if entry.kind == EntryKind.CORRECTION):
         yield f"its corrections add up to {moved}, not to 0"
     for entry in order.entries:
         if (entry.change or 0) < 0:
@@ -66,11 +66,11 @@ def _check_payments(order: Order) -> Iterator[str]:
 
 
 def _check_refunds(order: Order) -> Iterator[str]:
-    refunds = [entry for entry in order.entries if entry.kind == REFUND]
-    expected = order.paid if order.head.status == CANCELLED else order.refunded
+    refunds = [entry for entry in order.entries if entry.kind == EntryKind.REFUND]
+    expected = order.paid if order.head.status == OrderStatus.CANCELLED else order.refunded
     if order.paid_back != expected:
         yield f"its refunds add up to {order.paid_back}, not to {expected}"
-    for payment in (entry for entry in order.entries if entry.kind == PAYMENT):
+    for payment in (entry for entry in order.entries if entry.kind == EntryKind.PAYMENT):
         if (back := sum(one.amount for one in refunds if one.payment == payment.number)) > payment.amount:
             yield f"payment {payment.number} is {payment.amount}, but {back} of it was paid back"
     for handover in order.returns:

@@ -13,7 +13,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod, inspect_unchanged
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.models.intents import Scope
-from store_manager.models.orders import STATUSES, VOID, Order
+from store_manager.models.orders import STATUSES, Order, OrderStatus
 from store_manager.services.documents.intents import Intent
 from store_manager.services.orders import crash_recovery
 
@@ -43,7 +43,7 @@ class OrderCheck(Check[Order, UUID]):
 
     def select_suspects(self, items: list[Order]) -> Iterator[UUID]:
         """Return the orders that are not settled, or seem wrong. The other checks will read these again, too."""
-        for order in (order for order in items if order.head.status != VOID):
+        for order in (order for order in items if order.head.status != OrderStatus.VOID):
             if order.head.settled and not any(find_missing_data(order)) and not any(find_wrong_money(order)):
                 for checksums in self._checksums:
                     checksums.add(order)
@@ -67,7 +67,7 @@ class OrderCheck(Check[Order, UUID]):
     def _judge(self, order: Order) -> Iterator[Finding]:
         head = order.head
         missing = list(find_missing_data(order))
-        if head.status == VOID:
+        if head.status == OrderStatus.VOID:
             return
         if missing:
             yield _finding(Code.ROW_INCOMPLETE, order, "; ".join(missing))

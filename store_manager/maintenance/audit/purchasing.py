@@ -12,7 +12,12 @@ from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_unchanged
-from store_manager.models.consignments import ARRIVAL, CLOSED, COST, FREIGHT, PURCHASE_ORDER, ConsignmentRow
+from store_manager.models.consignments import (
+    PURCHASE_ORDER,
+    ConsignmentRow,
+    ConsignmentStatus,
+    StepAction,
+)
 from store_manager.models.intents import Scope
 from store_manager.models.stocks import stock_id_of
 from store_manager.money import ZERO
@@ -55,7 +60,11 @@ class ConsignmentCheck(Check[ConsignmentRow, UUID]):
             if fault := _find_fault(consignment, line):
                 yield Finding(Code.CONSIGNMENT_WRONG, fault, f"{where}, product {product_id}")
         for step in consignment.steps:
-            if head.kind == PURCHASE_ORDER and step.row.action == ARRIVAL and not _has_its_cost(consignment, step):
+            if (
+                head.kind == PURCHASE_ORDER
+                and step.row.action == StepAction.ARRIVAL
+                and not _has_its_cost(consignment, step)
+            ):
                 yield Finding(Code.CONSIGNMENT_WRONG, "Its values are not its costs", f"{where}, step {step.row.step}")
             if step.row.location and (head.settled or step is not consignment.steps[-1]):
                 yield from _judge_movements(step, where)
@@ -79,7 +88,7 @@ def _find_fault(consignment: Consignment, line: Line) -> str | None:
         min(units, line.lost.units) < 0
         or value < 0
         or (value and not units)
-        or (units and consignment.head.status == CLOSED)
+        or (units and consignment.head.status == ConsignmentStatus.CLOSED)
     ):
         return f"It is {consignment.head.status}, and sent less arrived and lost is {units} units worth {value}"
     return f"{line.sent.units} units were sent of {line.row.quantity}" if line.sent.units > line.row.quantity else None
@@ -93,7 +102,13 @@ def _has_its_cost(order: Consignment, step: Step) -> bool:
 
 def _judge_movements(step: Step, where: str) -> Iterator[Finding]:
     for item in step.moving:
-        delta = 0 if step.row.action in (FREIGHT, COST) else -item.quantity if step.is_outflow else item.quantity
+        delta = (
+            0
+            if step.row.action in (StepAction.FREIGHT, StepAction.COST)
+            else -item.quantity
+            if step.is_outflow
+            else item.quantity
+        )
         stock_id, item_where = (
             stock_id_of(item.product_id, step.row.location),
             f"{where}, step {item.step}, line {item.line}",

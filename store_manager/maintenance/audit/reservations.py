@@ -18,12 +18,10 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.checksums import Checksums
 from store_manager.maintenance.audit.findings import Check, Code, Finding, GracePeriod
 from store_manager.maintenance.audit.orders import find_missing_data, inspect_order
-from store_manager.models.handovers import RETURNED
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import REJECTED, SALE_STATUSES, Order, OrderRow
-from store_manager.models.stocks import DONE, HELD, RELEASED, StockId, stock_id_of
-from store_manager.models.stocks import FULFILLED as TAKEN
-from store_manager.models.stocks import VOID as VOIDED
+from store_manager.models.orders import SALE_STATUSES, Order, OrderRow, OrderStatus
+from store_manager.models.stocks import OperationState, StockId, stock_id_of
 from store_manager.services.access import callers
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import reservations
@@ -60,7 +58,12 @@ class Expected(NamedTuple):
     @property
     def delta(self) -> int:
         """What the operation added to the units on hand."""
-        return {HELD: 0, TAKEN: -self.quantity, DONE: self.quantity}[self.state]
+        deltas: dict[str, int] = {
+            OperationState.HELD: 0,
+            OperationState.FULFILLED: -self.quantity,
+            OperationState.DONE: self.quantity,
+        }
+        return deltas[self.state]
 
 
 class StockProofs:
@@ -78,9 +81,9 @@ class StockProofs:
 
     def subtract_operation(self, row: StockOperation) -> None:
         """Subtract an operation of an order, unless it has left nothing."""
-        if row.order_id and row.operation_state not in (RELEASED, VOIDED):
+        if row.order_id and row.operation_state not in (OperationState.RELEASED, OperationState.VOID):
             self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, row.operation_state, row.held))
-            if row.operation_state == DONE:
+            if row.operation_state == OperationState.DONE:
                 self._returns.add(row.operation_id)
 
     def subtract_movement(self, row: ScannedMovement, drained: int) -> None:
@@ -92,16 +95,18 @@ class StockProofs:
             self._next_count = row.version
         if row.order_id is None or row.delta is None:
             return
-        if row.reason == RELEASED and not row.reserved_delta:
+        if row.reason == OperationState.RELEASED and not row.reserved_delta:
             if self._put_back.setdefault(row.operation_id, row) is not row:
                 self._checksums.mark_suspect(row.order_id)
-        elif row.reason == TAKEN and (back := self._put_back.pop(row.operation_id, None)):
+        elif row.reason == OperationState.FULFILLED and (back := self._put_back.pop(row.operation_id, None)):
             if not _undoes(back, row, is_counted=self._next_count < back.version):
                 self._checksums.mark_suspect(row.order_id)
-        elif row.reason == TAKEN and row.version <= drained:
-            self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, TAKEN, -row.delta))
-        elif row.reason == RETURNED and row.operation_id not in self._returns:
-            self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, DONE, row.delta))
+        elif row.reason == OperationState.FULFILLED and row.version <= drained:
+            self._checksums.subtract(
+                row.order_id, (self._stock_id, row.operation_id, OperationState.FULFILLED, -row.delta)
+            )
+        elif row.reason == HandoverKind.RETURNED and row.operation_id not in self._returns:
+            self._checksums.subtract(row.order_id, (self._stock_id, row.operation_id, OperationState.DONE, row.delta))
 
 
 class ReservationCheck(Check[OrderRow, UUID]):
@@ -142,15 +147,15 @@ class ReservationCheck(Check[OrderRow, UUID]):
         state, held = (None, 0) if operation is None else (operation.operation_state, operation.held)
         if (state, held) == (expected.state, expected.quantity):
             return None
-        if expected.state == HELD:
+        if expected.state == OperationState.HELD:
             return Code.RESERVATION_WRONG
-        if state in (None, RELEASED, VOIDED):
+        if state in (None, OperationState.RELEASED, OperationState.VOID):
             # The operation may have been deleted after its movement was moved to the ledger.
             self._collect_unproven(expected)
             return None
-        if expected.state == DONE:
+        if expected.state == OperationState.DONE:
             return Code.RETURN_WRONG
-        return Code.RESERVATION_LEFT if state == HELD else Code.FULFILMENT_WRONG
+        return Code.RESERVATION_LEFT if state == OperationState.HELD else Code.FULFILMENT_WRONG
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return what is wrong with the operations of an order."""
@@ -164,7 +169,7 @@ class ReservationCheck(Check[OrderRow, UUID]):
             operation = stock_rows.find_operations(expected.stock_id, [operation_id]).get(operation_id)
             code = self._judge_operation(expected, operation)
             if code is not None:
-                what = "has a return" if expected.state == DONE else f"is {order.head.status}"
+                what = "has a return" if expected.state == OperationState.DONE else f"is {order.head.status}"
                 yield Finding(
                     code,
                     f"The order {what} with {expected.quantity} units, but {_describe(operation)}",
@@ -207,9 +212,11 @@ def _expect(order: Order) -> Iterable[Expected]:
         return ()
     order_id, left = order.head.order_id, dict[UUID, Expected]()
     for move in effects.moves_of(order):
-        state = {Action.RETURN: DONE, Action.FULFIL: TAKEN}.get(move.action, HELD)
+        state = {Action.RETURN: OperationState.DONE, Action.FULFIL: OperationState.FULFILLED}.get(
+            move.action, OperationState.HELD
+        )
         for product_id, quantity in move.units.items():
-            if move.handover and state == DONE:
+            if move.handover and state == OperationState.DONE:
                 operation_id = reservations.return_id_of(order_id, product_id, move.handover.number)
             else:
                 operation_id = reservations.operation_id_of(order_id, product_id)
@@ -234,9 +241,12 @@ def _find_unmoved(stock_id: StockId, wanted: dict[UUID, tuple[str, int]]) -> lis
     put_back = []
     for movement in _scan_movements(stock_id):
         if movement.operation_id in wanted:
-            if movement.reason == RELEASED and movement.delta:
+            if movement.reason == OperationState.RELEASED and movement.delta:
                 put_back.append(wanted.pop(movement.operation_id))
-            elif movement.reason in (TAKEN, RETURNED) and movement.delta == wanted[movement.operation_id][1]:
+            elif (
+                movement.reason in (OperationState.FULFILLED, HandoverKind.RETURNED)
+                and movement.delta == wanted[movement.operation_id][1]
+            ):
                 del wanted[movement.operation_id]
         if not wanted:
             break
@@ -253,7 +263,12 @@ def _scan_movements(stock_id: StockId, *, since: int = 0) -> Iterator[ScannedMov
 def _has_put_back(order: Order) -> bool:
     """Tell whether an order is a rejected sale that must have put back all that it took."""
     head = order.head
-    return bool(head.status == REJECTED and head.settled and order.takes_at_once and not any(find_missing_data(order)))
+    return bool(
+        head.status == OrderStatus.REJECTED
+        and head.settled
+        and order.takes_at_once
+        and not any(find_missing_data(order))
+    )
 
 
 def _judge_put_back(order: Order) -> Iterator[Finding]:
@@ -265,7 +280,10 @@ def _judge_put_back(order: Order) -> Iterator[Finding]:
             for one in _scan_movements(stock_id_of(product_id, order.location), since=versions[product_id])
             if one.operation_id == operation_id or one.reason == Action.COUNT
         }.values()
-        taken, back, counts = ([one for one in movements if one.reason == r] for r in (TAKEN, RELEASED, Action.COUNT))
+        taken, back, counts = (
+            [one for one in movements if one.reason == r]
+            for r in (OperationState.FULFILLED, OperationState.RELEASED, Action.COUNT)
+        )
         if len(taken) == len(back) == 1:
             is_counted = any(taken[0].version < one.version < back[0].version for one in counts)
             if _undoes(back[0], taken[0], is_counted=is_counted):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.services.stock import flows
+from store_manager.models.stocks import MovementReason
 from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
@@ -34,12 +34,12 @@ class SoldAhead:
         if self._is_counted:
             return
         units = movement.sold_ahead[0] if movement.sold_ahead else 0
-        self._units += (movement.delta or 0) if movement.reason == flows.ALREADY_SOLD else units
-        if movement.reason == "FOUND":
+        self._units += (movement.delta or 0) if movement.reason == MovementReason.ALREADY_SOLD else units
+        if movement.reason == MovementReason.FOUND:
             self._first_at = movement.created_at
             self._other_found += (movement.delta or 0) - units
         is_adjustment = movement.order_id is None and movement.operation_id != self._next_operation_id
-        self._has_for_sale |= units > 0 and movement.reason == "FOUND" and is_adjustment
+        self._has_for_sale |= units > 0 and movement.reason == MovementReason.FOUND and is_adjustment
         self._next_operation_id = movement.operation_id
 
     def judge(self, sold_ahead: int, available: int) -> str | None:

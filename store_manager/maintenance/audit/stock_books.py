@@ -32,9 +32,9 @@ from store_manager.maintenance.audit.findings import (
 from store_manager.maintenance.audit.orders import find_missing_data
 from store_manager.models.locations import ALL
 from store_manager.models.order_values import value_goods
-from store_manager.models.orders import FULFILLED
+from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
-from store_manager.models.stocks import stock_id_of
+from store_manager.models.stocks import MovementReason, stock_id_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money, total_order
 from store_manager.services.reports import write_offs
@@ -101,7 +101,7 @@ class MarginSums:
     def add(self, order: Order) -> set[UUID]:
         """Add a settled order, and return the products of which it knows the value that has moved."""
         head = order.head
-        if head.status != FULFILLED:
+        if head.status != OrderStatus.FULFILLED:
             return set()
         known, rounding = {key for key, goods in value_goods(order).items() if goods.value is not None}, ZERO
         # Version 1.1.0 gave a return without a receipt another cost than the stock.
@@ -266,7 +266,10 @@ def _find_remainders(history: History, product: Sequence[History]) -> Iterator[s
             or moved.value is None
             or Flow.SUPPLIER_RETURNS in parts  # at their price, and not at the average
             or {Flow.TURNED_UP, Flow.SURPLUSES} <= own.keys()  # a count found that units sold ahead were missing ones
-            or (one.reason == flows.ALREADY_SOLD and not reaches_its_sales(one, history.newest_first, elsewhere))
+            or (
+                one.reason == MovementReason.ALREADY_SOLD
+                and not reaches_its_sales(one, history.newest_first, elsewhere)
+            )
             or upgrades.TO_1_3.was_unfinished_at(one.created_at - clocks.USUAL_SKEW)
         ):
             yield f"Version {one.sequence} at {history.stock.place.location} has revalued {left} without a cause"

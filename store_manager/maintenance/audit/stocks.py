@@ -23,8 +23,17 @@ from store_manager.maintenance.audit.purchasing import judge_stock_movements
 from store_manager.maintenance.audit.reservations import StockProofs
 from store_manager.maintenance.audit.shortages import SoldAhead
 from store_manager.maintenance.audit.stock_books import History, StockBooksCheck
-from store_manager.models.orders import CANCELLED, REJECTED, VOID
-from store_manager.models.stocks import HEAD, HELD, MOVEMENT, NO_OPERATION, OPERATION, Stock, StockId, StockPlace
+from store_manager.models.orders import OrderStatus
+from store_manager.models.stocks import (
+    HEAD,
+    MOVEMENT,
+    NO_OPERATION,
+    OPERATION,
+    OperationState,
+    Stock,
+    StockId,
+    StockPlace,
+)
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.orders import crash_recovery
@@ -80,7 +89,7 @@ class StockCheck(Check[Stock, UUID]):
             list(map(scanned_rows.make_movement, rows)),
             [one for one in entries if one.kind == OPERATION],
         )
-        held: list[StockRow] = [one for one in operations if one.operation_state == HELD]
+        held: list[StockRow] = [one for one in operations if one.operation_state == OperationState.HELD]
         if (
             any(_check_head(_Reading(stock_id, held=sum(one.held or 0 for one in held)), head))
             or any(_check_movements(stock_id, head, movements))
@@ -132,7 +141,7 @@ class StockCheck(Check[Stock, UUID]):
         order = None if order_id is None else order_rows.find(order_id, serial=True)
         operation = stock_rows.find_operations(stock_id, [held.operation_id]).get(held.operation_id)
         why = _why_dead(order, stock_id, held)
-        if why and operation is not None and operation.operation_state == HELD:
+        if why and operation is not None and operation.operation_state == OperationState.HELD:
             repair, head = None, stock_rows.find(stock_id, serial=True)
             place = head.place if head else StockPlace(stock_id)
             if order_id is not None and _is_own(held, order_id, place.product_id):
@@ -158,13 +167,13 @@ class StockCheck(Check[Stock, UUID]):
 
 def _why_dead(order: Order | None, stock_id: StockId, held: StockRow) -> str:
     """Return why a reservation's order does not need it, "" if it does or is about to release it."""
-    if order is None or order.head.status == VOID:
+    if order is None or order.head.status == OrderStatus.VOID:
         return "does not exist"
     places = (StockPlace(line.product_id, order.location) for line in order.lines if line.product_id)
     place = next((one for one in places if one.stock_id == stock_id), None)
     if place is None:
         return "does not contain the product, or is of another location"
-    if order.head.status in (CANCELLED, REJECTED) and order.head.settled:
+    if order.head.status in (OrderStatus.CANCELLED, OrderStatus.REJECTED) and order.head.settled:
         return f"is {order.head.status}"
     return "" if _is_own(held, order.head.order_id, place.product_id) else "has another reservation for it"
 
@@ -205,7 +214,7 @@ class _Reading:
             if self.proofs:
                 for row in page.entries:
                     self.proofs.subtract_operation(row)
-            held = [one for one in page.entries if one.operation_state == HELD]
+            held = [one for one in page.entries if one.operation_state == OperationState.HELD]
             units = {one.operation_id: one.held or 0 for one in held}
             if self.head is None:
                 self.head = _find_head(next(iter(page.entries), None))

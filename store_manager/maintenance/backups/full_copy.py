@@ -24,9 +24,9 @@ from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
 from store_manager.maintenance.backups.tables import NEW_INDEXES, NEW_MIGRATIONS
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.order_money import Entry
-from store_manager.models.orders import VOID, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
 from store_manager.schema.own_tables import BOOK
 from store_manager.services.money.bookings import CARD, Position
@@ -175,7 +175,9 @@ class StoreCopy:
         Settling by a plain write leaves no write time, but follows the decision within `MAX_PLAIN_SETTLING_DELAY`.
         """
         head = rows[0]
-        if head.values.get("status") in (VOID, None) or (head.values.get("settled") and not self._is_recent(head)):
+        if head.values.get("status") in (OrderStatus.VOID, None) or (
+            head.values.get("settled") and not self._is_recent(head)
+        ):
             return
         order = Order(tuple(row.read_as(OrderRow) for row in rows))
         money = {  # points and corrections are never refused, so their card is never short
@@ -190,7 +192,7 @@ class StoreCopy:
     def _note_holder(self, holders: Holders, key: tuple[UUID], rows: list[RowCopy]) -> None:
         """Read the former holder of a SKU, barcode or e-mail address again, so that the copy does not have two."""
         row = rows[0].read_as(holders.resource.model)
-        claims = list(holders.resource.claims_of(row)) if row.state == ACTIVE else []
+        claims = list(holders.resource.claims_of(row)) if row.state == ResourceState.ACTIVE else []
         for former in {self._holders.pop(claim, key[0]) for claim in claims} - {key[0]}:
             self._copy_again(holders.table, former)
         self._holders.update(dict.fromkeys(claims, key[0]))

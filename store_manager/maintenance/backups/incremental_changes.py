@@ -15,7 +15,7 @@ from store_manager import clocks
 from store_manager.dao import changes as change_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.models.changes import KEPT_DAYS, KINDS, ORDER, STOCK, TILL
-from store_manager.models.orders import PENDING
+from store_manager.models.orders import OrderStatus
 from store_manager.services.access import callers, keys, staff
 from store_manager.services.batches import records
 from store_manager.services.indexes import change_log
@@ -56,7 +56,7 @@ class IncrementChanges:
         }
         if (position := listing_rows.position_of(head.order_id, head.created_at)) < self._start:
             for key in change_rows.list_partitions_of(
-                change_log.scopes_of(ORDER, order.name_for(PENDING)), head.order_id, position
+                change_log.scopes_of(ORDER, order.name_for(OrderStatus.PENDING)), head.order_id, position
             ):
                 self._starts[*key, position] = None
 

@@ -22,7 +22,7 @@ from store_manager.maintenance.backups import incremental_changes, recent_intent
 from store_manager.maintenance.backups.full_copy import CopiedStock, StoreCopy
 from store_manager.models import GiftCard, Product
 from store_manager.models.batches import BatchLine
-from store_manager.models.claims import DRAFT, REFUSED
+from store_manager.models.claims import ResourceState
 from store_manager.models.intents import Scope
 from store_manager.models.invoices import NO_BOOKING, slot_of
 from store_manager.models.journal import SHARDS as JOURNAL_SHARDS
@@ -142,7 +142,9 @@ class IncrementCopy(StoreCopy):
             self._plan_stocks_at([one["key"]], [one.get("location", MAIN)])
         created = [one["key"] for one in self._list_intents(Scope.PRODUCT) if one.get("version") == feed.DRAFT_VERSION]
         for key, (row,) in TableCopier(Product, {"product_id", "state"}, is_owned=False).scan():
-            if (state := row.values.get("state")) == DRAFT or (state == REFUSED and self._is_new(row)):
+            if (state := row.values.get("state")) == ResourceState.DRAFT or (
+                state == ResourceState.REFUSED and self._is_new(row)
+            ):
                 created.append(key[0])
         self._plan_stocks_at(created, [MAIN])
 

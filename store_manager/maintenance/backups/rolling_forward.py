@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, ShiftNotFound
-from store_manager.models.orders import PENDING, Order
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.models.stocks import StockPlace
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
@@ -38,7 +38,7 @@ def outdate_sums(sold_at: Iterable[str], booked_at: Iterable[str]) -> None:
 def roll_forward(order_ids: Iterable[UUID]) -> None:
     """Apply all that these orders have decided. Then finish the unsettled ones, as after a crash."""
     recent = sorted(filter(None, map(order_rows.find, order_ids)), key=attrgetter("head.created_at"))
-    decided = [order for order in recent if order.head.status != PENDING]
+    decided = [order for order in recent if order.head.status != OrderStatus.PENDING]
     for order in _apply_to_stocks(decided):
         _apply_returns_and_cards(order)
         sales_sums.note_change(order.head.created_at)

@@ -14,9 +14,9 @@ from uuid import UUID
 
 from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import Conflict, RequestInvalid, StoreError, field_error
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import MovementReason, StockPlace
 from store_manager.money import round_to_step
 from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
 from store_manager.services.batches.purchase_lines import COST_STEP
@@ -71,7 +71,11 @@ class Receipts:
         movements = islice(balances.read_back(balances.find(*place), since=since), MAX_MOVEMENTS)
         for one in takewhile(lambda one: since is None or one.created_at >= since, movements):
             seen.add(one.movement_id)
-            if one.reason not in ("RECEIVED", Action.RECEIVE) or one.delta <= 0 or undo_id_of(one.movement_id) in seen:
+            if (
+                one.reason not in (MovementReason.RECEIVED, Action.RECEIVE)
+                or one.delta <= 0
+                or undo_id_of(one.movement_id) in seen
+            ):
                 continue
             if one.consignment_id is None:
                 yield Receipt(one, place.location, one.delta, (one.note or "").partition(": ")[0])
@@ -123,19 +127,19 @@ class ArrivedKind(Kind):
     def do_all(self, batch: Batch, lines: list[Line]) -> None:
         """Correct the arrivals of orders, and then the other deliveries one by one."""
         for line in _correct_arrivals(lines, batch.describe()):
-            line.outcome = CHANGED
-        super().do_all(batch, [line for line in lines if line.outcome != CHANGED])
+            line.outcome = LineOutcome.CHANGED
+        super().do_all(batch, [line for line in lines if line.outcome != LineOutcome.CHANGED])
 
     def do(self, batch: Batch, line: Line) -> str:
         """Give the delivery its new cost."""
-        if _outcome_of(line) == CHANGED:
+        if _outcome_of(line) == LineOutcome.CHANGED:
             _correct(line, Receipts().find(line), line.after or {}, batch.describe())
         return _outcome_of(line)
 
     def undo_together(self, batch: Batch, lines: list[Line]) -> None:
         """Give the arrivals of orders their former costs."""
         for line in _correct_arrivals(lines, _note_of_undo(batch), is_undo=True):
-            line.taken_back, line.problem = CHANGED, None
+            line.taken_back, line.problem = LineOutcome.CHANGED, None
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Give the delivery its former cost, unless somebody has given it another one since."""
@@ -166,7 +170,7 @@ def _correct_arrivals(lines: list[Line], note: str | None, *, is_undo: bool = Fa
     arrivals: dict[tuple[UUID, int], list[tuple[Line, Decimal]]] = {}
     for line in lines:
         before, after = line.before or {}, line.after or {}
-        if "value" in after or _outcome_of(line) == UNCHANGED or (is_undo and None in before.values()):
+        if "value" in after or _outcome_of(line) == LineOutcome.UNCHANGED or (is_undo and None in before.values()):
             continue
         with suppress(StoreError):
             receipt = receipts.find(line)
@@ -216,7 +220,7 @@ def _is_same(one: dict[str, Any], other: dict[str, Any]) -> bool:
 
 
 def _outcome_of(line: Line) -> str:
-    return UNCHANGED if _is_same(line.before or {}, line.after or {}) else CHANGED
+    return LineOutcome.UNCHANGED if _is_same(line.before or {}, line.after or {}) else LineOutcome.CHANGED
 
 
 def _correct(line: Line, receipt: Receipt, right: dict[str, Any], note: str | None) -> None:

@@ -11,7 +11,7 @@ from datetime import date
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
-from store_manager.models.batches import BALANCES, CHANGED, CREATED, UNCHANGED
+from store_manager.models.batches import BALANCES, LineOutcome
 from store_manager.models.gift_cards import OpenInvoice
 from store_manager.money import minor_unit
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
@@ -68,22 +68,22 @@ class GiftCardKind(Kind):
     def preview(self, lines: list[Line]) -> None:
         """Tell which cards are new."""
         for line in lines:
-            line.outcome = CREATED if line.before is None else UNCHANGED
+            line.outcome = LineOutcome.CREATED if line.before is None else LineOutcome.UNCHANGED
 
     def do(self, batch: Batch, line: Line) -> str:
         """Bring in a new card."""
         opening = Opening(line.given["balance"], line.given["code"])
         with _explained("balance"):
             is_new = line.before is None and opening_balances.bring_in(opening, batch.operation_id_of(line))
-        return CREATED if is_new else UNCHANGED
+        return LineOutcome.CREATED if is_new else LineOutcome.UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Take the balance off a card that was not used since."""
         if line.before is not None:
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         if not opening_balances.undo(line.planned_id, batch.operation_id_of(line)):
             raise Conflict("This gift card was used or got a new code since; its balance stays.")
-        return CHANGED
+        return LineOutcome.CHANGED
 
 
 class WithBalance(Kind):
@@ -118,7 +118,7 @@ class WithBalance(Kind):
         outcome = self._customers.do(batch, self._without_balance(line))
         with _explained(self._field):
             is_new = opening_balances.bring_in(self._opening_of(line), batch.operation_id_of(line))
-        return CHANGED if is_new and outcome == UNCHANGED else outcome
+        return LineOutcome.CHANGED if is_new and outcome == LineOutcome.UNCHANGED else outcome
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Take off a balance that was not used since, and then undo the rest of the line."""
@@ -132,7 +132,7 @@ class WithBalance(Kind):
             self._customers.undo(batch, self._without_balance(line))
         except (Conflict, VersionStale) as error:
             raise Conflict(f"Only the {what} was taken off. {error.message}") from error
-        return CHANGED
+        return LineOutcome.CHANGED
 
     def _opening_of(self, line: Line) -> Opening:
         given = line.given[self._field]

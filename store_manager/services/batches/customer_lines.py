@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, VersionStale
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.parties import DETAILS
 from store_manager.services.batches.previews import require_as_previewed
@@ -101,7 +101,7 @@ class CustomerKind(ResourceKind["User"]):
         present, changed = _compare_terms(line)
         if changed:
             accounts.set_terms(line.planned_id, (present | changed)[CREDIT_LIMIT], changed.get(DUE_DAYS))
-        return CHANGED if outcome == UNCHANGED else outcome
+        return LineOutcome.CHANGED if outcome == LineOutcome.UNCHANGED else outcome
 
     def _do_customer(self, batch: Batch, line: Line) -> str:
         """Create or change a customer; after a crash, the values are those that were sent again."""
@@ -109,7 +109,7 @@ class CustomerKind(ResourceKind["User"]):
             self._compare(line, users.get(line.planned_id))
             require_as_previewed(line)
             super().do(batch, line)
-            return CHANGED
+            return LineOutcome.CHANGED
         return super().do(batch, line)
 
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> None:  # noqa: ARG002 - as other kinds
@@ -123,7 +123,7 @@ class CustomerKind(ResourceKind["User"]):
             raise Conflict("The store keeps no former values of customers: change this one by hand.")
         if line.before is None and erasures.is_unfinished(line.planned_id):
             erasures.erase(line.planned_id, None)
-            return CHANGED
+            return LineOutcome.CHANGED
         return super().undo(batch, line)
 
     def end(self, row: User) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.errors import Conflict, RequestInvalid
-from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.orders import imported_sales
 from store_manager.services.orders.imported_sales import PastSale
@@ -42,15 +42,19 @@ class HistoryKind(Kind):
     def preview(self, lines: list[Line]) -> None:
         """Tell which sales are new."""
         for line in lines:
-            line.outcome = CREATED if line.before is None else UNCHANGED
+            line.outcome = LineOutcome.CREATED if line.before is None else LineOutcome.UNCHANGED
 
     def do(self, batch: Batch, line: Line) -> str:
         """Store a new sale."""
         if line.before is not None:
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         is_new = imported_sales.add(line.planned_id, PastSale(**line.given), batch.currency)
-        return CREATED if is_new or line.was_tried else UNCHANGED
+        return LineOutcome.CREATED if is_new or line.was_tried else LineOutcome.UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Remove the sale, if this line has stored it."""
-        return CHANGED if line.before is None and imported_sales.remove(line.planned_id) else UNCHANGED
+        return (
+            LineOutcome.CHANGED
+            if line.before is None and imported_sales.remove(line.planned_id)
+            else LineOutcome.UNCHANGED
+        )

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from store_manager.errors import ReferenceInvalid, RequestInvalid, StoreError
-from store_manager.models.batches import UNKNOWN
+from store_manager.models.batches import LineOutcome
 from store_manager.models.locations import MAIN
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ class Line:
     location: str = MAIN
     before: dict[str, Any] | None = None
     after: dict[str, Any] | None = None
-    outcome: str = UNKNOWN
+    outcome: str = LineOutcome.UNKNOWN
     problem: Problem | None = None
     taken_back: str | None = None
     currency: str = ""

@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import drafts as draft_rows
-from store_manager.models.batches import CREATED, UNKNOWN
-from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.batches import LineOutcome
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
 from store_manager.services.catalogue import copies, low_stock, rules
@@ -59,7 +59,7 @@ def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
     def write_and_claim(line: Line) -> str:
         if one := _write_and_claim(batch, line):
             claimed[line.number] = one
-        return UNKNOWN
+        return LineOutcome.UNKNOWN
 
     with steps.share_of_time(SHARE_OF_CLAIMS):
         steps.act_on_each(lines, write_and_claim, at_once=AT_ONCE)
@@ -82,7 +82,11 @@ def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
     values = dict(line.after or {})
     units = {line.location: values.pop("quantity", None), **values.pop(stock_lines.OTHER_STOCKS, {})}.get(MAIN)
     values = rules.complete(values, is_new=True) | {"currency": batch.currency}
-    made = {"at": batch.head.created_at, "by": batch.head.created_by, "change_id": batch.operation_id_of(line, DRAFT)}
+    made = {
+        "at": batch.head.created_at,
+        "by": batch.head.created_by,
+        "change_id": batch.operation_id_of(line, ResourceState.DRAFT),
+    }
     draft = PRODUCTS.build_draft(values, batch.key_of(line), **made)
     rules.check(draft)
     if line.was_tried:
@@ -111,6 +115,6 @@ def _list_creation(draft: Product, count: FirstCount | None) -> Iterator[BatchPa
 def _activate(draft: Product) -> str:
     # A draft has the time of its batch. Tills no longer look for changes of that time if the batch is repeated late.
     is_late = clocks.now() > draft.created_at + copies.OVERLAP / 2
-    if not (is_late and PRODUCTS.update(draft, {"state": ACTIVE})):
+    if not (is_late and PRODUCTS.update(draft, {"state": ResourceState.ACTIVE})):
         PRODUCTS.require_created(PRODUCTS.activate(draft))
-    return CREATED
+    return LineOutcome.CREATED

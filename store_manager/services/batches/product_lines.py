@@ -7,11 +7,12 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, field_error
-from store_manager.models.batches import CHANGED, CREATED, REFUSED, UNCHANGED
+from store_manager.models.batches import LineOutcome
+from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
 from store_manager.models.product_details import DEFAULTS, FIXED
-from store_manager.models.products import RETIRED, Product
+from store_manager.models.products import Product
 from store_manager.services.batches import new_products, restored_products, steps, stock_lines, waves
 from store_manager.services.batches.product_value_lines import end_open_price, prepare_values
 from store_manager.services.batches.resources import (
@@ -80,7 +81,7 @@ class ProductKind(ResourceKind[Product]):
     def _compare(self, line: Line, row: Product) -> None:
         super()._compare(line, row)
         end_open_price(line, row)
-        if row.state == RETIRED:
+        if row.state == ResourceState.RETIRED:
             restored_products.plan(line, row)
         else:
             line.product = row
@@ -108,12 +109,12 @@ class ProductKind(ResourceKind[Product]):
         lines = [line for line in lines if line not in packs]
         new, known = [line for line in lines if line.before is None], [one for one in lines if one.before is not None]
         others = new_products.create_all(batch, new) + known
-        away = [line for line in new if line.outcome == CREATED and set(_planned_locations(line)) - {MAIN}]
+        away = [line for line in new if line.outcome == LineOutcome.CREATED and set(_planned_locations(line)) - {MAIN}]
         steps.act_on_each(away, partial(_count_away_from_main, batch))
         super().do_all(batch, others)
         steps.act_on_each(packs, partial(self._create_pack, batch))
         for line in new + packs:
-            if line.outcome == REFUSED:  # its draft and the stock of that draft stay, but are no product
+            if line.outcome == LineOutcome.REFUSED:  # its draft and the stock of that draft stay, but are no product
                 line.product_id = None
 
     def prepare(self, batch: Batch, lines: list[Line]) -> None:
@@ -139,11 +140,11 @@ class ProductKind(ResourceKind[Product]):
         try:
             _note_units(line, counts[0].location, stock_lines.change_units(batch, counts[0]))
         except Conflict:  # the stock has changed since the plan, and a refused line must change nothing
-            if outcome != UNCHANGED:
+            if outcome != LineOutcome.UNCHANGED:
                 super().undo(batch, own)
             raise
         _count_further(batch, line, counts[1:])
-        return CHANGED if outcome == UNCHANGED else outcome
+        return LineOutcome.CHANGED if outcome == LineOutcome.UNCHANGED else outcome
 
     def create(self, line: Line, batch: Batch, key: IdempotencyKey) -> Product:
         """Create a product in the store's currency."""
@@ -155,13 +156,13 @@ class ProductKind(ResourceKind[Product]):
             return super().undo(batch, line)
         product, own = self.find_created(line), _without_stock(line)
         if product is None:  # it was retired since, or never created
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         if own.before is not None:
             if not (has_values(product, own.after or {}) or has_values(product, own.before)):
                 raise changed_since_error()
             has_moved = stock_lines.undo_units(batch, [replace(line, location=one) for one in _planned_locations(line)])
             outcome = super().undo(batch, own)
-            return CHANGED if has_moved else outcome
+            return LineOutcome.CHANGED if has_moved else outcome
         created = dict.fromkeys(self.changeable) | DEFAULTS | (own.after or {})
         if product.updated_at != product.created_at and not has_values(product, created):
             raise changed_since_error()
@@ -169,7 +170,7 @@ class ProductKind(ResourceKind[Product]):
         has_moved = stock_lines.undo_units(batch, everywhere, must_be_unused=True)
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
         products.retire(product.product_id, None if has_moved else product.version)
-        return CHANGED
+        return LineOutcome.CHANGED
 
 
 def _lacks_base(line: Line) -> bool:
@@ -214,7 +215,7 @@ def _planned_counts(line: Line) -> list[Line]:
 
 def _count_away_from_main(batch: Batch, line: Line) -> str:
     _count_further(batch, line, [one for one in _planned_counts(line) if one.location != MAIN])
-    return CREATED
+    return LineOutcome.CREATED
 
 
 def _count_further(batch: Batch, line: Line, counts: list[Line]) -> None:

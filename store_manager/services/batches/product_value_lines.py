@@ -6,7 +6,7 @@ from abc import abstractmethod
 from typing import TYPE_CHECKING
 
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.models.exposure import exposure_of
 from store_manager.models.products import Product
 from store_manager.services.batches import resources, waves
@@ -44,7 +44,7 @@ class ProductValuesKind(Kind):
     def preview(self, lines: list[Line]) -> None:
         """Tell which lines change something."""
         for line in lines:
-            line.outcome = CHANGED if line.after else UNCHANGED
+            line.outcome = LineOutcome.CHANGED if line.after else LineOutcome.UNCHANGED
 
     def prepare(self, batch: Batch, lines: list[Line]) -> None:  # noqa: ARG002 - as other kinds
         """Prepare the new values."""

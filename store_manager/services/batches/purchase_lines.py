@@ -30,17 +30,13 @@ from store_manager.errors import (
     VersionStale,
     field_error,
 )
-from store_manager.models.batches import CHANGED, CREATED, MAX_LINES, UNCHANGED
+from store_manager.models.batches import MAX_LINES, LineOutcome
 from store_manager.models.consignments import (
-    ARRIVAL,
-    CLOSED,
-    CLOSING,
-    DRAFT,
     PURCHASE_ORDER,
-    SENT,
     UNDONE,
-    VOID,
     WITHDRAWN,
+    ConsignmentStatus,
+    StepAction,
 )
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO, round_to_step
@@ -82,7 +78,11 @@ def _find_imported(numbers: Iterable[str]) -> dict[str, tuple[UUID, Consignment 
     while waiting:
         stored = consignment_rows.find_many(set(waiting.values()))
         found |= {number: (key, stored.get(key)) for number, key in waiting.items()}
-        ended = {key for key, one in stored.items() if one.head.status == VOID or _steps_with(one, WITHDRAWN)}
+        ended = {
+            key
+            for key, one in stored.items()
+            if one.head.status == ConsignmentStatus.VOID or _steps_with(one, WITHDRAWN)
+        }
         waiting = {number: uuid5(key, "again") for number, key in waiting.items() if key in ended}
     return found
 
@@ -97,8 +97,10 @@ class _OrderKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Send the units of a line back with their own value. Close the order if the line has created it."""
-        if (found := consignment_rows.find(line.planned_id, serial=True)) is None or found.head.status == VOID:
-            return UNCHANGED
+        if (
+            found := consignment_rows.find(line.planned_id, serial=True)
+        ) is None or found.head.status == ConsignmentStatus.VOID:
+            return LineOutcome.UNCHANGED
         mark, is_new = _mark_of(batch, line), line.before is None
         undo_mark = f"{mark} {WITHDRAWN if is_new else UNDONE}"
 
@@ -117,7 +119,7 @@ class _OrderKind(Kind):
             return None
 
         order = _advance(PURCHASE_ORDERS.get(line.planned_id, serial=True), step)
-        return CHANGED if _steps_with(order, undo_mark) else UNCHANGED
+        return LineOutcome.CHANGED if _steps_with(order, undo_mark) else LineOutcome.UNCHANGED
 
 
 class PurchaseKind(_OrderKind):
@@ -150,19 +152,19 @@ class PurchaseKind(_OrderKind):
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create the order, and take it through the steps that it lacks."""
-        if _outcome_of(line) == UNCHANGED:
-            return UNCHANGED
+        if _outcome_of(line) == LineOutcome.UNCHANGED:
+            return LineOutcome.UNCHANGED
         given, mark = _complete(line), _mark_of(batch, line)
 
         def step(order: Consignment) -> Consignment | None:
             key, version = _key_with(mark), order.head.version
-            if order.head.status == DRAFT and _status_of(given) != DRAFT:
+            if order.head.status == ConsignmentStatus.DRAFT and _status_of(given) != ConsignmentStatus.DRAFT:
                 return purchases.dispatch(line.planned_id, version, key)
             arrived = _count_arrived(order)
             if arrivals := split_arrivals(_list_missing(given["items"], order)):
                 freight = None if arrived else given.get("freight")
                 return _receive(batch, order, arrivals[0], key, freight)
-            if order.head.status == SENT and _status_of(given) == CLOSED:
+            if order.head.status == ConsignmentStatus.SENT and _status_of(given) == ConsignmentStatus.CLOSED:
                 return purchases.close(line.planned_id, version, key)
             return None
 
@@ -188,7 +190,7 @@ def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
         raise field_error("free", "must be at most `received`")
     if any(item.get("free") for item in given["items"]):
         upgrades.TO_1_2.require_finished("An arrival of free goods")
-    if missing and status == DRAFT:
+    if missing and status == ConsignmentStatus.DRAFT:
         raise field_error("status", "can't be DRAFT if goods were received")
     if given.get("freight") and not any(item.get("received") for item in given["items"]):
         raise field_error("freight", "needs received goods")
@@ -203,7 +205,11 @@ def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
         raise ConsignmentStateConflict(f"Order {given['number']} is closed. Receive the rest as its delivery.")
     else:
         line.before = {"status": order.head.status, "received": arrived.total()}
-        status = max(status, order.head.status, key=(DRAFT, SENT, CLOSED).index)
+        status = max(
+            status,
+            order.head.status,
+            key=(ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, ConsignmentStatus.CLOSED).index,
+        )
     line.after = _describe(order_id, status, arrived.total() + missing)
 
 
@@ -213,8 +219,10 @@ def _status_of(given: dict[str, Any]) -> str:
     for item in given["items"]:
         received[item["product_id"]] += (item.get("received") or 0) - item.get("free", 0)
         ordered[item["product_id"]] += item["quantity"]
-    status: str = given.get("status") or (SENT if any(item.get("received") for item in given["items"]) else DRAFT)
-    return CLOSED if status == SENT and received >= ordered else status
+    status: str = given.get("status") or (
+        ConsignmentStatus.SENT if any(item.get("received") for item in given["items"]) else ConsignmentStatus.DRAFT
+    )
+    return ConsignmentStatus.CLOSED if status == ConsignmentStatus.SENT and received >= ordered else status
 
 
 def _list_ordered(items: Sequence[dict[str, Any]]) -> list[Item]:
@@ -298,7 +306,7 @@ class ArrivalKind(_OrderKind):
             return _receive(batch, order, arrivals[done], _key_with(mark), None if done else given.get("freight"))
 
         _advance(PURCHASE_ORDERS.get(line.planned_id, serial=True), step)
-        return CHANGED
+        return LineOutcome.CHANGED
 
 
 def _plan_arrival(line: Line) -> None:
@@ -306,7 +314,7 @@ def _plan_arrival(line: Line) -> None:
         problem = FieldError("number", "names no purchase order")
         raise ReferenceInvalid(f"There is no purchase order {line.given['number']}.", [problem])
     if not order.was_dispatched:
-        PURCHASE_ORDERS.require_status(order, "received", SENT)
+        PURCHASE_ORDERS.require_status(order, "received", ConsignmentStatus.SENT)
     line.location = locations.resolve(order.head.destination)
     if others := [item["sku"] for item in line.given["items"] if item["product_id"] not in order.lines]:
         raise Conflict(f"The order {order.number} does not have {', '.join(others)}. Book that as a plain delivery.")
@@ -314,7 +322,11 @@ def _plan_arrival(line: Line) -> None:
     is_complete = all(one.outstanding.units <= units[key] for key, one in order.lines.items())
     arrived = _count_arrived(order).total()
     line.before = {"status": order.head.status, "received": arrived}
-    line.after = _describe(order.head.consignment_id, CLOSED if is_complete else SENT, arrived + units.total())
+    line.after = _describe(
+        order.head.consignment_id,
+        ConsignmentStatus.CLOSED if is_complete else ConsignmentStatus.SENT,
+        arrived + units.total(),
+    )
 
 
 def _list_delivered(given: dict[str, Any]) -> list[Item]:
@@ -413,12 +425,12 @@ def _sum_values(order: Consignment, mark: str) -> defaultdict[UUID, Decimal]:
 
 def _count_arrived(order: Consignment) -> Counter[UUID]:
     """Return the units that have arrived, without those that an undo has reversed."""
-    arrivals = [step for step in order.steps if step.row.action == ARRIVAL]
+    arrivals = [step for step in order.steps if step.row.action == StepAction.ARRIVAL]
     return _count(arrivals) - _count(_steps_with(order, (UNDONE, WITHDRAWN)))
 
 
 def _was_closed(order: Consignment) -> bool:
-    return any(step.row.action == CLOSING for step in order.steps)
+    return any(step.row.action == StepAction.CLOSING for step in order.steps)
 
 
 def _describe(order_id: UUID, status: str, received: int) -> dict[str, Any]:
@@ -427,5 +439,5 @@ def _describe(order_id: UUID, status: str, received: int) -> dict[str, Any]:
 
 def _outcome_of(line: Line) -> str:
     if line.before is None:
-        return CREATED
-    return UNCHANGED if line.before.items() <= (line.after or {}).items() else CHANGED
+        return LineOutcome.CREATED
+    return LineOutcome.UNCHANGED if line.before.items() <= (line.after or {}).items() else LineOutcome.CHANGED

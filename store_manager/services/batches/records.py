@@ -16,7 +16,7 @@ from store_manager.dao import changes as change_rows
 from store_manager.dao import clock_resets as clock_reset_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown, RequestInvalid
-from store_manager.models.batches import CUSTOMERS, REFUSED, UNKNOWN, BatchLine
+from store_manager.models.batches import CUSTOMERS, BatchLine, LineOutcome
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import read_amounts
 from store_manager.models.product_details import ProductDetails
@@ -82,13 +82,13 @@ def read(recorded: list[BatchLine], sent: Batch | None = None) -> Batch:
             location=row.location or MAIN,
             before=_read_values(row.before),
             after=_read_values(row.after),
-            outcome=row.outcome or UNKNOWN,
+            outcome=row.outcome or LineOutcome.UNKNOWN,
             problem=Problem(*json.loads(row.problem)) if row.problem else None,
             taken_back=row.taken_back,
             was_tried=row.outcome is None,
         )
         is_final = row.taken_back_at or (line.problem and line.problem.code == RequestInvalid.code)
-        lines.append(sent.lines[row.line] if sent and line.outcome == REFUSED and not is_final else line)
+        lines.append(sent.lines[row.line] if sent and line.outcome == LineOutcome.REFUSED and not is_final else line)
     return Batch(recorded[0], lines, sent.currency if sent else "", filled=batch_rows.list_filled(recorded))
 
 
@@ -113,7 +113,7 @@ def _rows_of(batch: Batch, lines: list[Line]) -> list[BatchLine]:
             location=None if line.location == MAIN else line.location,
             before=_write_values(line.before, is_personal=is_personal),
             after=_write_values(line.after, is_personal=is_personal),
-            outcome=None if line.outcome == UNKNOWN else line.outcome,
+            outcome=None if line.outcome == LineOutcome.UNKNOWN else line.outcome,
             problem=_write_problem(line, is_personal=is_personal),
             taken_back=line.taken_back,
         )
@@ -128,7 +128,7 @@ def _write_values(values: dict[str, Any] | None, *, is_personal: bool) -> str | 
 
 
 def _write_problem(line: Line, *, is_personal: bool) -> str | None:
-    if line.problem is None or (line.taken_back or line.outcome) == UNKNOWN:
+    if line.problem is None or (line.taken_back or line.outcome) == LineOutcome.UNKNOWN:
         return None
     code, message, details = line.problem
     if is_personal:  # the message may name an e-mail address

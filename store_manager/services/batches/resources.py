@@ -9,7 +9,7 @@ from uuid import UUID, uuid4
 
 from store_manager.dao import conditional
 from store_manager.errors import Contended, FieldError, ReferenceInvalid, RequestInvalid, VersionStale
-from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.batches.lines import VALUES
 from store_manager.services.batches.previews import require_as_previewed
@@ -99,15 +99,15 @@ class ResourceKind(Kind, Generic[RowT]):
         """Tell what each line would do."""
         for line in lines:
             if line.before is None:
-                line.outcome = CREATED
+                line.outcome = LineOutcome.CREATED
             else:
-                line.outcome = CHANGED if line.after else UNCHANGED
+                line.outcome = LineOutcome.CHANGED if line.after else LineOutcome.UNCHANGED
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create what the line names, or change it if its values are still those that were planned with."""
         if line.before is None:
             self.create(line, batch, batch.key_of(line))
-            return CREATED
+            return LineOutcome.CREATED
         return change_values(self.resource, line)
 
     @abstractmethod
@@ -120,9 +120,9 @@ class ResourceKind(Kind, Generic[RowT]):
             return restore_values(self.resource, line)
         row = self.find_created(line)
         if row is None:  # it ended since, or was never created
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         self.end(row)
-        return CHANGED
+        return LineOutcome.CHANGED
 
     def find_created(self, line: Line) -> RowT | None:
         """Return the active row of a line, or None. An unfinished creation is first decided for good."""
@@ -151,20 +151,24 @@ def _is_same(resource: UniqueResource[RowT], row: RowT, name: str, value: Any) -
 def change_values(resource: UniqueResource[RowT], line: Line) -> str:
     """Change a row that still has the values that the line was planned with; return the outcome."""
     if not line.after:
-        return UNCHANGED
+        return LineOutcome.UNCHANGED
     if prepared := line.prepared.pop(VALUES, None):
         outcomes.locate(f"{resource.path}/{line.planned_id}")
         if prepared.send():
-            return CHANGED
+            return LineOutcome.CHANGED
         line.prepared.clear()  # its counts assume the product as it was
     # A colleague may have set the same values since the plan. An undo of this batch must leave those.
     has_changed = _replace(resource, line.planned_id, line.before or {}, line.after) or line.was_tried
-    return CHANGED if has_changed else UNCHANGED
+    return LineOutcome.CHANGED if has_changed else LineOutcome.UNCHANGED
 
 
 def restore_values(resource: UniqueResource[RowT], line: Line) -> str:
     """Give a row its former values, if it still has those of the line; return the outcome."""
-    return CHANGED if _replace(resource, line.planned_id, line.after or {}, line.before or {}) else UNCHANGED
+    return (
+        LineOutcome.CHANGED
+        if _replace(resource, line.planned_id, line.after or {}, line.before or {})
+        else LineOutcome.UNCHANGED
+    )
 
 
 def _replace(resource: UniqueResource[RowT], row_id: UUID, before: dict[str, Any], after: dict[str, Any]) -> bool:

@@ -11,10 +11,9 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import OperationNotAllowed, UpgradeUnfinished
-from store_manager.models.batches import CHANGED, UNCHANGED
-from store_manager.models.claims import ACTIVE
+from store_manager.models.batches import LineOutcome
+from store_manager.models.claims import ResourceState
 from store_manager.models.product_details import FIXED
-from store_manager.models.products import RETIRED, Product
 from store_manager.services.batches.resources import changed_since_error, has_values
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations, shop
@@ -27,6 +26,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from uuid import UUID
 
+    from store_manager.models.products import Product
     from store_manager.models.stocks import Stock
     from store_manager.services.batches.lines import Line
 
@@ -35,7 +35,9 @@ def find(lines: Iterable[dict[str, Any]]) -> dict[str, Product]:
     """Return the products that lines with unknown SKUs restore, by the given SKU. The last retired one wins."""
     wanted = {normalize_code(one["sku"]): one for one in lines if one.get("name")}
     found = products.PRODUCTS.rows.find_many(product_lookup_rows.find(product_lookup_rows.RETIRED_SKU, wanted))
-    retired = [one for one in found.values() if one.state == RETIRED and normalize_code(one.sku) in wanted]
+    retired = [
+        one for one in found.values() if one.state == ResourceState.RETIRED and normalize_code(one.sku) in wanted
+    ]
     used = _find_used([one.product_id for one in retired]) if retired else set()
     restored = {}
     for product in sorted(retired, key=attrgetter("updated_at")):
@@ -58,7 +60,10 @@ def _find_used(product_ids: list[UUID]) -> set[UUID]:
 
 def plan(line: Line, product: Product) -> None:
     """Add the restoration to the planned changes of a line, and note why it can't be done."""
-    line.before, line.after = {"state": RETIRED, **(line.before or {})}, {"state": ACTIVE, **(line.after or {})}
+    line.before, line.after = (
+        {"state": ResourceState.RETIRED, **(line.before or {})},
+        {"state": ResourceState.ACTIVE, **(line.after or {})},
+    )
     try:
         locations.require_everywhere()
         # A server of 1.3.0 could not resume or undo the line.
@@ -71,12 +76,12 @@ def plan(line: Line, product: Product) -> None:
 
 def is_planned(line: Line) -> bool:
     """Tell whether a planned or recorded line restores its product."""
-    return (line.before or {}).get("state") == RETIRED
+    return (line.before or {}).get("state") == ResourceState.RETIRED
 
 
 def do(line: Line) -> str:
     """Restore the product of a line and give it the new values, by one write; return the outcome."""
-    was_retired = products.PRODUCTS.read(line.planned_id).state == RETIRED
+    was_retired = products.PRODUCTS.read(line.planned_id).state == ResourceState.RETIRED
     if not has_values(products.restore(line.planned_id, line.after), line.after or {}):
         raise changed_since_error()
-    return CHANGED if was_retired or line.was_tried else UNCHANGED
+    return LineOutcome.CHANGED if was_retired or line.was_tried else LineOutcome.UNCHANGED

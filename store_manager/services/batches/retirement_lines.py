@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.errors import ProductNotFound, field_error
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Kind, find_products
 from store_manager.services.batches.resources import refuse_changed_since_preview
 from store_manager.services.catalogue import products
@@ -47,20 +47,20 @@ class RetirementKind(Kind):
     def preview(self, lines: list[Line]) -> None:
         """Tell that each line would retire its product."""
         for line in lines:
-            line.outcome = CHANGED
+            line.outcome = LineOutcome.CHANGED
 
     def do(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Retire a product that still has the planned version."""
         try:
             products.retire(line.planned_id, (line.before or {})["version"])
         except ProductNotFound:  # unless an earlier call has retired it, a colleague has, and an undo must leave it
-            return CHANGED if line.was_tried else UNCHANGED
-        return CHANGED
+            return LineOutcome.CHANGED if line.was_tried else LineOutcome.UNCHANGED
+        return LineOutcome.CHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Put a retired product on sale again."""
         if products.PRODUCTS.find(line.planned_id) is not None:
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         locations.require_everywhere()
         products.restore(line.planned_id)
-        return CHANGED
+        return LineOutcome.CHANGED

@@ -31,19 +31,16 @@ from store_manager.models.batches import (
     ADJUSTMENTS,
     ARRIVALS,
     BALANCES,
-    CHANGED,
     COUNTS,
-    CREATED,
     CUSTOMERS,
     HISTORY,
     MAX_LINES,
     PRICES,
     PRODUCTS,
     PURCHASES,
-    REFUSED,
     SUPPLIERS,
-    UNKNOWN,
     BatchLine,
+    LineOutcome,
 )
 from store_manager.models.changes import KEPT_DAYS
 from store_manager.models.locations import ALL, MAIN
@@ -232,7 +229,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     """Do the lines of a batch whose outcome is unknown, and record it before and after."""
     head, kind = batch.head, KINDS[batch.head.kind]
     is_new = head.batch_id is None
-    todo = [line for line in batch.lines if line.outcome == UNKNOWN]
+    todo = [line for line in batch.lines if line.outcome == LineOutcome.UNKNOWN]
     if key and (head.taken_back_at or not todo):
         key.mark_replayed()
         return batch
@@ -246,7 +243,7 @@ def _carry_out(batch: Batch, key: IdempotencyKey | None) -> Batch:
     if not records.begin(batch, todo, is_new=is_new):
         raise KeyInUse("The first request with this idempotency key is still being processed.")
     with steps.share_of_time(SHARE_OF_LINES):
-        kind.do_all(batch, [line for line in todo if line.outcome != REFUSED])
+        kind.do_all(batch, [line for line in todo if line.outcome != LineOutcome.REFUSED])
         _restart_abandoned(batch)
     records.finish(batch, [batch.lines[line.number] for line in todo])
     return batch
@@ -269,13 +266,13 @@ def _restart_abandoned(batch: Batch) -> None:
         return
     for line in lines:
         batch.lines[line.number] = line
-    kind.do_all(batch, [line for line in lines if line.outcome != REFUSED])
+    kind.do_all(batch, [line for line in lines if line.outcome != LineOutcome.REFUSED])
 
 
 def _refuse_problems(lines: list[Line]) -> None:
     for line in lines:
         if line.problem is not None:
-            line.outcome = REFUSED
+            line.outcome = LineOutcome.REFUSED
 
 
 # Looking up and reversing
@@ -344,7 +341,8 @@ def undo(batch_id: UUID) -> Batch:
         todo = [
             line
             for line in batch.lines
-            if line.outcome in (CREATED, CHANGED, UNKNOWN) and line.taken_back in (None, REFUSED, UNKNOWN)
+            if line.outcome in (LineOutcome.CREATED, LineOutcome.CHANGED, LineOutcome.UNKNOWN)
+            and line.taken_back in (None, LineOutcome.REFUSED, LineOutcome.UNKNOWN)
         ]
         if head.taken_back_at and not todo:
             return batch
@@ -354,7 +352,7 @@ def undo(batch_id: UUID) -> Batch:
             raise Contended("Another request is still processing this batch; nothing was changed.")
         with steps.share_of_time(SHARE_OF_LINES):
             kind.undo_together(batch, todo)
-            left = [line for line in todo if line.taken_back != CHANGED]
+            left = [line for line in todo if line.taken_back != LineOutcome.CHANGED]
             steps.act_on_each(left[::-1], partial(kind.undo, batch), noted_as="taken_back")
         records.finish(batch, todo)
         return batch

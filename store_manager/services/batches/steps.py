@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, KeyInUse, KeySpent, OutcomeUnknown, SchemaBehind, StoreError
-from store_manager.models.batches import REFUSED, UNKNOWN
+from store_manager.models.batches import LineOutcome
 from store_manager.services.requests import outcomes
 from store_manager.utils import parallel
 
@@ -47,7 +47,7 @@ def act_on_each(
     def act_on_group(group: list[Line]) -> None:
         outcome = None
         for line in group:
-            outcome = _try_line(line, act, is_blocked=outcome == UNKNOWN)
+            outcome = _try_line(line, act, is_blocked=outcome == LineOutcome.UNKNOWN)
             setattr(line, noted_as, outcome)
 
     parallel.run_each(act_on_group, list(groups.values()), at_once=at_once, pool="batches")
@@ -61,6 +61,6 @@ def _try_line(line: Line, act: Callable[[Line], str], *, is_blocked: bool) -> st
                 return act(line)
     except StoreError as error:
         line.note_error(error)
-        return UNKNOWN if isinstance(error, UNDECIDED) else REFUSED
+        return LineOutcome.UNKNOWN if isinstance(error, UNDECIDED) else LineOutcome.REFUSED
     line.note_error(DatabaseUnavailable("This line was not started in time: send the request again."))
-    return UNKNOWN
+    return LineOutcome.UNKNOWN

@@ -26,9 +26,9 @@ from store_manager.errors import (
     StoreError,
     VersionStale,
 )
-from store_manager.models.batches import CHANGED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.models.locations import MAIN
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import MovementReason, StockPlace
 from store_manager.services.batches import waves
 from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
 from store_manager.services.catalogue import products
@@ -94,12 +94,12 @@ class StockKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Add the units that the line removed, or remove those that it added; sales since then stay."""
-        return CHANGED if undo_units(batch, [line]) else UNCHANGED
+        return LineOutcome.CHANGED if undo_units(batch, [line]) else LineOutcome.UNCHANGED
 
 
 def _note_units(line: Line, done: UnitsChange) -> str:
     line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
-    return UNCHANGED if done.before == done.after and not done.settled else CHANGED
+    return LineOutcome.UNCHANGED if done.before == done.after and not done.settled else LineOutcome.CHANGED
 
 
 def preview_units(lines: list[Line]) -> list[tuple[Line, UnitsChange]]:
@@ -156,7 +156,7 @@ def change_units(batch: Batch, line: Line) -> UnitsChange:
         operation = _build_operation(batch, line, None)
         with suppress(VersionStale):
             changed = balances.change_units(key, operation, line.location)
-            if operation.reason == "RECEIVED" and changed.settled:
+            if operation.reason == MovementReason.RECEIVED and changed.settled:
                 cost_adjustments.propagate_to_sold_ahead(key, line.location)
             return changed
         if "initial_quantity" in line.given:
@@ -328,7 +328,11 @@ def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMo
     corrections = {one.operation_id for one in later if one.consignment_id}
     for one in later:
         is_late_sale = one.order_id and one.happened_at == count.dated_at
-        if one.reason == "FOUND" and not one.sold_ahead and (is_late_sale or one.operation_id in corrections):
+        if (
+            one.reason == MovementReason.FOUND
+            and not one.sold_ahead
+            and (is_late_sale or one.operation_id in corrections)
+        ):
             raise Conflict("An offline sale or a corrected arrival relies on this count. Count this product again.")
 
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import suppliers as supplier_rows
 from store_manager.errors import Conflict
-from store_manager.models.batches import CHANGED, CREATED, UNCHANGED
+from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.services.batches.kinds import NAMES, Batch, Kind, refuse_repeated
 from store_manager.services.batches.product_value_lines import ProductValuesKind
@@ -82,30 +82,36 @@ class SupplierKind(Kind):
     def preview(self, lines: list[Line]) -> None:
         """Tell what each line would do."""
         for line in lines:
-            line.outcome = CREATED if line.before is None else CHANGED if line.before else UNCHANGED
+            line.outcome = (
+                LineOutcome.CREATED
+                if line.before is None
+                else LineOutcome.CHANGED
+                if line.before
+                else LineOutcome.UNCHANGED
+            )
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change a supplier."""
         if line.before is None:
             key = IdempotencyKey(batch.operation_id_of(line), batch.head.request_digest, timedelta(0))
             suppliers.create(_new_values(line), key)
-            return CREATED
+            return LineOutcome.CREATED
         has_changed = bool(line.before) and (_replace(line, line.before, _new_values(line)) or line.was_tried)
-        return CHANGED if has_changed else UNCHANGED
+        return LineOutcome.CHANGED if has_changed else LineOutcome.UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values. Retire a new supplier that nobody has changed or ordered from."""
         if line.before is not None:
-            return CHANGED if _replace(line, _new_values(line), line.before) else UNCHANGED
+            return LineOutcome.CHANGED if _replace(line, _new_values(line), line.before) else LineOutcome.UNCHANGED
         supplier = supplier_rows.find(line.planned_id, serial=True)
         if supplier is None or supplier.retired_at or supplier.request_id != batch.operation_id_of(line):
-            return UNCHANGED
+            return LineOutcome.UNCHANGED
         if not has_values(supplier, dict.fromkeys(("contact", "email", "phone", "address")) | _new_values(line)):
             raise changed_since_error()
         if queries.find_page(PURCHASE_ORDER, limit=1, supplier_id=supplier.supplier_id).items:
             raise Conflict("The shop has ordered from this supplier; nothing was changed.")
         suppliers.retire(supplier.supplier_id, supplier.version)
-        return CHANGED
+        return LineOutcome.CHANGED
 
 
 def _plan_supplier(line: Line, supplier: Supplier | None) -> None:

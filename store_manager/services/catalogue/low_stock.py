@@ -29,7 +29,7 @@ from store_manager.dao import shared_writes
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.indexes import SETTLED_S, IndexRow
 from store_manager.database import context
-from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
 from store_manager.models.stocks import StockPlace, stock_id_of
@@ -83,7 +83,7 @@ def belongs(product: Product, name: str, available: int | None) -> bool:
 
 
 def _has_stock(product: Product) -> bool:
-    return product.state in (DRAFT, ACTIVE) and bool(product.tracked)
+    return product.state in (ResourceState.DRAFT, ResourceState.ACTIVE) and bool(product.tracked)
 
 
 def _lists_at(location: str) -> tuple[str, ...]:
@@ -152,7 +152,7 @@ INDEXED = IndexedResource[_Stocked](
     Product,
     _find,
     _find_many,
-    is_settled=lambda one: one.product.state == ACTIVE,
+    is_settled=lambda one: one.product.state == ResourceState.ACTIVE,
     head_of=lambda one: one.product,
 )
 INDEXED.index(low_stock_rows.TABLE, _Stocked.list_rows, is_exact=False)

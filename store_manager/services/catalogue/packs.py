@@ -11,14 +11,15 @@ from typing import TYPE_CHECKING
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import FieldError
-from store_manager.models.claims import ACTIVE
-from store_manager.models.products import RETIRED, Product
+from store_manager.models.claims import ResourceState
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
     from uuid import UUID
+
+    from store_manager.models.products import Product
 
 OF_THE_BASE = ("tax_class", "cost", "purchase_cost", "low_stock_at", "reorder_points")
 
@@ -39,7 +40,7 @@ def find_errors(product: Product, before: Product | None) -> Iterator[FieldError
         upgrades.TO_1_2.require_finished("A pack")  # a server of 1.1.0 would sell it without taking stock
         locations.require_everywhere()  # its price sells the stock of every location
         base = product_rows.find(product.pack_of)
-        if base is None or base.state != ACTIVE:
+        if base is None or base.state != ResourceState.ACTIVE:
             yield FieldError("pack_of", f"no such product, or it is retired: {product.pack_of}")
         elif base.pack_of or base.unit or base.open_price:
             yield FieldError("pack_of", "must be sold by the piece at a fixed price, and must not be a pack")
@@ -61,7 +62,7 @@ def drop_unsellable(found: Iterable[Product]) -> list[Product]:
     """Return these products without the packs whose base product is retired."""
     found = list(found)
     bases = product_rows.find_many({one.pack_of for one in found if one.pack_of})
-    on_sale = {None, *(key for key, base in bases.items() if base.state == ACTIVE)}
+    on_sale = {None, *(key for key, base in bases.items() if base.state == ResourceState.ACTIVE)}
     return [one for one in found if one.pack_of in on_sale]
 
 
@@ -72,12 +73,12 @@ def list_of(base_ids: Iterable[UUID]) -> list[UUID]:
 
 def _with_base(pack: Product, base: Product | None) -> Product:
     if base is None:
-        return pack.replace(state=RETIRED)
+        return pack.replace(state=ResourceState.RETIRED)
     return pack.replace(
         tax_class=base.tax_class,
         cost=base.cost and base.cost * pack.pack_units,
         tracked=base.tracked,
-        state=pack.state if base.state == ACTIVE else RETIRED,
+        state=pack.state if base.state == ResourceState.ACTIVE else ResourceState.RETIRED,
     )
 
 

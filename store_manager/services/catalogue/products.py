@@ -23,10 +23,10 @@ from store_manager.errors import (
     SkuTaken,
     field_error,
 )
-from store_manager.models.claims import ACTIVE, BARCODE, SCALE_CODE, SKU, VARIANT
+from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, VARIANT, ResourceState
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
-from store_manager.models.products import RETIRED, Product
+from store_manager.models.products import Product
 from store_manager.services.catalogue import low_stock, packs, rules, sample_products
 from store_manager.services.indexes import indexed_resources, legacy_search
 from store_manager.services.indexes.search import Search
@@ -74,7 +74,7 @@ _UNIQUE_DETAILS = (
 
 
 def _lookups_of(product: Product) -> list[index_rows.IndexRow]:
-    if product.state == RETIRED and product.sku:
+    if product.state == ResourceState.RETIRED and product.sku:
         return [
             product_lookup_rows.row_of(product_lookup_rows.RETIRED_SKU, _SKU.normalize(product.sku), product.product_id)
         ]
@@ -118,7 +118,7 @@ class _Products(UniqueResource[Product]):
     indexed, event_kind = INDEXED, PRODUCT
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
-    ended = RETIRED
+    ended = ResourceState.RETIRED
     details, confidential = ("photo_id",), ("cost", "purchase_cost")
 
     def requested_by(self, row: Product, /) -> list[ClaimKey]:
@@ -210,7 +210,7 @@ def get(product_id: UUID) -> Product:
 
 def is_on_sale(product: Product | None) -> bool:
     """Tell whether there is such a product and it may be shown and sold."""
-    return product is not None and product.state == ACTIVE
+    return product is not None and product.state == ResourceState.ACTIVE
 
 
 def find_page(
@@ -346,11 +346,11 @@ def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
     """
     for _ in conditional.attempts():
         product = product_rows.find(product_id, serial=True)
-        if product is not None and product.state == ACTIVE:
+        if product is not None and product.state == ResourceState.ACTIVE:
             return product
-        if product is None or product.state != RETIRED:
+        if product is None or product.state != ResourceState.RETIRED:
             return get(product_id)
-        values = {**(changes or {}), "state": ACTIVE}
+        values = {**(changes or {}), "state": ResourceState.ACTIVE}
         shop.require_known({"tax_class": product.tax_class} | values)
         outcomes.locate(f"/products/{product_id}")
         if several_claims.change(PRODUCTS, product, values):

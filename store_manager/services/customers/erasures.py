@@ -17,8 +17,9 @@ from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import users as user_rows
 from store_manager.errors import Contended, CustomerOwes, OutcomeUnknown
+from store_manager.models.claims import ResourceState
 from store_manager.models.intents import Scope
-from store_manager.models.users import DELETED, ERASURE_MARK
+from store_manager.models.users import ERASURE_MARK
 from store_manager.services.access import callers
 from store_manager.services.customers import personal_data
 from store_manager.services.customers.users import USERS
@@ -40,7 +41,7 @@ def erase(user_id: UUID, version: int | None) -> None:
     outcomes.locate(f"/users/{user_id}")
     _mark(user_id, version)
     finish(user_id)
-    if USERS.read(user_id).state != DELETED:
+    if USERS.read(user_id).state != ResourceState.DELETED:
         raise CustomerOwes("The customer's debt has just changed.")
 
 
@@ -70,14 +71,14 @@ def finish(user_id: UUID) -> bool:
         user = user_rows.find(user_id, serial=True)
         if user is None:  # a backup can have the intent without the customer
             return True
-        if user.state == DELETED:
+        if user.state == ResourceState.DELETED:
             _close_account(user_id)
             for erase_from_tables in personal_data.ERASED.values():
                 erase_from_tables(user)
             return True
         with callers.acting_for(user.erasure_begun_by):
             if user.erasure_begun_at and _close_account(user_id):
-                USERS.update(user, {"state": DELETED})
+                USERS.update(user, {"state": ResourceState.DELETED})
             elif user_rows.change(user, dict.fromkeys(ERASURE_MARK)):  # the new version also keeps a late mark out
                 return True
     raise OutcomeUnknown("The erasure has begun, but is not finished; send the request again.")

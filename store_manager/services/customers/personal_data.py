@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.dao import users as user_rows
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.services.customers.users import INDEXED, USERS
 from store_manager.services.mail import outbox
 from store_manager.services.unique_values import claims
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def _remove_from_indexes(user: User) -> None:
-    INDEXED.remove(user.replace(state=ACTIVE))
+    INDEXED.remove(user.replace(state=ResourceState.ACTIVE))
 
 
 def _release_addresses(user: User) -> None:

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound
-from store_manager.models.claims import ACTIVE, EMAIL
+from store_manager.models.claims import EMAIL, ResourceState
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
-from store_manager.models.users import DELETED, ERASURE_MARK, User
+from store_manager.models.users import ERASURE_MARK, User
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests.paging import Page, read_page
@@ -48,7 +48,7 @@ class _Users(UniqueResource[User]):
     noun, path, model, rows = "user", "/users", User, user_rows
     indexed, event_kind = INDEXED, CUSTOMER
     unique, changeable = (_EMAIL,), _EMAIL
-    ended = DELETED
+    ended = ResourceState.DELETED
     erased = (*changeable_columns(User), "pending_email", *ERASURE_MARK)
 
     def not_found_error(self, resource_id: UUID) -> UserNotFound:
@@ -77,7 +77,7 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, emai
     """Return a page of users, newest first, of those with all words of a search text, or the one with this e-mail."""
 
     def keep(user: User) -> bool:
-        return user.state == ACTIVE
+        return user.state == ResourceState.ACTIVE
 
     if email is not None:
         if search is not None:
@@ -112,7 +112,7 @@ def find_same(name: str, phone: str | None) -> User | None:
 
     def keep(user: User) -> bool:
         return (
-            user.state == ACTIVE
+            user.state == ResourceState.ACTIVE
             and normalize_name_and_phone(user.name, user.phone) == wanted
             and bool(phone or not user.email)
         )

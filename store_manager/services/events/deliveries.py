@@ -23,14 +23,15 @@ from store_manager.dao import commits, conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import webhooks as webhook_rows
 from store_manager.errors import StoreError
-from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
+from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import ConsignmentRow
 from store_manager.models.events import CUSTOMER, KINDS, ORDER, PRODUCT, STOCK, Event
-from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.products import Product
 from store_manager.models.stocks import Stock
 from store_manager.models.users import User
 from store_manager.services.events import feed, http_sender, watermark, webhooks
+from store_manager.services.events.webhooks import WebhookState
 from store_manager.services.system import leases
 
 if TYPE_CHECKING:
@@ -92,7 +93,7 @@ class Deliveries:
     def send_committed(self) -> None:
         """Start to post the events of what this process has committed."""
         committed = commits.take()
-        active = [one.row for one in webhooks.list_all() if one.state == webhooks.ACTIVE]
+        active = [one.row for one in webhooks.list_all() if one.state == WebhookState.ACTIVE]
         events = _events_of(committed) if active else []
         for row in active:
             with self._lock:
@@ -139,7 +140,7 @@ class Deliveries:
     def start_passes(self) -> None:
         """Start the pass of each webhook that is due, unless it is still running."""
         now = clocks.now()
-        found = [one.row for one in webhooks.list_all() if one.state in (webhooks.ACTIVE, webhooks.FAILING)]
+        found = [one.row for one in webhooks.list_all() if one.state in (WebhookState.ACTIVE, WebhookState.FAILING)]
         until = watermark.find() if found else ""
         for row in found:
             running = self._threads.get(("pass", row.webhook_id))
@@ -247,7 +248,7 @@ def _events_of(committed: list[StoreModel]) -> list[Event]:
     created = [
         row.product_id
         for row in committed
-        if isinstance(row, Product) and (row.state, row.version) == (ACTIVE, feed.DRAFT_VERSION + 1)
+        if isinstance(row, Product) and (row.state, row.version) == (ResourceState.ACTIVE, feed.DRAFT_VERSION + 1)
     ]
     events = [event for row in committed for event in _events_of_row(row)]
     return list(dict.fromkeys((*events, *feed.find_first_stocks(created).values())))
@@ -256,13 +257,13 @@ def _events_of(committed: list[StoreModel]) -> list[Event]:
 def _events_of_row(row: StoreModel) -> Iterator[Event]:
     if isinstance(row, Stock):
         yield Event(STOCK, *row.place)
-    elif isinstance(row, OrderRow) and row.status not in (PENDING, REJECTED):
+    elif isinstance(row, OrderRow) and row.status not in (OrderStatus.PENDING, OrderStatus.REJECTED):
         order = Order((row,))
-        if row.status != VOID or order.terms.imported_number:
+        if row.status != OrderStatus.VOID or order.terms.imported_number:
             yield Event(ORDER, row.order_id, order.location)
-    elif isinstance(row, Product) and row.state not in (DRAFT, REFUSED):
+    elif isinstance(row, Product) and row.state not in (ResourceState.DRAFT, ResourceState.REFUSED):
         yield Event(PRODUCT, row.product_id)
-    elif isinstance(row, User) and row.state not in (DRAFT, REFUSED):
+    elif isinstance(row, User) and row.state not in (ResourceState.DRAFT, ResourceState.REFUSED):
         yield Event(CUSTOMER, row.user_id)
-    elif isinstance(row, ConsignmentRow) and row.status != VOID:
+    elif isinstance(row, ConsignmentRow) and row.status != OrderStatus.VOID:
         yield from (Event(row.kind, row.consignment_id, one) for one in (row.source, row.destination) if one)

@@ -19,10 +19,10 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.errors import CursorExpired, RequestInvalid, field_error
-from store_manager.models.consignments import DRAFT
+from store_manager.models.consignments import ConsignmentStatus
 from store_manager.models.events import ORDER, PRODUCT, STOCK, Event
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import REJECTED, VOID
+from store_manager.models.orders import OrderStatus
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.events import watermark
 from store_manager.services.recovery import intent_kinds
@@ -165,10 +165,10 @@ def find_first_stocks(product_ids: Iterable[UUID]) -> dict[UUID, Event]:
 
 def _of_order(order: Order) -> Iterator[Event]:
     head = order.head
-    if head.status == VOID and not order.terms.imported_number:  # only an imported sale was visible before
+    if head.status == OrderStatus.VOID and not order.terms.imported_number:  # only an imported sale was visible before
         return
     # No list has an order that was refused, but its reservations were visible for a moment.
-    if head.status != REJECTED or not (order_rows.find(head.order_id) or order).was_refused:
+    if head.status != OrderStatus.REJECTED or not (order_rows.find(head.order_id) or order).was_refused:
         yield Event(ORDER, head.order_id, order.location)
     if not order.terms.imported_number:
         for location in dict.fromkeys((order.location, *(one.location for one in order.handovers))):
@@ -177,7 +177,7 @@ def _of_order(order: Order) -> Iterator[Event]:
 
 def _of_consignment(consignment: Consignment) -> Iterator[Event]:
     head = consignment.head
-    for location in () if head.status == VOID else consignment.locations:
+    for location in () if head.status == OrderStatus.VOID else consignment.locations:
         yield Event(head.kind, head.consignment_id, location)
-        if head.status != DRAFT:
+        if head.status != ConsignmentStatus.DRAFT:
             yield from (Event(STOCK, product_id, location) for product_id in consignment.product_ids)

@@ -11,6 +11,7 @@ from store_manager.dao import webhooks as webhook_rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended, WebhookNotFound
 from store_manager.models.events import KINDS, MAX_WEBHOOKS, Webhook
+from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.events import feed, http_sender
 from store_manager.services.system import restores, upgrades
@@ -19,7 +20,15 @@ if TYPE_CHECKING:
     from collections.abc import Collection
     from datetime import datetime
 
-STATES = ACTIVE, FAILING, PAUSED, RESTORED = "ACTIVE", "FAILING", "PAUSED", "PAUSED_BY_RESTORE"
+
+class WebhookState(TextEnum):
+    """Whether a webhook gets its events."""
+
+    ACTIVE = "ACTIVE"
+    FAILING = "FAILING"
+    PAUSED = "PAUSED"
+    PAUSED_BY_RESTORE = "PAUSED_BY_RESTORE"
+
 
 HEALTHY = {"failing_since": None, "retry_at": None, "failed_until": None}
 """The columns of a webhook that has no failed delivery to repeat."""
@@ -39,8 +48,11 @@ class Shown(NamedTuple):
 
 def _show(row: Webhook, restored_at: datetime | None) -> Shown:
     if row.restored_at != restored_at:
-        return Shown(row, RESTORED)
-    return Shown(row, PAUSED if row.is_paused else FAILING if row.failing_since else ACTIVE)
+        return Shown(row, WebhookState.PAUSED_BY_RESTORE)
+    return Shown(
+        row,
+        WebhookState.PAUSED if row.is_paused else WebhookState.FAILING if row.failing_since else WebhookState.ACTIVE,
+    )
 
 
 def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> Shown:
@@ -62,7 +74,7 @@ def create(url: str, kinds: Collection[str], private_hosts: Collection[str]) -> 
         change_id=uuid4(),
     )
     webhook_rows.insert(row)
-    return Shown(row, ACTIVE)
+    return Shown(row, WebhookState.ACTIVE)
 
 
 def list_all() -> list[Shown]:
@@ -95,10 +107,10 @@ def resume(webhook_id: UUID) -> Shown:
     for _ in conditional.attempts():
         row, state = get(webhook_id)
         values: dict[str, object] = {**HEALTHY, "is_paused": False}
-        if state == RESTORED or feed.has_expired(row.position):
+        if state == WebhookState.PAUSED_BY_RESTORE or feed.has_expired(row.position):
             values |= {"position": feed.find_start(), "restored_at": restores.find_time(), "has_gap": True}
         if changed := webhook_rows.change(row, **values):
-            return Shown(changed, ACTIVE)
+            return Shown(changed, WebhookState.ACTIVE)
     raise Contended("Other requests keep changing this webhook; nothing was changed.")
 
 

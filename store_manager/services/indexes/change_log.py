@@ -22,9 +22,9 @@ from store_manager.dao import changes as change_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.models.changes import CHANGED, KEPT_DAYS, KINDS, ORDER, PAID_OUT, Change
-from store_manager.models.handovers import HANDED_OVER
-from store_manager.models.order_money import CORRECTION, PAYMENT
-from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, PAID, PENDING
+from store_manager.models.handovers import HandoverKind
+from store_manager.models.order_money import EntryKind
+from store_manager.models.orders import OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.indexes import busy_days
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from store_manager.database.queries import BatchPart
     from store_manager.models.orders import Order
 
-LISTED_STATUSES = (CONFIRMED, PAID, FULFILLED, CANCELLED)
+LISTED_STATUSES = (OrderStatus.CONFIRMED, OrderStatus.PAID, OrderStatus.FULFILLED, OrderStatus.CANCELLED)
 """An order that was refused has changed nothing."""
 
 SELECTIONS: dict[str, Callable[[Change], bool]] = {
@@ -66,7 +66,7 @@ def additions_of_order(order_id: UUID, at: datetime, made_by: str | None) -> lis
 
 def additions_of_placing(order: Order) -> list[BatchPart]:
     """Return the statements that list a new order, for a batch that is sent before it is confirmed."""
-    head, made_by = order.head, order.name_for(PENDING)
+    head, made_by = order.head, order.name_for(OrderStatus.PENDING)
     if order.terms.is_sale:  # its items never change
         return additions_of_order(head.order_id, head.created_at, made_by)
     position = listing_rows.position_of(head.order_id, head.created_at)
@@ -190,14 +190,18 @@ def _changes_of(order: Order) -> list[Change]:
     head, made = order.head, []
     for one in order.history:
         if one.status in LISTED_STATUSES:
-            at = head.created_at if one.status == CONFIRMED else one.at
-            amount = (order.refunded - order.paid_back or None) if one.status == CANCELLED else head.order_total
-            is_placing = one.status == CONFIRMED or (order.terms.is_sale and one.status == FULFILLED)
+            at = head.created_at if one.status == OrderStatus.CONFIRMED else one.at
+            amount = (
+                (order.refunded - order.paid_back or None) if one.status == OrderStatus.CANCELLED else head.order_total
+            )
+            is_placing = one.status == OrderStatus.CONFIRMED or (
+                order.terms.is_sale and one.status == OrderStatus.FULFILLED
+            )
             discount = _sum_first_discounts(order) if is_placing else None
             made.append(describe_order(order, at, one.status, one.by, amount=amount, discount=discount))
     for moved in order.handovers:
         paid_out = sum((entry.collected for entry in order.entries if entry.transfer == moved.number), ZERO)
-        refund = None if moved.kind == HANDED_OVER else paid_out
+        refund = None if moved.kind == HandoverKind.HANDED_OVER else paid_out
         made.append(describe_order(order, moved.at, moved.kind, moved.by, amount=refund))
     return made + [
         describe_order(order, at, CHANGED, made_by, details=details)
@@ -207,18 +211,18 @@ def _changes_of(order: Order) -> list[Change]:
 
 def _sum_first_discounts(order: Order) -> Decimal | None:
     """Return what the discounts take off that have the name of who placed the order, and the codes."""
-    given = sum(one.applied for one in order.terms.discounts if one.by == order.name_for(PENDING))
+    given = sum(one.applied for one in order.terms.discounts if one.by == order.name_for(OrderStatus.PENDING))
     return given + order.terms.saved_by_codes or None
 
 
 def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:
     """Yield the time, the caller and a description of each change of money that made no status and no handover."""
-    corrections = [entry for entry in order.entries if entry.kind == CORRECTION]
+    corrections = [entry for entry in order.entries if entry.kind == EntryKind.CORRECTION]
     for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
         name = "refund_method" if right.of_refund else "payment_method"
         yield right.at, right.by, f"{name}: {wrong.method or 'none'} → {right.method}"
     for entry in order.entries:
-        if entry.kind == PAYMENT and not entry.completes and not order.terms.is_sale:
+        if entry.kind == EntryKind.PAYMENT and not entry.completes and not order.terms.is_sale:
             yield entry.at, entry.by, f"paid: {entry.amount}"
     if review := order.terms.review:
         yield review.at, review.by, "flags"

@@ -8,7 +8,13 @@ from typing import TYPE_CHECKING
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import indexes as index_rows
 from store_manager.dao.consignments import LISTING
-from store_manager.models.consignments import CLOSED, CLOSING, TRANSFER, VOID, Consignment, ConsignmentRow
+from store_manager.models.consignments import (
+    TRANSFER,
+    Consignment,
+    ConsignmentRow,
+    ConsignmentStatus,
+    StepAction,
+)
 from store_manager.models.locations import ALL
 from store_manager.services.indexes.indexed_resources import IndexedResource
 
@@ -28,9 +34,9 @@ def _rows_of(consignment: Consignment) -> Iterator[IndexRow]:
     scopes += [f"supplier {head.supplier_id}"] if head.supplier_id else []
     yield from (LISTING.row(scope, head.consignment_id, head.created_at) for scope in scopes)
     for ended_at in _list_earlier_ends(consignment):
-        yield from _rows_in(CLOSED, consignment, ended_at)
-    if head.status == CLOSED:
-        yield from _rows_in(CLOSED, consignment, _ended_at(consignment))
+        yield from _rows_in(ConsignmentStatus.CLOSED, consignment, ended_at)
+    if head.status == ConsignmentStatus.CLOSED:
+        yield from _rows_in(ConsignmentStatus.CLOSED, consignment, _ended_at(consignment))
     else:
         yield from _open_rows(consignment)
 
@@ -60,7 +66,7 @@ def _list_earlier_ends(consignment: Consignment) -> Iterator[datetime]:
     if consignment.head.kind == TRANSFER:
         if consignment.was_closed_by_hand:  # a cost adjustment changes the loss of its own day
             yield from (one.moved_at for step in consignment.steps for one in step.amendments)
-        for step in dropwhile(lambda one: one.row.action != CLOSING, consignment.steps[:-1]):
+        for step in dropwhile(lambda one: one.row.action != StepAction.CLOSING, consignment.steps[:-1]):
             yield max([consignment.head.closed_at, *(item.moved_at for item in step.items if item.moved_at)])
 
 
@@ -75,7 +81,7 @@ INDEXED = IndexedResource[Consignment](
     ConsignmentRow,
     consignment_rows.find,
     consignment_rows.find_many,
-    is_listed=lambda one: one.head.status != VOID,
+    is_listed=lambda one: one.head.status != ConsignmentStatus.VOID,
     is_settled=lambda one: bool(one.head.settled),
     head_of=lambda one: one.head,
 )
@@ -85,5 +91,5 @@ INDEXED.index(LISTING, _rows_of)
 def update_lists(consignment: Consignment) -> None:
     """List a consignment, and take a closed one off the open ones. Idempotent."""
     INDEXED.add(consignment)
-    if consignment.head.status == CLOSED:
+    if consignment.head.status == ConsignmentStatus.CLOSED:
         index_rows.remove(_open_rows(consignment), for_good=True)

@@ -20,14 +20,12 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.orders import (
-    CONFIRMED,
     FLAGGED,
-    FULFILLED,
     OPEN_STATUSES,
     STATUSES_LISTED_APART,
-    VOID,
     Order,
     OrderRow,
+    OrderStatus,
 )
 from store_manager.services.indexes import change_log, order_search
 from store_manager.services.indexes.indexed_resources import IndexedResource
@@ -47,7 +45,7 @@ def _lists_of(order: Order) -> list[str]:
     """Return the lists by status that have an order. A sale in one call never waits in an open status."""
     status, terms = order.head.status, order.terms
     is_apart = status in STATUSES_LISTED_APART and not (terms.is_sale and status in OPEN_STATUSES)
-    is_flagged = status == FULFILLED and terms.flags and not terms.review
+    is_flagged = status == OrderStatus.FULFILLED and terms.flags and not terms.review
     return [*([status] if is_apart else []), *([FLAGGED] if is_flagged else [])]
 
 
@@ -61,8 +59,8 @@ INDEXED = IndexedResource[Order](
     OrderRow,
     order_rows.find,
     scanned_rows.find_orders,
-    is_listed=lambda order: order.head.status != VOID and not order.was_refused,
-    is_settled=lambda order: order.head.status == VOID or bool(order.head.settled),
+    is_listed=lambda order: order.head.status != OrderStatus.VOID and not order.was_refused,
+    is_settled=lambda order: order.head.status == OrderStatus.VOID or bool(order.head.settled),
     head_of=lambda order: order.head,
 )
 INDEXED.listing(listing_rows.ORDERS, lambda _: [listing_rows.ALL])
@@ -73,7 +71,7 @@ INDEXED.index(order_search.TABLE, order_search.rows_of, is_exact=False)
 
 
 def _as_confirmed(order: Order) -> Order:
-    return Order((order.head.replace(status=CONFIRMED), *order.lines[1:]))
+    return Order((order.head.replace(status=OrderStatus.CONFIRMED), *order.lines[1:]))
 
 
 def _status_row(order: Order, status: str) -> IndexRow:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import order_search as order_search_rows
 from store_manager.models.gift_cards import UNVERIFIED
-from store_manager.models.order_money import PAYMENT
+from store_manager.models.order_money import EntryKind
 from store_manager.services.text.normalization import fold
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ def _terms_of(order: Order) -> set[str]:
             entry.reference
             for entry in order.entries
             # The reference of a gift card or of store credit is the store's own.
-            if entry.kind == PAYMENT and not entry.card_id and not (entry.method or "").startswith(UNVERIFIED)
+            if entry.kind == EntryKind.PAYMENT and not entry.card_id and not (entry.method or "").startswith(UNVERIFIED)
         ]
     terms = set(map(term_of, filter(None, references)))
     for row in order.lines:

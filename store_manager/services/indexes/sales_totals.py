@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 import orjson
 
-from store_manager.models.handovers import RETURNED
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import read_pricing
 from store_manager.models.order_values import value_goods
-from store_manager.models.orders import PENDING
+from store_manager.models.orders import OrderStatus
 from store_manager.money import round_amount
 from store_manager.services.indexes import periods
 from store_manager.services.text import actor_names, normalization
@@ -127,7 +127,9 @@ def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
     for handover in order.returns:
         for item in handover.items:
             taxes_refunded[item.line] += sum(item.taxes.values())
-            written_off[item.line] += item.quantity if handover.kind == RETURNED and not item.restock else 0
+            written_off[item.line] += (
+                item.quantity if handover.kind == HandoverKind.RETURNED and not item.restock else 0
+            )
     for line in order.present_lines:
         if line.pricing.card_id:
             continue
@@ -173,7 +175,7 @@ def _label_of(row: OrderRow) -> list[str]:
 
 def _total_clerk(order: Order, sale: Sold) -> Totals:
     """Count a sale for the one who made it. An imported sale was not made by the one who imported it."""
-    signature = None if order.terms.imported_number else order.name_for(PENDING)
+    signature = None if order.terms.imported_number else order.name_for(OrderStatus.PENDING)
     name = actor_names.names_in(signature)[0] if signature else None
     return {normalization.normalize_code(name or "").encode().hex(): replace(sale, label=name)}
 

@@ -20,7 +20,7 @@ from store_manager.dao import mails as mail_rows
 from store_manager.dao import metadata as metadata_rows
 from store_manager.dao.versioned import MAX_KEYS
 from store_manager.errors import Contended, MailNotFailed, MailNotFound, MailNotSetUp, TooManyMails
-from store_manager.models.mails import DELETED, FAILED, KEPT, PURCHASE_ORDER, WAITING, Mail
+from store_manager.models.mails import KEPT, PURCHASE_ORDER, Mail, MailStatus
 from store_manager.services.access import callers
 from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import locations
@@ -106,9 +106,9 @@ def retry(mail_id: UUID, settings: Settings) -> Mail:
     _require_set_up(settings)
     for _ in conditional.attempts():
         mail = get(mail_id, serial=True)
-        if mail.status == WAITING:
+        if mail.status == MailStatus.WAITING:
             return mail
-        if mail.status != FAILED:
+        if mail.status != MailStatus.FAILED:
             raise MailNotFailed("This mail was sent. To send another copy, request a new mail.")
         values = _queued()
         mail_rows.add_to_listing(mail.replace(**values), _scopes_of(mail))
@@ -133,7 +133,9 @@ def delete(mail_id: UUID) -> None:
     """Erase a mail's recipient and content, and hide it. Idempotent."""
     for _ in conditional.attempts():
         mail = mail_rows.find(mail_id, serial=True)
-        if mail is None or mail_rows.change(mail, dict.fromkeys(_PERSONAL) | {"status": DELETED}, clocks.now()):
+        if mail is None or mail_rows.change(
+            mail, dict.fromkeys(_PERSONAL) | {"status": MailStatus.DELETED}, clocks.now()
+        ):
             return
     raise Contended("Other requests keep changing a mail of this customer.")
 
@@ -152,10 +154,12 @@ def resume() -> None:
 
 def as_of_now(mail: Mail) -> Mail:
     """Return a mail with its present status: one that has waited for too long has failed."""
-    if mail.status != WAITING or clocks.now() < mail.queued_at + MAX_WAIT:
+    if mail.status != MailStatus.WAITING or clocks.now() < mail.queued_at + MAX_WAIT:
         return mail
     cause = mail.reason or "Mail was paused, or no server with the mail settings ran"
-    return mail.replace(status=FAILED, reason=f"Not sent within {MAX_WAIT.days} days. {cause}", next_attempt_at=None)
+    return mail.replace(
+        status=MailStatus.FAILED, reason=f"Not sent within {MAX_WAIT.days} days. {cause}", next_attempt_at=None
+    )
 
 
 def walk(scope: str, since: datetime, before: str = listing_rows.AFTER_ALL) -> Iterator[MailListing]:
@@ -168,13 +172,13 @@ def _read_listed(scope: str, before: str = listing_rows.AFTER_ALL) -> Iterator[t
     while entries := list(islice(listed, MAX_KEYS)):
         found = mail_rows.find_many({entry.key for entry in entries})
         for entry in entries:
-            if (mail := found.get(entry.key)) and mail.status != DELETED:
+            if (mail := found.get(entry.key)) and mail.status != MailStatus.DELETED:
                 yield entry, as_of_now(mail)
 
 
 def _queued() -> dict[str, Any]:
     now = clocks.now()
-    return {"status": WAITING, "reason": None, "attempts": 0, "queued_at": now, "next_attempt_at": now}
+    return {"status": MailStatus.WAITING, "reason": None, "attempts": 0, "queued_at": now, "next_attempt_at": now}
 
 
 def _scopes_of(mail: Mail) -> list[str]:
@@ -215,7 +219,7 @@ def _require_set_up(settings: Settings) -> None:
 
 
 def _require_kept(mail: Mail | None) -> Mail:
-    if mail is None or mail.status == DELETED:
+    if mail is None or mail.status == MailStatus.DELETED:
         raise MailNotFound(f"There is no such mail. Mail is deleted after {KEPT.days} days, or with its customer.")
     return as_of_now(mail)
 

@@ -16,8 +16,8 @@ from store_manager import clocks
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import mails as mail_rows
 from store_manager.dao import users as user_rows
-from store_manager.models.mails import FAILED, SENT, WAITING
-from store_manager.models.users import DELETED
+from store_manager.models.claims import ResourceState
+from store_manager.models.mails import MailStatus
 from store_manager.services.mail import messages, outbox, smtp
 from store_manager.services.system import leases
 
@@ -72,7 +72,7 @@ class Sender:
         with leases.hold("mail") as is_mine:
             for mail_id in due if is_mine else ():
                 mail = self._attempt(mail_id)
-                if mail and mail.status == WAITING:
+                if mail and mail.status == MailStatus.WAITING:
                     self._due_at[mail_id] = mail.next_attempt_at
                 else:
                     del self._due_at[mail_id]
@@ -83,7 +83,7 @@ class Sender:
         entries = list(outbox.walk(listing_rows.ALL, now - outbox.MAX_WAIT if is_full else self._read_at - REREAD))
         found = mail_rows.find_many({entry.key for entry in entries if entry.position not in self._known_positions})
         for mail in sorted(found.values(), key=mail_rows.position_of):
-            if mail.status == WAITING:
+            if mail.status == MailStatus.WAITING:
                 self._due_at[mail.mail_id] = mail.next_attempt_at
         self._known_positions &= {entry.position for entry in entries}
         self._known_positions |= set(map(mail_rows.position_of, found.values()))
@@ -93,9 +93,9 @@ class Sender:
         """Send a mail if it still waits and is due; return it as it is afterwards."""
         stored = mail_rows.find(mail_id, serial=True)
         mail = stored and outbox.as_of_now(stored)
-        if not mail or mail.status != WAITING or mail.next_attempt_at > clocks.now():
+        if not mail or mail.status != MailStatus.WAITING or mail.next_attempt_at > clocks.now():
             return mail
-        if any(user.state == DELETED for user in user_rows.find_many(mail.user_ids or ()).values()):
+        if any(user.state == ResourceState.DELETED for user in user_rows.find_many(mail.user_ids or ()).values()):
             outbox.delete(mail_id)  # the deletion of the customer was interrupted, or overtook the request
             return None
         if self._hold and clocks.now() < self._hold.until:
@@ -119,11 +119,11 @@ class Sender:
                 self._due_at[mail.mail_id] = self._due_at.pop(mail.mail_id)
                 return {"reason": error.reason, "next_attempt_at": self._hold.until}
             if error.is_final:
-                return {"status": FAILED, "reason": error.reason, "next_attempt_at": None}
+                return {"status": MailStatus.FAILED, "reason": error.reason, "next_attempt_at": None}
             pause = min(FIRST_PAUSE * 2 ** min(mail.attempts, 10), MAX_PAUSE)
             return {"reason": error.reason, "next_attempt_at": clocks.now() + pause}
         return {
-            "status": SENT,
+            "status": MailStatus.SENT,
             "sent_at": clocks.now(),
             **dict.fromkeys(("reason", "next_attempt_at", *mail_rows.BODIES)),
         }

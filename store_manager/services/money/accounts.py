@@ -13,9 +13,9 @@ from uuid import UUID, uuid4, uuid5
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import Contended, CustomerOwes, KeyReused, NotFound, field_error
-from store_manager.models.gift_cards import DEBT_PAYMENT, WRITE_OFF, Card, CardOperation, CustomerAccount
+from store_manager.models.gift_cards import Card, CardAction, CardOperation, CustomerAccount
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.access import callers
 from store_manager.services.money import card_bookings, gift_cards, methods, open_items, payouts, shifts
@@ -117,7 +117,7 @@ def take_payment(
         if step and amount < unpaid and amount % step:
             raise field_error("amount", f"must be a multiple of {step}: only cash that clears the debt is rounded")
         entry = payouts.PayoutEntry(
-            *(1, PAYMENT, 1, clocks.now(), amount, method, callers.caller_name()),
+            *(1, EntryKind.PAYMENT, 1, clocks.now(), amount, method, callers.caller_name()),
             rounding=round_to_step(amount, step) - amount if step else ZERO,
             till=till,
             shift=shift.shift if shift else None,
@@ -127,7 +127,7 @@ def take_payment(
             shop_version=settings.version,
             debt_left=max(account.debt - amount, ZERO),
         )
-        return CardOperation(kind=DEBT_PAYMENT, amount=amount, payout=entry.encode())
+        return CardOperation(kind=CardAction.DEBT_PAYMENT, amount=amount, payout=entry.encode())
 
     done, posting = _book(known, open_items.key_of_payment(payment_id), build)
     entry = Entry.decode(done.payout)
@@ -144,7 +144,7 @@ def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
     _read_payment(user_id, payment_id)
 
     def build(_: CustomerAccount) -> CardOperation:
-        back = _derive_entry(_read_payment(user_id, payment_id)[-1], REFUND, payment_id)
+        back = _derive_entry(_read_payment(user_id, payment_id)[-1], EntryKind.REFUND, payment_id)
         return CardOperation(amount=-back.amount, payout=back.encode())
 
     _book(_get(user_id), _key_of_reversal(payment_id), build)
@@ -165,14 +165,14 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str) -> CustomerAcc
         if card_rows.find_operation(account.card_id, _key_of_reversal(payment_id)):
             raise field_error("method", "can't be corrected: the payment was undone")
         right = replace(
-            _derive_entry(found[-1], CORRECTION, payment_id),
+            _derive_entry(found[-1], EntryKind.CORRECTION, payment_id),
             method=method,
             rounding=first.rounding if methods.is_cash(method) else ZERO,
             moved_at=first.at,
             was_counted=shifts.was_counted(card_bookings.booking_of_payout(account, found[0])),
         )
         taken_off = {"wrong_method": wrong.method, "wrong_rounding": wrong.rounding}
-        return CardOperation(kind=CORRECTION, amount=ZERO, payout=right.encode(), **taken_off)
+        return CardOperation(kind=EntryKind.CORRECTION, amount=ZERO, payout=right.encode(), **taken_off)
 
     # A repeat finds the last correction under its key, and finishes its booking.
     if number := len(found) - (methods.key(wrong.method) == methods.key(method)):
@@ -219,7 +219,7 @@ def write_off(
     def build(account: CustomerAccount) -> CardOperation:
         _require_owed(account.debt, amount)
         lowered = min(amount, account.limit)
-        return CardOperation(kind=WRITE_OFF, amount=amount - lowered, held=lowered or None, note=note)
+        return CardOperation(kind=CardAction.WRITE_OFF, amount=amount - lowered, held=lowered or None, note=note)
 
     done = _book(known, name, build).operation
     if key:

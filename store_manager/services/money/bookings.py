@@ -13,7 +13,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.models.journal import Figure, Figures
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry, sum_taxes
+from store_manager.models.order_money import Entry, EntryKind, sum_taxes
 from store_manager.money import ZERO
 from store_manager.services.money import loyalty, summaries
 
@@ -103,7 +103,7 @@ def of_late_points(order: Order) -> list[Booking]:
 
 def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
     first, figures, items = entries[0], sum_entries(entries), list[Item]()
-    kind = DEPOSIT if first.kind == PAYMENT else first.kind
+    kind = DEPOSIT if first.kind == EntryKind.PAYMENT else first.kind
     if any(entry.completes for entry in entries):
         kind, total, lines = SALE, order.head.order_total, order.present_lines
         items = [Item(line.row, line.row.quantity, line.payable, line.pricing.taxes) for line in lines]
@@ -113,7 +113,9 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
         figures.add(Figure.CARDS_SOLD, order.cards_sold)
         figures.add(Figure.DISCOUNTS, sum(line.pricing.discount for line in lines))
         _add_taxes(figures, order, Figure.TAX, order.taxes, items)
-    elif kind == REFUND and (first.transfer or any(entry.completes for entry in order.entries[: first.number])):
+    elif kind == EntryKind.REFUND and (
+        first.transfer or any(entry.completes for entry in order.entries[: first.number])
+    ):
         total, taxes = sum(entry.amount for entry in entries), sum_taxes(entry.taxes for entry in entries)
         items = _list_refunded(order, first.transfer)
         figures.add(Figure.DEPOSITS, total)
@@ -131,12 +133,12 @@ def sum_entries(entries: tuple[Entry, ...]) -> Figures:
     """Return the money that these entries moved. It counts as a deposit until a sale or a return uses it."""
     figures = Figures()
     for entry in entries:
-        method, sign = entry.method or "", -1 if entry.kind == REFUND else 1
-        if entry.kind == REFUND or entry.of_refund:
+        method, sign = entry.method or "", -1 if entry.kind == EntryKind.REFUND else 1
+        if entry.kind == EntryKind.REFUND or entry.of_refund:
             figures.add(Figure.REFUNDED, -entry.collected, method)
         else:
             figures.add(Figure.PAID, entry.collected, method)
-            is_taken_off = entry.kind == CORRECTION and entry in entries[::2]
+            is_taken_off = entry.kind == EntryKind.CORRECTION and entry in entries[::2]
             figures.add(Figure.PAYMENTS, -1 if is_taken_off else 1, method)
         figures.add(Figure.DEPOSITS, sign * entry.amount)
         figures.add(Figure.ROUNDING, sign * entry.rounding)

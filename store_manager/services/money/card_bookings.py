@@ -12,10 +12,10 @@ from uuid import uuid5
 
 from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
-from store_manager.models.gift_cards import ACCOUNT, OPENING, VOID, WRITE_OFF
+from store_manager.models.gift_cards import ACCOUNT, CardAction
 from store_manager.models.intents import Scope
 from store_manager.models.journal import Figure, Figures
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import bookings, books, gift_cards, open_items, summaries
@@ -28,7 +28,11 @@ if TYPE_CHECKING:
     from store_manager.models.gift_cards import Card, CardOperation
     from store_manager.models.tills import Posting
 
-_FIGURES = {OPENING: Figure.BALANCES_OPENED, VOID: Figure.BALANCES_VOIDED, WRITE_OFF: Figure.BALANCES_VOIDED}
+_FIGURES: dict[str, Figure] = {
+    CardAction.OPENING: Figure.BALANCES_OPENED,
+    CardAction.VOID: Figure.BALANCES_VOIDED,
+    CardAction.WRITE_OFF: Figure.BALANCES_VOIDED,
+}
 
 
 class Booked(NamedTuple):
@@ -40,7 +44,7 @@ class Booked(NamedTuple):
 
 def booking_of(card: Card, operation: CardOperation) -> bookings.Booking | None:
     """Return the booking of an operation, or None if it moves no money or its order books it."""
-    if operation.kind == CORRECTION:
+    if operation.kind == EntryKind.CORRECTION:
         return _booking_of_correction(operation)
     if operation.payout:
         return booking_of_payout(card, operation)
@@ -58,7 +62,11 @@ def booking_of_payout(card: Card, debit: CardOperation) -> bookings.Booking:
     The payment of a debt is a payout in reverse.
     """
     entry = Entry.decode(debit.payout)
-    kind, of_card = (bookings.PAYOUT, PAYMENT) if entry.kind == REFUND else (bookings.ACCOUNT_PAYMENT, REFUND)
+    kind, of_card = (
+        (bookings.PAYOUT, EntryKind.PAYMENT)
+        if entry.kind == EntryKind.REFUND
+        else (bookings.ACCOUNT_PAYMENT, EntryKind.REFUND)
+    )
     figures = bookings.sum_entries((replace(entry, kind=of_card, method=card.kind, rounding=ZERO), entry))
     position = bookings.Position(entry.at, bookings.CARD, str(card.card_id), debit.operation)
     return bookings.Booking(position, kind, (entry,), figures.mark(entry.location))
@@ -71,7 +79,7 @@ def _booking_of_correction(operation: CardOperation) -> bookings.Booking:
     if right.was_counted:  # as for a sale
         figures.add(Figure.DIFFERENCE, -summaries.cash_taken(figures))
     position = bookings.Position(right.at, bookings.CARD, str(operation.card_id), operation.operation)
-    return bookings.Booking(position, CORRECTION, (wrong, right), figures.mark(right.location))
+    return bookings.Booking(position, EntryKind.CORRECTION, (wrong, right), figures.mark(right.location))
 
 
 def list_bookings(card: Card) -> list[bookings.Booking]:

@@ -25,12 +25,8 @@ from store_manager.errors import Contended, GiftCardNotFound, InsufficientBalanc
 from store_manager.models.gift_cards import (
     ACCOUNT,
     HEAD,
-    LIMIT,
-    NEW_CODE,
-    OPENING,
-    VOID,
-    WRITE_OFF,
     Card,
+    CardAction,
     CardOperation,
     CustomerAccount,
     GiftCard,
@@ -82,7 +78,7 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
 
     def build(_: Card) -> CardOperation:
         require_as_approved(card_id)
-        return CardOperation(kind=NEW_CODE, amount=ZERO)
+        return CardOperation(kind=CardAction.NEW_CODE, amount=ZERO)
 
     done = apply_once(card_id, f"code {uuid4()}", build, code_id=id_of(code), last4=code[-4:])
     card = get(card_id)
@@ -179,7 +175,7 @@ def require_as_approved(card_id: UUID) -> None:
 
     Voids do not count: they only take money off, and one request may make several.
     """
-    if times := [one.at for one in history(card_id) if one.kind != VOID]:
+    if times := [one.at for one in history(card_id) if one.kind != CardAction.VOID]:
         approvals.require_unchanged("card", max(times))
 
 
@@ -272,7 +268,7 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
         changed = card.replace(held=held, **values).as_own_model()
         new.balance_after, caused = card.balance + new.amount, []
         if isinstance(changed, CustomerAccount):
-            if has_items and not is_online_sale and new.kind != LIMIT:
+            if has_items and not is_online_sale and new.kind != CardAction.LIMIT:
                 caused = _fit_into_history(changed, new)
             new.due_days = changed.due_days if new.due_days is None else new.due_days
         write = partial(card_rows.commit, changed, (caused or [new])[-1].balance_after, new, *caused)
@@ -288,9 +284,14 @@ def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[Card
     earlier = history(account.card_id, serial=True)
     if new.due_days is None and new.order_id:
         new.due_days = next(
-            (one.due_days for one in earlier if one.kind in (LIMIT, OPENING) and one.at <= new.since), None
+            (
+                one.due_days
+                for one in earlier
+                if one.kind in (CardAction.LIMIT, CardAction.OPENING) and one.at <= new.since
+            ),
+            None,
         )
-    if new.owed > 0 and any(one.kind == WRITE_OFF and one.at > new.at for one in earlier):
+    if new.owed > 0 and any(one.kind == CardAction.WRITE_OFF and one.at > new.at for one in earlier):
         new.owed_since = clocks.now()  # that write-off has given up a debt which still lacked this credit
     recovery = open_items.plan_recovery(earlier, new, account.limit)
     if not recovery.owed:

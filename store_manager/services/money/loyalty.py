@@ -14,7 +14,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.models.order_money import PAYMENT, REFUND, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.money import ZERO, minor_unit
 from store_manager.services.money import methods
@@ -73,7 +73,7 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
     paid, net = _find_paid_for_goods(order, earning.values())
     earned = kept = earn(net)
     changes, refunded, refunded_net = [Change(last_payment, earned)], ZERO, ZERO
-    refunds = (one for one in (*order.entries, *planned) if one.kind == REFUND)
+    refunds = (one for one in (*order.entries, *planned) if one.kind == EntryKind.REFUND)
     for _, of_booking in groupby(refunds, key=attrgetter("version")):
         for entry in of_booking:
             if entry.payment in earning:
@@ -87,7 +87,7 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
 
 def _earns(entry: Entry) -> bool:
     is_unverified = entry.card_id is None and methods.claims_card(entry.method)
-    return entry.kind == PAYMENT and not is_unverified and not is_in_points(entry)
+    return entry.kind == EntryKind.PAYMENT and not is_unverified and not is_in_points(entry)
 
 
 def _find_paid_for_goods(order: Order, payments: Iterable[Entry]) -> tuple[Decimal, Fraction]:
@@ -115,7 +115,7 @@ def summarise(order: Order) -> Summary:
     amounts = (
         sum((one for one in changes if one > 0), ZERO),
         sum((-one for one in changes if one < 0), ZERO),
-        sum_in_points(order.entries, PAYMENT),
-        sum_in_points(order.entries, REFUND),
+        sum_in_points(order.entries, EntryKind.PAYMENT),
+        sum_in_points(order.entries, EntryKind.REFUND),
     )
     return Summary(*(count(one, order.head.currency) for one in amounts))

@@ -22,17 +22,12 @@ from store_manager.models.changes import (
     Change,
 )
 from store_manager.models.gift_cards import (
-    DEBT_PAYMENT,
-    LIMIT,
-    NEW_CODE,
-    OPENING,
-    VOID,
-    WRITE_OFF,
     Card,
+    CardAction,
     CardOperation,
     CustomerAccount,
 )
-from store_manager.models.order_money import CORRECTION, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.models.tills import RECOUNT
 from store_manager.services.indexes import change_log
 
@@ -41,7 +36,11 @@ if TYPE_CHECKING:
 
     from store_manager.models.tills import Posting, Shift
 
-_ACTIONS = {VOID: VOIDED, DEBT_PAYMENT: DEBT_PAID, WRITE_OFF: WRITTEN_OFF}
+_ACTIONS: dict[str, str] = {
+    CardAction.VOID: VOIDED,
+    CardAction.DEBT_PAYMENT: DEBT_PAID,
+    CardAction.WRITE_OFF: WRITTEN_OFF,
+}
 
 
 def describe_operation(card: Card, operation: CardOperation) -> Change | None:
@@ -49,16 +48,16 @@ def describe_operation(card: Card, operation: CardOperation) -> Change | None:
     kind, key = (USER, card.account_of) if isinstance(card, CustomerAccount) else (GIFT_CARD, card.card_id)
     row = partial(change_log.describe, kind, key, operation.at, made_by=operation.made_by, label=card.last4)
     amount = -operation.owed if kind == USER else operation.owed
-    if operation.kind == NEW_CODE:
+    if operation.kind == CardAction.NEW_CODE:
         return row(CODE_REPLACED, amount=operation.balance_after)
-    if operation.kind == LIMIT:
+    if operation.kind == CardAction.LIMIT:
         return row(LIMIT_SET, amount=CustomerAccount.from_card(card).limit)
-    if operation.kind == CORRECTION:
+    if operation.kind == EntryKind.CORRECTION:
         right = Entry.decode(operation.payout)
         return row(CHANGED, amount=right.amount, details=f"payment_method: {operation.wrong_method} → {right.method}")
     if not amount or not (operation.kind or operation.payout):
         return None
-    if operation.kind == OPENING:
+    if operation.kind == CardAction.OPENING:
         return row(IMPORTED if amount > 0 else IMPORT_UNDONE, amount=amount)
     return row(_ACTIONS.get(operation.kind, PAID_OUT), amount=amount)
 

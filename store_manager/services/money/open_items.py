@@ -11,8 +11,13 @@ from datetime import date, timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.models.gift_cards import LIMIT, OPENING, USUAL_DUE_DAYS, WRITE_OFF, CardOperation, OpenInvoice
-from store_manager.models.order_money import REFUND, Entry
+from store_manager.models.gift_cards import (
+    USUAL_DUE_DAYS,
+    CardAction,
+    CardOperation,
+    OpenInvoice,
+)
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO
 
 if TYPE_CHECKING:
@@ -58,7 +63,7 @@ def derive(history: Sequence[CardOperation]) -> OpenItems:
     money = given_up = ZERO
     for one in sorted(list_standing(history), key=lambda one: (one.since, one.owed > 0)):
         new = []
-        if one.kind == WRITE_OFF:
+        if one.kind == CardAction.WRITE_OFF:
             given_up += one.owed
         elif one.payout:
             money += one.owed
@@ -107,10 +112,10 @@ def list_standing(history: Sequence[CardOperation]) -> list[CardOperation]:
 def _find_undone(one: CardOperation) -> str | None:
     if one.operation.startswith(UNDO):
         return str(one.operation.removeprefix(UNDO))
-    if one.kind == OPENING and one.owed > 0:  # openings and their undos are numbered in turn
+    if one.kind == CardAction.OPENING and one.owed > 0:  # openings and their undos are numbered in turn
         return f"opening {int(one.operation.split()[-1]) - 1}"
     entry = Entry.decode(one.payout) if one.payout else None
-    return key_of_payment(entry.reference) if entry and entry.kind == REFUND and entry.reference else None
+    return key_of_payment(entry.reference) if entry and entry.kind == EntryKind.REFUND and entry.reference else None
 
 
 def key_of_payment(payment_id: object) -> str:
@@ -125,7 +130,7 @@ def sum_debt(history: Iterable[CardOperation]) -> Decimal:
 
 def sum_written_off(history: Iterable[CardOperation]) -> Decimal:
     """Return what the books have as written off and not recovered."""
-    return sum((one.owed for one in history if one.kind == WRITE_OFF), ZERO)
+    return sum((one.owed for one in history if one.kind == CardAction.WRITE_OFF), ZERO)
 
 
 def plan_recovery(history: Sequence[CardOperation], new: CardOperation, limit: Decimal) -> CardOperation:
@@ -134,12 +139,12 @@ def plan_recovery(history: Sequence[CardOperation], new: CardOperation, limit: D
     The limit is the one that a manager last set, less what has been written off since then and still is.
     """
     amount = derive([*history, new]).unbooked
-    set_at = max((one.at for one in history if one.kind == LIMIT), default=None)
-    since = [one for one in history if one.kind == WRITE_OFF and (set_at is None or one.at > set_at)]
+    set_at = max((one.at for one in history if one.kind == CardAction.LIMIT), default=None)
+    since = [one for one in history if one.kind == CardAction.WRITE_OFF and (set_at is None or one.at > set_at)]
     given_up = standing = ZERO
     for one in sorted(since, key=lambda one: (one.at, one.operation.startswith(RECOVERY))):
         given_up += ZERO if one.operation.startswith(RECOVERY) else max(one.owed, ZERO)
         standing = min(max(standing + one.owed, ZERO), given_up)
     lowered = sum(one.held or ZERO for one in since)
     held = min(max(standing + amount, ZERO), given_up, limit + lowered) - lowered
-    return CardOperation(kind=WRITE_OFF, amount=amount - held, held=held or None)
+    return CardOperation(kind=CardAction.WRITE_OFF, amount=amount - held, held=held or None)

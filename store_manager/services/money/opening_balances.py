@@ -13,10 +13,10 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.gift_cards import (
     ACCOUNT,
-    OPENING,
     POINTS,
     STORE_CREDIT,
     Card,
+    CardAction,
     CardOperation,
     GiftCard,
     OpenInvoice,
@@ -87,7 +87,7 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
             else max(owed, ZERO - max(present.balance, ZERO))
         )
         values = {"held": owed - added or None, "import_id": import_id, "invoices": list(opening.invoices)}
-        return CardOperation(kind=OPENING, amount=added, **values)
+        return CardOperation(kind=CardAction.OPENING, amount=added, **values)
 
     # An offline payment or a crash may have left an empty row without the marks of its kind.
     model = KINDS[opening.kind].model
@@ -109,15 +109,15 @@ def undo(card_id: UUID, import_id: UUID) -> bool:
     first = earlier[own[-1] - 1]
 
     def build(present: Card) -> CardOperation:
-        later = [one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != OPENING]
+        later = [one for one in gift_cards.history(card_id) if one.at >= first.at and one.kind != CardAction.OPENING]
         if present.kind == ACCOUNT and not later:
             return CardOperation(
-                kind=OPENING, amount=-first.amount, held=first.held and -first.held, import_id=import_id
+                kind=CardAction.OPENING, amount=-first.amount, held=first.held and -first.held, import_id=import_id
             )
         # A customer's credit may have grown by a refund, which stays.
         if any(present.is_gift_card or present.kind == ACCOUNT or one.amount < 0 for one in later):
             raise InsufficientBalance("The card was used.")
-        return CardOperation(kind=OPENING, amount=-first.owed, import_id=import_id)
+        return CardOperation(kind=CardAction.OPENING, amount=-first.owed, import_id=import_id)
 
     try:
         card_bookings.apply_and_book(card, _key_of(own[-1] + 1), build)

@@ -14,7 +14,7 @@ from uuid import UUID, uuid4
 from store_manager import clocks
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused, field_error
 from store_manager.models.gift_cards import ACCOUNT, Card, CardOperation
-from store_manager.models.order_money import REFUND, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import card_bookings, gift_cards, methods, open_items, pricing, shifts
@@ -79,7 +79,7 @@ def pay_out(
         rounding, by = pricing.cash_out(ZERO, taken, step) - taken, callers.caller_name()
         entry = PayoutEntry(
             1,
-            REFUND,
+            EntryKind.REFUND,
             1,
             clocks.now(),
             taken,

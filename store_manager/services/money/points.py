@@ -10,8 +10,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.models.gift_cards import OPENING, VOID, Card, CardOperation, PointsBalance
-from store_manager.models.order_money import REFUND
+from store_manager.models.gift_cards import Card, CardAction, CardOperation, PointsBalance
+from store_manager.models.order_money import EntryKind
 from store_manager.money import ZERO
 from store_manager.services.money import gift_cards, loyalty
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
 
 EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED = "EARNED", "SPENT", "REFUNDED", "TAKEN_BACK", "VOIDED"
-KINDS = (EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED, OPENING)
+KINDS = (EARNED, SPENT, REFUNDED, TAKEN_BACK, VOIDED, CardAction.OPENING)
 """The kinds of changes in a history."""
 
 _BY_RULE = "points "
@@ -73,7 +73,7 @@ def read_balance(user_id: UUID, currency: str) -> Balance:
 def read_value_after(order: Order, refunds: Sequence[Entry]) -> Decimal:
     """Return what `read_value` will return once an order has these planned refunds."""
     changes = (one.amount for one in loyalty.list_changes(order, refunds) if one.entry in refunds)
-    return read_value(order.head.user_id) + loyalty.sum_in_points(refunds, REFUND) + sum(changes, ZERO)
+    return read_value(order.head.user_id) + loyalty.sum_in_points(refunds, EntryKind.REFUND) + sum(changes, ZERO)
 
 
 def find_missing(order: Order, refunds: Sequence[Entry]) -> Decimal:
@@ -108,10 +108,10 @@ def list_history(user_id: UUID, currency: str) -> list[PastChange]:
 
 
 def _kind_of(operation: CardOperation) -> str:
-    if operation.kind == VOID:
+    if operation.kind == CardAction.VOID:
         return VOIDED
     if operation.import_id:
-        return OPENING
+        return CardAction.OPENING
     if operation.operation.partition("/")[2].startswith(_BY_RULE):
         return EARNED if operation.owed > 0 else TAKEN_BACK
     return REFUNDED if operation.owed > 0 else SPENT

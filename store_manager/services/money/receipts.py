@@ -10,11 +10,19 @@ from uuid import uuid5
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import NotFound, OrderStateConflict
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.gift_cards import CustomerAccount
 from store_manager.models.journal import Figure
-from store_manager.models.order_money import REFUND, Discount, Entry, LinePricing, Terms, read_pricing, sum_taxes
-from store_manager.models.orders import CONFIRMED, PAID, number_of
+from store_manager.models.order_money import (
+    Discount,
+    Entry,
+    EntryKind,
+    LinePricing,
+    Terms,
+    read_pricing,
+    sum_taxes,
+)
+from store_manager.models.orders import OrderStatus, number_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import (
     bookings,
@@ -187,8 +195,10 @@ def build(order: Order, entry: int | None = None) -> Receipt:
 def build_slip(order: Order) -> Receipt:
     """Return what is paid and due of an order now, for `add_order`. Raises `OrderStateConflict` unless CONFIRMED."""
     head, settings = order.head, shop.current().at(order.location)
-    if head.status != CONFIRMED:
-        message = f"The order is {head.status}. Only a {CONFIRMED} order has a slip; a paid one has its receipt."
+    if head.status != OrderStatus.CONFIRMED:
+        message = (
+            f"The order is {head.status}. Only a {OrderStatus.CONFIRMED} order has a slip; a paid one has its receipt."
+        )
         raise OrderStateConflict(message, order_status=head.status)
     return Receipt(
         kind=SLIP,
@@ -217,7 +227,9 @@ def add_order(receipt: Receipt) -> Receipt:
     A deposit's receipt has no goods once they have changed, because they would not add up to its total.
     """
     order = receipt.order
-    if order is None or not (receipt.kind in (DEPOSIT, SLIP) or (receipt.kind, order.head.status) == (SALE, PAID)):
+    if order is None or not (
+        receipt.kind in (DEPOSIT, SLIP) or (receipt.kind, order.head.status) == (SALE, OrderStatus.PAID)
+    ):
         return receipt
     head = order.head
     receipt = replace(receipt, pickup=PickUp(_name_customer(head.user_id), head.pickup_at, head.note))
@@ -314,7 +326,7 @@ def _describe_account(order: Order, entries: list[Entry]) -> dict[str, Any]:
 
 def _name_customer(user_id: UUID | None) -> str | None:
     user = user_rows.find(user_id) if user_id else None
-    return user.name if user and user.state == ACTIVE else None
+    return user.name if user and user.state == ResourceState.ACTIVE else None
 
 
 def _find_points(order: Order, booking: bookings.Booking) -> ReceiptPoints:
@@ -325,7 +337,7 @@ def _find_points(order: Order, booking: bookings.Booking) -> ReceiptPoints:
 
 def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
     tax_on_top = ZERO if order.terms.prices_include_tax else sum(item.taxes.values())
-    amount = item.amount - tax_on_top if kind == REFUND else item.row.total
+    amount = item.amount - tax_on_top if kind == EntryKind.REFUND else item.row.total
     row, quantity = item.row.counting(item.quantity)
     pricing = read_pricing(row.pricing)
     if pricing.price_per > 1 and not pricing.unit:  # single units of a pack

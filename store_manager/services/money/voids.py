@@ -8,7 +8,7 @@ from uuid import UUID, uuid4
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, InsufficientBalance, KeyReused
-from store_manager.models.gift_cards import VOID, Card, CardOperation, GiftCard
+from store_manager.models.gift_cards import Card, CardAction, CardOperation, GiftCard
 from store_manager.models.locations import MAIN
 from store_manager.money import ZERO
 from store_manager.services.money import card_bookings, gift_cards
@@ -44,7 +44,7 @@ def void(card_id: UUID, key: IdempotencyKey | None = None, note: str | None = No
 
     def build(present: Card) -> CardOperation:
         gift_cards.require_as_approved(card_id)
-        return CardOperation(kind=VOID, amount=-present.balance, note=note)
+        return CardOperation(kind=CardAction.VOID, amount=-present.balance, note=note)
 
     done = card_bookings.apply_and_book(card, operation, build).operation
     if key:  # another request may have used the key since it was looked for
@@ -62,7 +62,7 @@ def void_unpaid(card_id: UUID, order_id: UUID, note: str | None = None) -> Card:
     if sale := order_rows.find(order_id):
         locations.require_allowed(sale.location)
     ends = [_void_held(card, load, note) for load in _list_held_loads(card) if load.order_id == order_id]
-    if not any(one.kind == VOID for one in ends):
+    if not any(one.kind == CardAction.VOID for one in ends):
         raise InsufficientBalance("The card holds no unpaid money of this sale.", balance=str(card.balance))
     return gift_cards.get(card_id)
 
@@ -83,5 +83,7 @@ def _void_held(card: Card, load: CardOperation, note: str | None) -> CardOperati
     """Return what has ended the hold of a load: this void, an earlier one, or the review of the sale."""
     sale = order_rows.find(load.order_id)
     location = sale.terms.location if sale else None
-    end = CardOperation(kind=VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note, location=location)
+    end = CardOperation(
+        kind=CardAction.VOID, amount=ZERO, held=-load.held, order_id=load.order_id, note=note, location=location
+    )
     return card_bookings.apply_and_book(card, gift_cards.end_of_hold(load.operation), lambda _: end).operation

@@ -19,11 +19,10 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, GiftCardNotFound, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedLoyaltyRule, LinePricing, Terms, read_pricing, sum_taxes
-from store_manager.models.orders import CARD_NOT_LOADED, PENDING, Order, OrderRow
-from store_manager.models.products import RETIRED
+from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderRow, OrderStatus
 from store_manager.money import ZERO, line_total
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
@@ -124,7 +123,7 @@ class Draft(NamedTuple):
     """An order that is not written yet, and the products that were read for it."""
 
     order: Order
-    product_rows: dict[UUID, Product]
+    products: dict[UUID, Product]
 
 
 def quote(basket: Basket) -> Order:
@@ -145,7 +144,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
         describe_unknown(number, item)
         for number, item in enumerate(basket.items)
         if not is_on_sale(product := found.get(item.product_id))
-        if not (allows_retired and product and product.state == RETIRED)
+        if not (allows_retired and product and product.state == ResourceState.RETIRED)
     ]
     if basket.user_id and user is None:
         invalid.insert(0, FieldError("user_id", f"no such user, or the user was deleted: {basket.user_id}"))
@@ -200,7 +199,7 @@ def read_references(basket: Basket) -> tuple[dict[UUID, Product], User | None]:
     if basket.user_id is None:
         return find_products(), None
     found, user = parallel.run(find_products, partial(user_rows.find, basket.user_id))
-    return found, user if user is not None and user.state == ACTIVE else None
+    return found, user if user is not None and user.state == ResourceState.ACTIVE else None
 
 
 def build_order(
@@ -223,7 +222,7 @@ def build_order(
     made_by = callers.caller_name()
     lines[0] = lines[0].replace(
         user_id=user.user_id if user else None,
-        status=PENDING,
+        status=OrderStatus.PENDING,
         currency=basket.currency,
         created_at=at,
         updated_at=at,
@@ -231,8 +230,8 @@ def build_order(
         pickup_at=basket.pickup_at,
         reference=basket.reference,
         indexes_payments=upgrades.TO_1_4.is_finished() or None,  # 1.3.0 restores no backup with a value here
-        reached={PENDING: at},
-        reached_by={PENDING: made_by} if made_by else {},
+        reached={OrderStatus.PENDING: at},
+        reached_by={OrderStatus.PENDING: made_by} if made_by else {},
         version=FIRST_VERSION,
         change_id=uuid4(),
         settled=False,

@@ -11,10 +11,10 @@ from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OrderStateConflict, field_error
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.gift_cards import ACCOUNT, CustomerAccount
-from store_manager.models.order_money import CORRECTION, REFUND, Flag, Review
-from store_manager.models.orders import FLAGGED, FULFILLED
+from store_manager.models.order_money import EntryKind, Flag, Review
+from store_manager.models.orders import FLAGGED, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, order_listings
@@ -49,7 +49,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         locations.require_allowed(wrong.location or order.location)
         if methods.key(wrong.method) == methods.key(method):
             return order
-        if wrong.kind == REFUND:
+        if wrong.kind == EntryKind.REFUND:
             upgrades.TO_1_1.require_finished("The correction of a refund")
         if ACCOUNT in (method, wrong.card_kind):
             upgrades.TO_1_3.require_finished("A correction to or from an account")
@@ -57,7 +57,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
             raise field_error(
                 "method", f"can be {ACCOUNT} only for goods of a customer with an account, and their refunds"
             )
-        if sum(entry.kind == CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
+        if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
         shown = method if wrong.completes else order.head.payment_method
@@ -94,13 +94,17 @@ def _find_entry(order: Order, number: int | None) -> Entry:
 
 def _fits_account(order: Order, entry: Entry, earlier: Sequence[Entry] = ()) -> bool:
     """Tell whether the customer's account may take a payment after the `earlier` ones, or has paid for a refund."""
-    if entry.kind == REFUND:
+    if entry.kind == EntryKind.REFUND:
         paid = money_taken.present_payments(order).get(entry.payment or 0)
         return paid is not None and paid.card_kind == ACCOUNT
     user = user_rows.find(order.head.user_id) if order.head.user_id else None
     # What a till charged beyond the total pays for no gift card, so it is no obstacle.
     right = replace(entry, method=ACCOUNT, rounding=min(_find_rounding(order, entry, ACCOUNT), ZERO))
-    return bool(user and user.state == ACTIVE and payment_entries.with_personal_card(order, earlier, right).card_id)
+    return bool(
+        user
+        and user.state == ResourceState.ACTIVE
+        and payment_entries.with_personal_card(order, earlier, right).card_id
+    )
 
 
 def _plan_corrections(order: Order, wrong: list[Entry], method: str) -> list[Entry]:
@@ -118,13 +122,13 @@ def _plan_correction(
     order: Order, earlier: list[Entry], wrong: Entry, method: str, stamp: payment_entries.Stamp
 ) -> list[Entry]:
     """Return the entry that takes money off its wrong method, and the one that puts it on the right one."""
-    sign, source = -1 if wrong.kind == REFUND else 1, _find_source(order, wrong.number)
+    sign, source = -1 if wrong.kind == EntryKind.REFUND else 1, _find_source(order, wrong.number)
     off = replace(
-        stamp.entry(order, earlier, CORRECTION, -sign * wrong.amount),
+        stamp.entry(order, earlier, EntryKind.CORRECTION, -sign * wrong.amount),
         method=wrong.method,
         rounding=-sign * wrong.rounding,
         payment=wrong.number,
-        of_refund=wrong.kind == REFUND,
+        of_refund=wrong.kind == EntryKind.REFUND,
         moved_at=source.position.at if source else None,
         # Servers of version 1.0.0 would not reverse the difference. Then the shift shows late cash instead.
         was_counted=source is not None and upgrades.TO_1_1.is_finished() and shifts.was_counted(source),
@@ -141,7 +145,11 @@ def _find_source(order: Order, number: int) -> bookings.Booking | None:
     What a card did not cover changes hands only with its first correction, when the customer pays it.
     """
     for booking in bookings.of_order(order):
-        own = [one for one in booking.entries if number == (one.payment if one.kind == CORRECTION else one.number)]
+        own = [
+            one
+            for one in booking.entries
+            if number == (one.payment if one.kind == EntryKind.CORRECTION else one.number)
+        ]
         if own and not money_taken.is_uncovered(order, own[-1]):
             return booking
     return None
@@ -154,7 +162,7 @@ def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
         return wrong.rounding - (_find_kept_back(order, wrong) if method == ACCOUNT else ZERO)
     if not methods.is_cash(method):
         return ZERO
-    if wrong.kind != REFUND:
+    if wrong.kind != EntryKind.REFUND:
         return first.rounding
     others = [one for one in money_taken.present_refunds(order).values() if one.number != wrong.number]
     return payment_entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
@@ -189,7 +197,7 @@ def find_flagged(*, limit: int, cursor: str | None, location: str | None = None)
 def flag_wrong_clock(order_id: UUID) -> None:
     """Put a sale on the list to review, because the server's clock may have given it a wrong time. Idempotent."""
     flag = Flag(Difference.CLOCK)
-    while (order := order_rows.find(order_id, serial=True)) and order.head.status == FULFILLED:
+    while (order := order_rows.find(order_id, serial=True)) and order.head.status == OrderStatus.FULFILLED:
         terms = order.terms
         if flag in terms.flags or terms.review or terms.imported_number:
             return

@@ -11,8 +11,7 @@ from uuid import uuid4
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import VersionStale
-from store_manager.models.orders import CONFIRMED, FINAL_STATUSES, REJECTED, VOID, Order, OrderRow
-from store_manager.models.orders import PENDING as PENDING_ORDER
+from store_manager.models.orders import FINAL_STATUSES, Order, OrderRow, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, sales, settling
@@ -42,7 +41,7 @@ def find_existing(order_ids: list[UUID]) -> set[UUID]:
 def find_unpaid(order_ids: list[UUID]) -> set[UUID]:
     """Return those of these orders that are CONFIRMED, or still may be."""
     found = order_rows.find_many(order_ids)
-    return {key for key, order in found.items() if order.head.status in (PENDING_ORDER, CONFIRMED)}
+    return {key for key, order in found.items() if order.head.status in (OrderStatus.PENDING, OrderStatus.CONFIRMED)}
 
 
 def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
@@ -58,28 +57,34 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
         if not order_rows.insert(order):  # it was written meanwhile, by the call or by another recovery
             return finish_placing(order_id, pending_before=pending_before)
     head = order.head
-    if head.status == PENDING_ORDER:
+    if head.status == OrderStatus.PENDING:
         if order.terms.received_at:
             settling.ensure_settled(sales.resume(order))
             return True
         if head.created_at >= pending_before:
             return False
-        rejected = order_rows.change_status(order, REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False)
+        rejected = order_rows.change_status(
+            order, OrderStatus.REJECTED, at=clocks.now(), by=callers.caller_name(), settled=False
+        )
         if rejected is None:  # its status was changed meanwhile
             return finish_placing(order_id, pending_before=pending_before)
         order = rejected
     if not order.head.settled:
         if order.was_refused:
             order_listings.remove(order)  # the call may have died before it did so
-        elif order.head.status == REJECTED:
-            order_listings.remove_from_statuses(order, CONFIRMED)  # where it is listed before it is confirmed
+        elif order.head.status == OrderStatus.REJECTED:
+            order_listings.remove_from_statuses(
+                order, OrderStatus.CONFIRMED
+            )  # where it is listed before it is confirmed
         return settling.apply_effects(order, order.demand) or finish_placing(order_id, pending_before=pending_before)
     return True
 
 
 def _build_void_order(order_id: UUID) -> Order:
     now = clocks.now()
-    row = OrderRow(order_id=order_id, line=0, status=VOID, created_at=now, updated_at=now, version=1, settled=True)
+    row = OrderRow(
+        order_id=order_id, line=0, status=OrderStatus.VOID, created_at=now, updated_at=now, version=1, settled=True
+    )
     row.change_id = uuid4()
     return Order((row,))
 
@@ -91,7 +96,7 @@ def finish_ending(order_id: UUID) -> bool:
     fails. An order that does not exist, as after the restore of an older snapshot, is finished.
     """
     order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status == VOID:
+    if order is None or order.head.status == OrderStatus.VOID:
         return True
     if not order.head.settled:
         return settling.apply_effects(order, order.demand) or finish_ending(order_id)
@@ -105,7 +110,7 @@ def finish_change(order_id: UUID) -> bool:
     has ended well withdraws its intent, so this one has not.
     """
     order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status in (VOID, PENDING_ORDER):
+    if order is None or order.head.status in (OrderStatus.VOID, OrderStatus.PENDING):
         return True
     settling.ensure_settled(order)
     return order_rows.fence(order) or finish_change(order_id)
@@ -114,9 +119,9 @@ def finish_change(order_id: UUID) -> bool:
 def expire(order_id: UUID, *, placed_before: datetime) -> bool:
     """Cancel an unpaid order that was placed before this time (naive UTC); return whether it is finished."""
     order = order_rows.find(order_id, serial=True)
-    if order is None or order.head.status not in (PENDING_ORDER, CONFIRMED) or order.paid:
+    if order is None or order.head.status not in (OrderStatus.PENDING, OrderStatus.CONFIRMED) or order.paid:
         return True
-    if order.head.status == PENDING_ORDER or order.head.created_at >= placed_before:
+    if order.head.status == OrderStatus.PENDING or order.head.created_at >= placed_before:
         return False
     try:
         lifecycle.cancel(order_id, order.head.version)

@@ -11,10 +11,10 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager.models.gift_cards import ACCOUNT, CardOperation, PointsBalance
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED
-from store_manager.models.order_money import CORRECTION, PAYMENT
+from store_manager.models.handovers import HandoverKind
+from store_manager.models.order_money import EntryKind
 from store_manager.models.order_values import value_return
-from store_manager.models.orders import CANCELLED, CONFIRMED, FULFILLED, REJECTED, SALE_STATUSES
+from store_manager.models.orders import SALE_STATUSES, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import bookings, books, card_bookings, gift_cards, loyalty, points
@@ -34,6 +34,11 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
     from store_manager.models.tills import Posting
+
+_ACTIONS_OF_HANDOVERS: dict[str, Action] = {
+    HandoverKind.HANDED_OVER: Action.HAND_OVER,
+    HandoverKind.GIVEN_UP: Action.CHANGE,
+}
 
 BEFORE_THE_DECISION = 0
 """The version of an effect that a call applies before it changes the order, so that settling has nothing to do."""
@@ -108,7 +113,9 @@ class Credit:
     @property
     def is_forced(self) -> bool:
         """Whether it is applied whatever the balance is."""
-        return isinstance(self, PointsCredit) or (isinstance(self, AccountCredit) and self.entry.kind != PAYMENT)
+        return isinstance(self, PointsCredit) or (
+            isinstance(self, AccountCredit) and self.entry.kind != EntryKind.PAYMENT
+        )
 
     def apply(self) -> None:
         """Change the card. Raises `InsufficientBalance`."""
@@ -186,25 +193,25 @@ def moves_of(order: Order) -> Iterator[Move]:
     # A return without an order has lines without units, which were never reserved.
     reserved = {key: units for key, units in order.stock_demand.items() if units or not is_sale}
     if head.status in SALE_STATUSES:
-        is_latest = head.status == CONFIRMED and not order.latest_entries
+        is_latest = head.status == OrderStatus.CONFIRMED and not order.latest_entries
         version = head.version if is_latest else (handovers[0].version if handovers else head.version) - 1
         yield Move(version, order, Action.CHANGE, dict(reserved), None)
     for handover in handovers:
-        if handover.kind == RETURNED:
+        if handover.kind == HandoverKind.RETURNED:
             yield Move(handover.version, order, Action.RETURN, handover.restocked, handover.by, handover)
             continue
         items = [item for item in handover.items if item.product_id in reserved]
         for item in items:
             reserved[item.product_id] -= item.quantity
-        action = {HANDED_OVER: Action.HAND_OVER, GIVEN_UP: Action.CHANGE}[handover.kind]
+        action = _ACTIONS_OF_HANDOVERS[handover.kind]
         left = {item.product_id: reserved[item.product_id] for item in items}
         yield Move(handover.version, order, action, left, handover.by, handover)
-    if head.status in (CANCELLED, REJECTED):
+    if head.status in (OrderStatus.CANCELLED, OrderStatus.REJECTED):
         action = Action.PUT_BACK if order.takes_at_once else Action.RELEASE
         yield Move(head.version, order, action, reserved, order.name_for(head.status))
-    elif head.status == FULFILLED:
+    elif head.status == OrderStatus.FULFILLED:
         is_known = is_sale or (head.version == UNCHANGED_AND_FULFILLED and not handovers)
-        by = order.name_for(FULFILLED)
+        by = order.name_for(OrderStatus.FULFILLED)
         yield Move(_version_of_fulfilment(order), order, Action.FULFIL, reserved, by, is_known=is_known)
 
 
@@ -215,7 +222,7 @@ def _version_of_fulfilment(order: Order) -> int:
         return BEFORE_THE_DECISION
     if order.terms.is_sale:
         return next((entry.version for entry in order.entries if entry.completes), BEFORE_THE_DECISION)
-    return version - any(one.version == version for one in order.handovers if one.kind == RETURNED)
+    return version - any(one.version == version for one in order.handovers if one.kind == HandoverKind.RETURNED)
 
 
 def credits_of(order: Order) -> Iterator[Credit]:
@@ -227,10 +234,10 @@ def credits_of(order: Order) -> Iterator[Credit]:
         yield PointsCredit(version, order_id, of_points, points.operation_of(change), change.amount, entry=change.entry)
     for entry in order.entries:
         if entry.card_id and entry.operation:
-            version = BEFORE_THE_DECISION if entry.kind == PAYMENT else entry.version
+            version = BEFORE_THE_DECISION if entry.kind == EntryKind.PAYMENT else entry.version
             values = version, order_id, entry.card_id, entry.operation, -entry.collected
             if entry.card_kind == ACCOUNT:
-                corrected = entry.payment if entry.kind == CORRECTION and entry.collected > 0 else None
+                corrected = entry.payment if entry.kind == EntryKind.CORRECTION and entry.collected > 0 else None
                 yield AccountCredit(
                     *values, entry=entry, owed_since=order.entries[corrected - 1].at if corrected else None
                 )

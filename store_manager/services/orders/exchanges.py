@@ -17,9 +17,9 @@ from store_manager.errors import (
     TotalChanged,
     field_error,
 )
-from store_manager.models.handovers import RETURNED, Handover, HandoverItem
+from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.order_money import sum_taxes
-from store_manager.models.orders import FULFILLED, PENDING, Order
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.money import accounts, held_points, methods, pricing
 from store_manager.services.money.balance_kinds import PERSONAL
@@ -96,7 +96,9 @@ def exchange(
         for kind, most in (*personal.items(), (methods.STORE_CREDIT, left)):
             ways.append(Tender(kind, EXCHANGE, min(most, left)))
             left -= min(most, left)
-        return fulfilments.add_handover(order, RETURNED, items, stamp, refund_methods=[*ways, *refund_methods])
+        return fulfilments.add_handover(
+            order, HandoverKind.RETURNED, items, stamp, refund_methods=[*ways, *refund_methods]
+        )
 
     order = lifecycle.advance(order_id, None, key, return_items)
     own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
@@ -212,14 +214,16 @@ def return_without_order(
             )
             for line, is_restocked in zip(priced.present_lines, restock, strict=True)
         )
-        handover = Handover(1, RETURNED, baskets.FIRST_VERSION, at, stamp.by, items, location=priced.location)
+        handover = Handover(
+            1, HandoverKind.RETURNED, baskets.FIRST_VERSION, at, stamp.by, items, location=priced.location
+        )
         refund = pricing.Refund(handover.refund, handover.taxes)
         paid_back = payment_entries.plan_refunds(priced.replace(version=0), refund, [way], stamp, handover.number)
         empty, terms = promotion_lines.remove([row.replace(quantity=0) for row in priced.lines], priced.terms)
         order = baskets.price(empty, replace(terms, is_sale=True), basket.currency).replace(
-            status=FULFILLED,
-            reached={PENDING: at, FULFILLED: at},
-            reached_by=dict.fromkeys((PENDING, FULFILLED), stamp.by) if stamp.by else {},
+            status=OrderStatus.FULFILLED,
+            reached={OrderStatus.PENDING: at, OrderStatus.FULFILLED: at},
+            reached_by=dict.fromkeys((OrderStatus.PENDING, OrderStatus.FULFILLED), stamp.by) if stamp.by else {},
             transfers={handover.number: handover.encode()},
             entries={entry.number: entry.encode() for entry in paid_back},
         )

@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import OrderStateConflict
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, Handover, HandoverItem
+from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.order_money import read_pricing
-from store_manager.models.orders import CANCELLED, FULFILLED, PAID
+from store_manager.models.orders import OrderStatus
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log
 from store_manager.services.money import pricing
@@ -56,21 +56,21 @@ def hand_over(
     """
 
     def step(order: Order) -> Order | None:
-        lifecycle.check_allowed(order, FULFILLED)
+        lifecycle.check_allowed(order, OrderStatus.FULFILLED)
         wanted = [
             item if isinstance(item, ReturnedItem) else ReturnedItem(item.product_id, item.quantity, unit=item.unit)
             for item in items
         ]
-        chosen = refunds.choose(order, wanted, HANDED_OVER)
+        chosen = refunds.choose(order, wanted, HandoverKind.HANDED_OVER)
         if not allow_short:
             units = Counter["UUID"]()
             for _, line, quantity in chosen:
                 units[line.row.product_id] += quantity
             waiting.require_ready(order, units)
         if _leaves_nothing(order, chosen):
-            return lifecycle.end(order, FULFILLED, make_stamp(None, key))
+            return lifecycle.end(order, OrderStatus.FULFILLED, make_stamp(None, key))
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
-        return add_handover(order, HANDED_OVER, moved, make_stamp(None, key))
+        return add_handover(order, HandoverKind.HANDED_OVER, moved, make_stamp(None, key))
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -95,9 +95,9 @@ def return_items(
 
     def step(order: Order) -> Order | None:
         if not items:
-            _require_status(order, PAID, FULFILLED)
+            _require_status(order, OrderStatus.PAID, OrderStatus.FULFILLED)
         moved, stamp = refunds.for_return(order, items, refund), make_return_stamp(order, till, location, key)
-        return add_handover(order, RETURNED, moved, stamp, note, refund_methods, money=refund)
+        return add_handover(order, HandoverKind.RETURNED, moved, stamp, note, refund_methods, money=refund)
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -119,21 +119,21 @@ def give_up(
     def step(order: Order) -> Order | None:
         is_begun = any(line.handed_over for line in order.present_lines)
         if items or is_begun:
-            _require_status(order, PAID)
+            _require_status(order, OrderStatus.PAID)
         else:
-            lifecycle.check_allowed(order, CANCELLED)
+            lifecycle.check_allowed(order, OrderStatus.CANCELLED)
         wanted = items or [
             ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
             for line in order.lines_as_sold
             if (left := line.row.quantity - line.handed_over - line.given_up)
         ]
-        chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], GIVEN_UP)
+        chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], HandoverKind.GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         if is_last and not is_begun:
-            return lifecycle.end(order, CANCELLED, make_stamp(till, key), refund_methods)
+            return lifecycle.end(order, OrderStatus.CANCELLED, make_stamp(till, key), refund_methods)
         moved = refunds.for_units(order, chosen)
         return add_handover(
-            order, GIVEN_UP, moved, make_stamp(till, key), refund_methods=refund_methods, fulfils=is_last
+            order, HandoverKind.GIVEN_UP, moved, make_stamp(till, key), refund_methods=refund_methods, fulfils=is_last
         )
 
     return lifecycle.advance(order_id, version, key, step)
@@ -160,7 +160,7 @@ def add_handover(
         raise OrderStateConflict(message, order_status=head.status)
     if any(item.quantity % read_pricing(order.lines[item.line].pricing).units_per_item for item in items):
         upgrades.TO_1_3.require_finished("A return of a part of a pack")  # 1.2.0 would restock the whole pack
-    location = stamp.location if kind == RETURNED and stamp.location else order.location
+    location = stamp.location if kind == HandoverKind.RETURNED and stamp.location else order.location
     handover = Handover(
         number, kind, head.version + 1, stamp.at, stamp.by, tuple(items), note, stamp.step_key, location
     )

@@ -18,7 +18,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import Contended, field_error
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import LinePricing, Terms
-from store_manager.models.orders import FULFILLED, VOID, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount
 from store_manager.services.catalogue import packs, products
@@ -68,7 +68,7 @@ def find(sale: PastSale) -> tuple[UUID, Order | None]:
 
 
 def _find_standing(order_id: UUID) -> tuple[UUID, Order | None]:
-    while (order := order_rows.find(order_id)) and order.head.status == VOID:
+    while (order := order_rows.find(order_id)) and order.head.status == OrderStatus.VOID:
         order_id = uuid5(order_id, "again")
     return order_id, order
 
@@ -106,12 +106,12 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     rows = [_build_line(order_id, n, found[item["sku"]], item, currency, bases) for n, item in enumerate(sale.items)]
     branch = None if sale.location == MAIN else sale.location
     order = Order(tuple(rows)).replace(
-        status=FULFILLED,
+        status=OrderStatus.FULFILLED,
         order_total=sum((row.total for row in rows), ZERO),
         currency=currency,
         created_at=sale.sold_at,
         updated_at=clocks.now(),
-        reached={FULFILLED: sale.sold_at},
+        reached={OrderStatus.FULFILLED: sale.sold_at},
         terms=Terms(is_sale=True, imported_number=sale.number, location=branch).encode(),
         version=FIRST_VERSION,
         change_id=uuid4(),
@@ -154,9 +154,9 @@ def remove(order_id: UUID) -> bool:
     order = order_rows.find(order_id, serial=True)
     if order is None or not order.terms.imported_number:
         return False
-    if order.head.status != VOID:
+    if order.head.status != OrderStatus.VOID:
         with lifecycle.changing(order, at := clocks.now()):
-            removed = order_rows.change_status(order, VOID, at=at, settled=True)
+            removed = order_rows.change_status(order, OrderStatus.VOID, at=at, settled=True)
         if not removed:
             raise Contended("Another request has just changed this order; nothing was changed.")
     sales_sums.note_change(order.head.created_at)

@@ -24,12 +24,12 @@ from store_manager.dao import conditional
 from store_manager.dao import invoices as invoice_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import Conflict, Contended, InvoiceExists, NotFound, OrderStateConflict, field_error
-from store_manager.models.claims import ACTIVE
-from store_manager.models.handovers import HANDED_OVER
+from store_manager.models.claims import ResourceState
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.intents import Scope
 from store_manager.models.invoices import CREDIT_NOTE, EDITION, INVOICE, NO_BOOKING, QUOTE, Invoice, InvoicePin
-from store_manager.models.order_money import CORRECTION
-from store_manager.models.orders import FULFILLED
+from store_manager.models.order_money import EntryKind
+from store_manager.models.orders import OrderStatus
 from store_manager.models.parties import Party
 from store_manager.money import ZERO
 from store_manager.services.access import callers
@@ -166,10 +166,10 @@ def _draft(
 
 def _find_delivery(order: Order) -> datetime | None:
     """Return when the last goods of an order were handed over; None if some still wait, or it sold none."""
-    if order.head.status != FULFILLED or not any(row.quantity for row in order.lines):
+    if order.head.status != OrderStatus.FULFILLED or not any(row.quantity for row in order.lines):
         return None
-    in_parts = [one.at for one in order.handovers if one.kind == HANDED_OVER]
-    return order.head.reached[FULFILLED] if any(order.remaining.values()) else max(in_parts, default=None)
+    in_parts = [one.at for one in order.handovers if one.kind == HandoverKind.HANDED_OVER]
+    return order.head.reached[OrderStatus.FULFILLED] if any(order.remaining.values()) else max(in_parts, default=None)
 
 
 def _find_corrected(order: Order, latest: dict[int, Invoice]) -> Invoice | None:
@@ -182,7 +182,7 @@ def _find_corrected(order: Order, latest: dict[int, Invoice]) -> Invoice | None:
 
 def _find_customer(order: Order) -> Party:
     user = user_rows.find(order.head.user_id) if order.head.user_id else None
-    return invoice_contents.party_of(user) if user and user.state == ACTIVE else Party()
+    return invoice_contents.party_of(user) if user and user.state == ResourceState.ACTIVE else Party()
 
 
 def _day_at(location: str, moment: datetime, timezone: tzinfo) -> date:
@@ -279,7 +279,9 @@ def find_number(order_id: UUID, entry: int | None) -> str | None:
     if not (issued := standing(order_id)):
         return None
     order = lifecycle.get(order_id)
-    corrected = next((one.payment for one in order.entries if (one.number, one.kind) == (entry, CORRECTION)), entry)
+    corrected = next(
+        (one.payment for one in order.entries if (one.number, one.kind) == (entry, EntryKind.CORRECTION)), entry
+    )
     found = issued.get(receipts.choose_booking(order, corrected).entries[0].number)
     return found.number if found else None
 

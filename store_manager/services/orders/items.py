@@ -30,7 +30,7 @@ from store_manager.errors import (
 from store_manager.models.changes import CHANGED
 from store_manager.models.intents import Scope
 from store_manager.models.order_money import read_pricing
-from store_manager.models.orders import CONFIRMED, MAX_ROWS, Order, OrderRow
+from store_manager.models.orders import MAX_ROWS, Order, OrderRow, OrderStatus
 from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
@@ -146,9 +146,9 @@ def _change_lines(
 
 
 def _require_confirmed(order: Order) -> None:
-    if order.head.status != CONFIRMED:
+    if order.head.status != OrderStatus.CONFIRMED:
         present = order.head.status
-        message = f"The order is {present}; its items can only be changed while it is {CONFIRMED}."
+        message = f"The order is {present}; its items can only be changed while it is {OrderStatus.CONFIRMED}."
         raise OrderStateConflict(message, order_status=present)
     if order.paid:
         upgrades.TO_1_4.require_finished("A change of items after a deposit")
@@ -158,7 +158,7 @@ def _require_something_due(paid: Decimal, total: Decimal) -> None:
     """Raise `OrderStateConflict` if the deposits would cover the total: only a payment makes an order PAID."""
     if paid and total <= paid:
         message = f"The new total of {total} must exceed the {paid} that is paid. For less, cancel the order."
-        raise OrderStateConflict(message, order_status=CONFIRMED)
+        raise OrderStateConflict(message, order_status=OrderStatus.CONFIRMED)
 
 
 def _content_of(order: Order) -> tuple[object, ...]:

@@ -15,7 +15,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid
 from store_manager.models.changes import CHANGED
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.order_money import AppliedLoyaltyRule
 from store_manager.models.orders import SALE_STATUSES
 from store_manager.services.access import callers
@@ -63,7 +63,7 @@ def _require_possible(order: Order, user_id: UUID) -> None:
     if obstacle := _find_obstacle(order):
         raise OrderStateConflict(f"The order {obstacle}, so its customer can't be set.", order_status=order.head.status)
     user = user_rows.find(user_id)
-    if user is None or user.state != ACTIVE:
+    if user is None or user.state != ResourceState.ACTIVE:
         unknown = FieldError("user_id", f"no such user, or the user was deleted: {user_id}")
         raise ReferenceInvalid("The customer does not exist.", [unknown])
 

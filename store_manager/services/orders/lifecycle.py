@@ -25,15 +25,10 @@ from store_manager.errors import (
 from store_manager.models.changes import CHANGED
 from store_manager.models.intents import Scope
 from store_manager.models.orders import (
-    CANCELLED,
-    CONFIRMED,
-    FULFILLED,
     OPEN_STATUSES,
-    PAID,
-    PENDING,
     TRANSITIONS,
-    VOID,
     Order,
+    OrderStatus,
 )
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
@@ -67,7 +62,7 @@ MAX_CARD_DEBITS = 100
 def get(order_id: UUID, *, serial: bool = False) -> Order:
     """Return an order; with `serial`, including every change that was decided. Raises `OrderNotFound`."""
     order = order_rows.find(order_id, serial=serial)
-    if order is None or order.head.status == VOID:
+    if order is None or order.head.status == OrderStatus.VOID:
         raise OrderNotFound(f"There is no order {order_id}.", order_id=str(order_id))
     return order
 
@@ -94,7 +89,7 @@ def change(
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
-        clears_note = values in ({}, {"note": None}) and order.head.status != PENDING
+        clears_note = values in ({}, {"note": None}) and order.head.status != OrderStatus.PENDING
         if order.head.status not in OPEN_STATUSES and not clears_note:
             present = order.head.status
             message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
@@ -122,8 +117,8 @@ def _list_step_keys(order: Order) -> list[str | None]:
 
 
 def _require_changeable(order: Order) -> None:
-    if order.head.status == PENDING:
-        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=PENDING)
+    if order.head.status == OrderStatus.PENDING:
+        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=OrderStatus.PENDING)
     if order.terms.imported_number:
         message = "This sale was imported, so the store has no payment of it. Take goods back with POST /returns."
         raise OrderStateConflict(message, order_status=order.head.status)
@@ -140,7 +135,9 @@ ORDERS = DocumentKind[Order](
     _list_step_keys,
     settling.ensure_settled,
     _require_changeable,
-    is_busy=lambda order: order.head.status == CONFIRMED and bool(order.head.card_debits) and was_just_changed(order),
+    is_busy=lambda order: (
+        order.head.status == OrderStatus.CONFIRMED and bool(order.head.card_debits) and was_just_changed(order)
+    ),
 )
 advance = ORDERS.advance
 
@@ -168,11 +165,13 @@ def pay(
     tender = Tender(method if has_card else methods.without_card(method), reference, **details)
 
     def step(order: Order) -> Order | None:
-        check_allowed(order, PAID)
+        check_allowed(order, OrderStatus.PAID)
         stamp = payment_entries.make_stamp(clocks.now(), till, step_key_of(key))
         payment = payment_entries.plan_payment(order, (), tender, stamp)
         if payment.card_id and len(order.head.card_debits) >= MAX_CARD_DEBITS:
-            raise OrderStateConflict("Cards were tried too often; pay in another way.", order_status=CONFIRMED)
+            raise OrderStateConflict(
+                "Cards were tried too often; pay in another way.", order_status=OrderStatus.CONFIRMED
+            )
         with changing(order, stamp.at, change_log.additions_of_order(order_id, stamp.at, stamp.by)):
             if payment.reference:
                 order_listings.add_search_terms(order.replace(entries={payment.number: payment.encode()}))
@@ -187,7 +186,7 @@ def pay(
 
     # What is due can make a payment invalid only if it has an amount or a card.
     is_plain = not has_card and tender == Tender(tender.method, reference)
-    return advance(order_id, version, key, step, _read_for(PAID, order_id, version) if is_plain else None)
+    return advance(order_id, version, key, step, _read_for(OrderStatus.PAID, order_id, version) if is_plain else None)
 
 
 def _debit_card(order: Order, payment: Entry) -> Order | None:
@@ -206,10 +205,10 @@ def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Orde
     if not payment.completes:
         changed = order_rows.add_entries(order, [payment])
         return changed and settling.ensure_settled(changed)
-    order_listings.add_to_status(order, PAID)
+    order_listings.add_to_status(order, OrderStatus.PAID)
     changed = order_rows.change_status(
         order,
-        PAID,
+        OrderStatus.PAID,
         at=payment.at,
         by=payment.by,
         settled=False,
@@ -224,7 +223,7 @@ def fulfil(
     order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None, *, allow_short: bool = False
 ) -> Order:
     """Fulfil a paid order: its units leave the stock. Raises as `pay`, and `StockShort` if it waits for its goods."""
-    return _end_once(order_id, FULFILLED, version, key, must_be_ready=not allow_short)
+    return _end_once(order_id, OrderStatus.FULFILLED, version, key, must_be_ready=not allow_short)
 
 
 def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | None = None) -> Order:
@@ -232,16 +231,20 @@ def cancel(order_id: UUID, version: int | None = None, key: IdempotencyKey | Non
 
     An order that is already cancelled is returned as it is.
     """
-    return _end_once(order_id, CANCELLED, version, key)
+    return _end_once(order_id, OrderStatus.CANCELLED, version, key)
 
 
 def cancel_own(order_id: UUID, version: int | None, require_right: Callable[[], None]) -> Order:
     """Cancel an order that the caller has placed and that has no payment. For any other, `require_right` may refuse."""
     for _ in conditional.attempts():
         order, caller = get(order_id, serial=True), callers.caller()
-        if order.entries or not caller or caller.name != actor_names.caller_in(order.name_for(PENDING) or ""):
+        if (
+            order.entries
+            or not caller
+            or caller.name != actor_names.caller_in(order.name_for(OrderStatus.PENDING) or "")
+        ):
             require_right()
-        if order.head.status != CANCELLED:
+        if order.head.status != OrderStatus.CANCELLED:
             check_version(order.head.version, version)
         with suppress(VersionStale):  # only the version that was checked is cancelled: a payment may have come since
             return cancel(order_id, order.head.version)
@@ -251,7 +254,7 @@ def cancel_own(order_id: UUID, version: int | None, require_right: Callable[[], 
 def _end_once(
     order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None, *, must_be_ready: bool = False
 ) -> Order:
-    first = _read_for(status, order_id, version) if status == FULFILLED else None
+    first = _read_for(status, order_id, version) if status == OrderStatus.FULFILLED else None
     for _ in conditional.attempts():
         order, first = first or get(order_id, serial=True), None
         if is_repeated(key, order.head.step_keys.get(status)) or _is_already_done(order, status, version, key):
@@ -274,7 +277,7 @@ def end(order: Order, status: str, stamp: payment_entries.Stamp, refund_methods:
     `refund_methods` are those of `payment_entries.plan_refunds`.
     """
     order_id = order.head.order_id
-    refunds = payment_entries.plan_cancellation(order, refund_methods, stamp) if status == CANCELLED else []
+    refunds = payment_entries.plan_cancellation(order, refund_methods, stamp) if status == OrderStatus.CANCELLED else []
     Intent(Scope.ADVANCING, order_id, stamp.at).write(
         others=change_log.additions_of_order(order_id, stamp.at, stamp.by)
     )
@@ -293,7 +296,7 @@ def _is_already_done(order: Order, status: str, version: int | None, key: Idempo
     """
     may_be_same = version is None and key is None and not order.head.step_keys.get(status)
     is_interrupted = may_be_same and not order.head.settled and order.unsettled_handover is None
-    return bool(order.head.status == status and (status == CANCELLED or is_interrupted))
+    return bool(order.head.status == status and (status == OrderStatus.CANCELLED or is_interrupted))
 
 
 def check_allowed(order: Order, status: str) -> None:
@@ -303,6 +306,6 @@ def check_allowed(order: Order, status: str) -> None:
         allowed = " or ".join(sorted(TRANSITIONS[present]))
         rest = f"it can only become {allowed}" if allowed else "this status is final"
         raise OrderStateConflict(f"The order is {present}; {rest}.", order_status=present)
-    if status == CANCELLED and any(line.handed_over for line in order.present_lines):
+    if status == OrderStatus.CANCELLED and any(line.handed_over for line in order.present_lines):
         message = "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
         raise OrderStateConflict(message, order_status=present)

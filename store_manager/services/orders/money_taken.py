@@ -14,7 +14,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from store_manager.models.gift_cards import ACCOUNT, UNVERIFIED
-from store_manager.models.order_money import CORRECTION, PAYMENT, REFUND, Entry
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
@@ -39,18 +39,18 @@ class Part:
 
 def present_payments(order: Order) -> dict[int, Entry]:
     """Return the payments by their numbers, each with the method, card and rounding of its last correction."""
-    return _as_corrected(order, PAYMENT)
+    return _as_corrected(order, EntryKind.PAYMENT)
 
 
 def present_refunds(order: Order) -> dict[int, Entry]:
     """Return the refunds by their numbers, each with the method and the rounding of its last correction."""
-    return _as_corrected(order, REFUND)
+    return _as_corrected(order, EntryKind.REFUND)
 
 
 def _as_corrected(order: Order, kind: str) -> dict[int, Entry]:
     found = {entry.number: entry for entry in order.entries if entry.kind == kind}
     for entry in order.entries:
-        if entry.kind == CORRECTION and entry.payment in found:
+        if entry.kind == EntryKind.CORRECTION and entry.payment in found:
             rounding = -entry.rounding if entry.of_refund else entry.rounding
             found[entry.payment] = replace(
                 found[entry.payment],
@@ -93,7 +93,9 @@ def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:
     """
     refunds = [one for one in present_refunds(order).values() if one.version == version]
     settled = _sum_settled(order, refunds)
-    corrected_since = {one.payment for one in order.entries if one.kind == CORRECTION and one.version > version}
+    corrected_since = {
+        one.payment for one in order.entries if one.kind == EntryKind.CORRECTION and one.version > version
+    }
     for number, payment in present_payments(order).items():
         was_lowered = number in corrected_since and payment.rounding != order.entries[number - 1].rounding
         if differs_from_total(order) and _is_on_account(payment) and (was_lowered or lacks_only(order, payment)):
@@ -113,7 +115,7 @@ def _find_unrefunded(order: Order) -> dict[int, Part]:
     """Return what is left of each payment: points and the account first, which never leave as money, then newest."""
     left, newest_first = {}, reversed(present_payments(order).items())
     for number, payment in sorted(newest_first, key=lambda pair: [pair[1].card_kind != kind for kind in PERSONAL]):
-        refunds = [entry for entry in order.entries if entry.kind == REFUND and entry.payment == number]
+        refunds = [entry for entry in order.entries if entry.kind == EntryKind.REFUND and entry.payment == number]
         amount = money = payment.amount - sum(one.amount for one in refunds)
         if is_uncovered(order, payment):
             money = ZERO

@@ -16,7 +16,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import PAYMENT, Entry, Flag
+from store_manager.models.order_money import Entry, EntryKind, Flag
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
@@ -277,7 +277,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
                 collected = amount = tender.tendered
         covered += amount
         due = total - sum(payment.amount for payment in payments)
-        entry = stamp.entry(order, payments, PAYMENT, due if is_last else min(amount, due))
+        entry = stamp.entry(order, payments, EntryKind.PAYMENT, due if is_last else min(amount, due))
         entry.rounding, entry.completes = collected - entry.amount, is_last
         payments.append(payment_entries.with_personal_card(order, payments, _with_tender(entry, tender)))
         if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import PAYMENT, REFUND, Entry, sum_taxes
+from store_manager.models.order_money import Entry, EntryKind, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
@@ -109,7 +109,7 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     due = order.due - sum(one.amount for one in earlier)
     if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
         raise field_error(f"{prefix}amount", f"must be more than 0 and at most {due}, which is due")
-    entry = stamp.entry(order, earlier, PAYMENT, tender.amount or due)
+    entry = stamp.entry(order, earlier, EntryKind.PAYMENT, tender.amount or due)
     if tender.method in PERSONAL:
         entry = _pay_from_customer(order, earlier, with_tender(entry, tender), tender, prefix)
     elif tender.store_credit:
@@ -278,7 +278,7 @@ def _divide_refund(
             if not paid_out and (way is not None or not left.amount):
                 continue
             amount = left.amount if paid_out == left.money else min(paid_out, left.amount)
-            entry = replace(stamp.entry(order, planned, REFUND, amount), transfer=handover, payment=source)
+            entry = replace(stamp.entry(order, planned, EntryKind.REFUND, amount), transfer=handover, payment=source)
             entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
             if paid is not None and money_taken.is_uncovered(
                 order, paid

@@ -16,7 +16,7 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, OrderGivenUp, StockShort, StoreError
 from store_manager.models.intents import Scope
-from store_manager.models.orders import FINAL_STATUSES, PENDING, REJECTED, VOID, Order
+from store_manager.models.orders import FINAL_STATUSES, Order, OrderStatus
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, settling
@@ -76,19 +76,19 @@ def resume_first_call(order: Order, key: IdempotencyKey, decide: Decide) -> Orde
     Raises `KeyReused`, `KeyInUse`, `KeySpent`, and what refused the first call.
     """
     head = order.head
-    if head.status == VOID:
+    if head.status == OrderStatus.VOID:
         raise key_spent_error()
-    key.require_same_request(head.request_digest, by=order.name_for(PENDING))
-    if head.status == PENDING:
+    key.require_same_request(head.request_digest, by=order.name_for(OrderStatus.PENDING))
+    if head.status == OrderStatus.PENDING:
         key.require_lease_over(head.created_at)
         outcomes.locate(f"/orders/{head.order_id}")
         if head.version == FIRST_VERSION:
             order_rows.fence(order)
         return resume(order, decide)
-    if head.status == REJECTED and not head.short_lines:  # by recovery, not for want of stock
+    if head.status == OrderStatus.REJECTED and not head.short_lines:  # by recovery, not for want of stock
         raise key_spent_error()
     key.mark_replayed()
-    if head.status == REJECTED:
+    if head.status == OrderStatus.REJECTED:
         settling.ensure_settled(order)  # the first call may have crashed before it gave its units back
         raise _refusal_error(json.loads(head.short_lines))
     return order
@@ -98,7 +98,7 @@ def resume(order: Order, decide: Decide) -> Order:
     """Continue with an order that another call or recovery has changed meanwhile."""
     present = lifecycle.get(order.head.order_id, serial=True)
     head = present.head
-    if head.status == PENDING:
+    if head.status == OrderStatus.PENDING:
         return decide(present)
     if head.status in FINAL_STATUSES:
         settling.ensure_settled(present)
@@ -108,7 +108,7 @@ def resume(order: Order, decide: Decide) -> Order:
         outcomes.locate(f"/orders/{head.order_id}")
         by = present.name_for(head.status)
         reservations.release(head.order_id, present.stock_demand, by, location=present.location)
-    if head.status != REJECTED:
+    if head.status != OrderStatus.REJECTED:
         return present
     raise _refusal_error(json.loads(head.short_lines)) if head.short_lines else _given_up_error()
 
@@ -128,7 +128,12 @@ def reject(
     """
     lines = describe_short_lines(short, order)
     rejected = order_rows.change_status(
-        order, REJECTED, at=clocks.now(), by=order.name_for(PENDING), settled=False, short_lines=json.dumps(lines)
+        order,
+        OrderStatus.REJECTED,
+        at=clocks.now(),
+        by=order.name_for(OrderStatus.PENDING),
+        settled=False,
+        short_lines=json.dumps(lines),
     )
     if rejected is None:
         return resume(order, decide)

@@ -14,7 +14,7 @@ from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import ReferenceInvalid
-from store_manager.models.orders import CARD_NOT_LOADED, CONFIRMED, PENDING, Order
+from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderStatus
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import baskets, lifecycle, pending, promotion_lines
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
@@ -87,7 +87,7 @@ def submit(
     is_written, seems_available = parallel.run(partial(order_rows.insert, order), prefetch)
     if not is_written:
         return pending.take_over(key, decide)
-    if order.head.status != PENDING:  # a return without an order, or an imported sale, reserves nothing
+    if order.head.status != OrderStatus.PENDING:  # a return without an order, or an imported sale, reserves nothing
         return order
     return decide(order, draft.products, seems_available=seems_available)
 
@@ -96,7 +96,7 @@ def _reserve_and_confirm(
     order: Order, found: dict[UUID, Product] | None = None, *, seems_available: bool = False, allow_short: bool = False
 ) -> Order:
     """Do steps 3 and 4. Several calls may do so at the same time; the first conditional write decides."""
-    head, made_by = order.head, order.name_for(PENDING)
+    head, made_by = order.head, order.name_for(OrderStatus.PENDING)
     again = partial(_reserve_and_confirm, allow_short=allow_short)
     reserve = partial(
         reservations.reserve,
@@ -116,5 +116,5 @@ def _reserve_and_confirm(
         add_to_listings()
     sales_sums.note_change(head.created_at)  # sends nothing, unless this has taken minutes
     # 4. Confirm the order. From here on it is placed.
-    confirmed = order_rows.change_status(order, CONFIRMED, at=clocks.now(), by=made_by, settled=True)
+    confirmed = order_rows.change_status(order, OrderStatus.CONFIRMED, at=clocks.now(), by=made_by, settled=True)
     return confirmed or pending.resume(order, again)

@@ -17,10 +17,9 @@ from store_manager.errors import (
     RequestInvalid,
 )
 from store_manager.models.orders import (
-    PENDING,
     STATUSES_LISTED_APART,
-    VOID,
     Order,
+    OrderStatus,
 )
 from store_manager.services.customers.users import find_users
 from store_manager.services.indexes import order_search
@@ -75,11 +74,11 @@ def find_page(
         locations.require_allowed(location)
 
     def keep(order: Order) -> bool:
-        has_status = order.head.status == status if status else order.head.status != VOID
+        has_status = order.head.status == status if status else order.head.status != OrderStatus.VOID
         is_there = order.location == location if location else is_lookup or locations.is_allowed(order.location)
         return bool(has_status and is_there and all(one.has(order) for one in lookups))
 
-    if status == PENDING:  # only calls that are under way and crashes of late have left any
+    if status == OrderStatus.PENDING:  # only calls that are under way and crashes of late have left any
         first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
         placed = max(first, checkpoint_rows.find_finished_until(checkpoint_rows.PENDING)), last
     walk = lookups[0].walk if lookups else partial(listing_rows.walk, *_listing_of(status))

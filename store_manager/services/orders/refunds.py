@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, RequestInvalid, field_error
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER, RETURNED, HandoverItem
+from store_manager.models.handovers import HandoverItem, HandoverKind
 from store_manager.money import ZERO, split_refund
 from store_manager.services.money import pricing
 from store_manager.services.orders import money_taken
@@ -23,7 +23,11 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order, OrderLine
 
-VERBS = {HANDED_OVER: "handed over", RETURNED: "returned", GIVEN_UP: "given up"}
+VERBS: dict[str, str] = {
+    HandoverKind.HANDED_OVER: "handed over",
+    HandoverKind.RETURNED: "returned",
+    HandoverKind.GIVEN_UP: "given up",
+}
 
 MAX_PIECES = 9
 """Up to this quantity, an item without a unit may mean pieces of a product that is counted in grams."""
@@ -62,13 +66,13 @@ def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheap
         lines.sort(key=lambda line: line.payable / line.row.quantity)
     free = {
         line.row.line: line.handed_over - line.returned
-        if kind == RETURNED
+        if kind == HandoverKind.RETURNED
         else line.row.quantity - line.handed_over - line.given_up
         for line in lines
     }
     chosen = []
     # An item that names its units comes first, so that no other item takes them. Packs are opened last.
-    matches = _match(items, lines, opens_packs=kind == RETURNED)
+    matches = _match(items, lines, opens_packs=kind == HandoverKind.RETURNED)
     matches.sort(key=lambda match: (match.item.line is None, match.item.price is None, bool(match.packs)))
     for item, own, packs in matches:
         fitting = [(line, line.pricing.units_per_item) for line in own]
@@ -144,14 +148,14 @@ def for_return(order: Order, items: Sequence[ReturnedItem], refund: Decimal | No
     `refund` is the money to pay out, and the items have the amounts that `money_taken.money_for` turns into it.
     """
     if refund is None:
-        return for_units(order, choose(order, items, RETURNED))
+        return for_units(order, choose(order, items, HandoverKind.RETURNED))
     if not items:
         lines = _find_refundable(order).items()
         whole = [HandoverItem(line, order.lines[line].product_id, 0, False, *left) for line, left in lines]  # noqa: FBT003
         return [item for item in _reduce(order, whole, refund) if item.refund]
 
     def after_skipping(units: int) -> list[HandoverItem]:
-        return for_units(order, choose(order, items, RETURNED, skip_cheapest=units))
+        return for_units(order, choose(order, items, HandoverKind.RETURNED, skip_cheapest=units))
 
     counts = range(max(order.demand.values()))
     skipped = bisect_left(counts, refund, key=lambda units: money_for(order, after_skipping(units)))

@@ -23,7 +23,7 @@ from store_manager.errors import (
     StockShort,
     field_error,
 )
-from store_manager.models.orders import PENDING, REJECTED, VOID, Order, number_of
+from store_manager.models.orders import Order, OrderStatus, number_of
 from store_manager.money import ZERO
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
@@ -199,7 +199,7 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
     except (StockShort, InsufficientBalance, KeySpent) as error:
         raise Contended("An earlier attempt has failed just now; send the sale again.") from error
     except KeyReused as error:
-        if first and (first.head.status != PENDING or first.terms.received_at):
+        if first and (first.head.status != OrderStatus.PENDING or first.terms.received_at):
             raise
         # The online attempt may still be rejected. After a final refusal, the till would drop this sale as well.
         raise Contended("An earlier attempt with this key is not decided yet; send the sale again.") from error
@@ -222,7 +222,10 @@ def skip_failed_attempts(key: IdempotencyKey) -> Order | None:
 
     Every process finds the same id, so the key is never spent and still makes at most one sale.
     """
-    while (order := order_rows.find(key.resource_id, serial=True)) and order.head.status in (VOID, REJECTED):
+    while (order := order_rows.find(key.resource_id, serial=True)) and order.head.status in (
+        OrderStatus.VOID,
+        OrderStatus.REJECTED,
+    ):
         settling.ensure_settled(order)  # it may still hold units, or money of a card
         key.resource_id = uuid5(key.resource_id, "again")
     return order

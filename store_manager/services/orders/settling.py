@@ -11,17 +11,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
-from store_manager.models.handovers import GIVEN_UP, HANDED_OVER
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.orders import (
-    CANCELLED,
-    CONFIRMED,
     FLAGGED,
-    FULFILLED,
     FULFILMENT,
     OPEN_STATUSES,
-    PAID,
-    REJECTED,
     Order,
+    OrderStatus,
 )
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.orders import effects
@@ -58,7 +54,7 @@ def apply_effects(order: Order, product_ids: Iterable[UUID]) -> bool:
 
     Then the order is marked as settled. Returns whether it was, and not changed meanwhile.
     """
-    if order.head.status == CONFIRMED and not order.latest_entries:
+    if order.head.status == OrderStatus.CONFIRMED and not order.latest_entries:
         # A call was changing the items or debiting a card, and may still be. Once the version has moved on, that call
         # can't change the order any more. Only then is it safe to undo what the call has done so far.
         if not order_rows.fence(order):
@@ -95,8 +91,8 @@ def _move_units(moves: Iterable[effects.Move]) -> dict[int, dict[UUID, Decimal]]
 def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
     """Yield what the last change of an order does to the listings and the sums; the parts can run in parallel."""
     head, handover = order.head, order.unsettled_handover
-    is_changing = head.status == CONFIRMED and not order.latest_entries
-    is_refund = head.status == CANCELLED or (handover and handover.kind != HANDED_OVER)
+    is_changing = head.status == OrderStatus.CONFIRMED and not order.latest_entries
+    is_refund = head.status == OrderStatus.CANCELLED or (handover and handover.kind != HandoverKind.HANDED_OVER)
     has_new_customer = head.customer_set_at == head.updated_at
     if has_new_customer:
         yield partial(order_listings.INDEXED.add, order, listing_rows.USER_ORDERS)
@@ -106,7 +102,7 @@ def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
         yield from _list_status_changes(order)
     elif handover.version == FIRST_VERSION:  # a return without an order: it was never placed, so it is not listed yet
         yield partial(order_listings.add, order)
-    elif handover.kind == GIVEN_UP and head.status == FULFILLED:
+    elif handover.kind == HandoverKind.GIVEN_UP and head.status == OrderStatus.FULFILLED:
         yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
 
 
@@ -117,16 +113,16 @@ def _list_status_changes(order: Order) -> Iterator[Callable[[], object]]:
     elif is_unsettled_sale(order):
         if order.terms.flags:
             yield partial(order_listings.add_to_status, order, FLAGGED)
-    elif head.status == REJECTED and not order.was_refused:
+    elif head.status == OrderStatus.REJECTED and not order.was_refused:
         yield partial(order_listings.add_interrupted, order)
-    elif head.status == CANCELLED:
+    elif head.status == OrderStatus.CANCELLED:
         yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
-        yield partial(order_listings.add_to_status, order, CANCELLED)
-    elif head.status == PAID:
-        yield partial(order_listings.remove_from_statuses, order, CONFIRMED)
+        yield partial(order_listings.add_to_status, order, OrderStatus.CANCELLED)
+    elif head.status == OrderStatus.PAID:
+        yield partial(order_listings.remove_from_statuses, order, OrderStatus.CONFIRMED)
     elif order.terms.review:
         yield partial(order_listings.remove_from_statuses, order, FLAGGED)
-    elif head.status == FULFILLED:
+    elif head.status == OrderStatus.FULFILLED:
         yield partial(order_listings.remove_from_statuses, order, *OPEN_STATUSES)
 
 

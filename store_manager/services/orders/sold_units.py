@@ -16,10 +16,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.dao import conditional
 from store_manager.errors import Contended, DatabaseUnavailable
 from store_manager.models.order_money import read_pricing
-from store_manager.models.orders import PENDING, REJECTED, Order
-from store_manager.models.stocks import FULFILLED as TAKEN
-from store_manager.models.stocks import stock_id_of
-from store_manager.services.stock import balances, flows, reservations
+from store_manager.models.orders import Order, OrderStatus
+from store_manager.models.stocks import MovementReason, OperationState, stock_id_of
+from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.operations import (
     ANY_SHORTAGE,
     Action,
@@ -89,7 +88,7 @@ def take(
     `found` are the products if the caller has just read them. If one of the products in `first` is short, the others
     are left alone. Raises the errors of the group commits.
     """
-    demand, made_by = order.stock_demand, order.name_for(PENDING)
+    demand, made_by = order.stock_demand, order.name_for(OrderStatus.PENDING)
     if not order.takes_at_once:
         order_id, location = order.head.order_id, order.location
         return Taken(reservations.reserve(order_id, demand, made_by, location, found=found, is_sale=True), {})
@@ -107,7 +106,7 @@ def put_back(order: Order, product_ids: Iterable[UUID]) -> None:
 
     A stock that was counted after the taking gets nothing: the count stands.
     """
-    _run(order, Action.PUT_BACK, dict.fromkeys(product_ids, 0), order.name_for(REJECTED))
+    _run(order, Action.PUT_BACK, dict.fromkeys(product_ids, 0), order.name_for(OrderStatus.REJECTED))
 
 
 def _run(
@@ -161,9 +160,9 @@ def _read_on(known: History, operation_id: UUID, product_id: UUID, location: str
         movement = next(movements, None)
         if movement is None or movement.sequence != version:  # it might be the one that we look for
             raise DatabaseUnavailable(f"Version {version} of the stock of product {product_id} can't be read.")
-        if movement.operation_id == operation_id and movement.reason != flows.SETTLED:
+        if movement.operation_id == operation_id and movement.reason != MovementReason.SETTLED:
             # The states of an ended operation are named like its movements.
-            units = -movement.delta if movement.reason == TAKEN else 0
+            units = -movement.delta if movement.reason == OperationState.FULFILLED else 0
             last = Reservation(units, movement.reason, value=movement.moved_value, done_version=version)
             break
     return History(stock.version, stock.drained, last)

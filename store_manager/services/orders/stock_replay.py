@@ -11,8 +11,8 @@ from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended
-from store_manager.models.orders import FULFILMENT, PENDING, REJECTED, SALE_STATUSES
-from store_manager.models.stocks import HELD
+from store_manager.models.orders import FULFILMENT, SALE_STATUSES, OrderStatus
+from store_manager.models.stocks import OperationState
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.cost_replay import SELLING, version_of
@@ -61,10 +61,10 @@ def apply_orders(place: StockPlace, oldest_first: list[Order], *, is_from_till: 
         movements = balances.read_back(stock_rows.find(place.stock_id), since=since)
         unmade.difference_update(one.operation_id for one in movements)
     for key, order in wanted.items():
-        if order.takes_at_once and order.head.status == REJECTED:
+        if order.takes_at_once and order.head.status == OrderStatus.REJECTED:
             if key not in unmade:
                 sold_units.put_back(order, [product_id])
-        elif key in found and found[key].operation_state == HELD:
+        elif key in found and found[key].operation_state == OperationState.HELD:
             _replay_reservation(order, product_id, found[key], applied, is_from_till=is_from_till)
         elif key in unmade and order.head.status in SALE_STATUSES:
             # A sale that took its units at once does it in two writes here, with the same movements.
@@ -125,7 +125,9 @@ def _reserve(order: Order, units: dict[UUID, int], *, is_late: bool) -> bool:
     """Reserve units, and tell whether the stock lacked some of a late sale."""
     head = order.head
     if not (is_late and order.terms.is_sale):
-        reservations.reserve(head.order_id, units, order.name_for(PENDING), order.location, allow_short=True)
+        reservations.reserve(
+            head.order_id, units, order.name_for(OrderStatus.PENDING), order.location, allow_short=True
+        )
         return False
     # A later count already lacks the units that have left the shop.
     counted = reservations.find_counted(balances.find_many(units, order.location), head.created_at)

@@ -14,8 +14,8 @@ from uuid import UUID
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import field_error
-from store_manager.models.claims import ACTIVE
-from store_manager.models.order_money import REFUND
+from store_manager.models.claims import ResourceState
+from store_manager.models.order_money import EntryKind
 from store_manager.services.customers import users
 from store_manager.services.money import gift_cards, methods
 from store_manager.services.money.balance_kinds import KINDS
@@ -48,7 +48,7 @@ def find(named_id: UUID) -> OwnedCredit:
 def _list_owners(order: Order) -> Iterator[UUID]:
     """Yield the owners of the credit to which the refunds of an order went, newest first, and then its customer."""
     for entry in reversed(order.entries):
-        if entry.kind == REFUND and entry.card_id and entry.method == methods.STORE_CREDIT:
+        if entry.kind == EntryKind.REFUND and entry.card_id and entry.method == methods.STORE_CREDIT:
             candidates = filter(None, _list_possible_owners(order, entry.reference, entry.card_id))
             yield from islice((one for one in candidates if gift_cards.credit_id(one) == entry.card_id), 1)
     if order.head.user_id:
@@ -92,4 +92,4 @@ def is_payout(order: Order, payments: Sequence[Entry], owner_id: UUID) -> bool:
 
 def _is_customer(owner_id: UUID) -> bool:
     user = user_rows.find(owner_id)
-    return user is not None and user.state == ACTIVE
+    return user is not None and user.state == ResourceState.ACTIVE

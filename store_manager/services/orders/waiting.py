@@ -10,8 +10,8 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import StockShort
-from store_manager.models.orders import CANCELLED, FULFILLED, OPEN_STATUSES, REJECTED, VOID, Order
-from store_manager.models.stocks import HEAD, HELD, stock_id_of
+from store_manager.models.orders import OPEN_STATUSES, Order, OrderStatus
+from store_manager.models.stocks import HEAD, OperationState, stock_id_of
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
@@ -77,11 +77,11 @@ def _serve(stock_id: StockId) -> dict[UUID, int]:
     """Return how many units on hand each order gets. Those that are just being taken from the stock come first."""
     rows = [row for page in scanned_rows.scan_stock(stock_id) for row in page.entries]
     left = sum(row.on_hand for row in rows if row.kind == HEAD)
-    held = {row.order_id: row.held for row in rows if row.operation_state == HELD}
+    held = {row.order_id: row.held for row in rows if row.operation_state == OperationState.HELD}
     queue = sorted(
-        (not (order.terms.is_sale or order.head.status == FULFILLED), order.head.created_at, order_id)
+        (not (order.terms.is_sale or order.head.status == OrderStatus.FULFILLED), order.head.created_at, order_id)
         for order_id, order in order_rows.find_many(held).items()
-        if order.head.status not in (CANCELLED, REJECTED, VOID)
+        if order.head.status not in (OrderStatus.CANCELLED, OrderStatus.REJECTED, OrderStatus.VOID)
     )
     served = {}
     for *_, order_id in queue:

@@ -22,7 +22,7 @@ from store_manager.dao import shifts as shift_rows
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models.changes import DRAWER_OPENED, KEPT_DAYS, TILL
 from store_manager.models.journal import Figures
-from store_manager.models.order_money import CORRECTION, PAYMENT
+from store_manager.models.order_money import EntryKind
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT, RECOUNT
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
@@ -80,7 +80,9 @@ def account_for_pulse(till: str, printer: str) -> None:
 def account_for_late_sale(sale: Order) -> None:
     """Take the pulse of a sale's cash off the list. If the database fails, the pulse stays listed."""
     cash = [
-        entry for entry in sale.entries if entry.kind == PAYMENT and entry.collected and methods.is_cash(entry.method)
+        entry
+        for entry in sale.entries
+        if entry.kind == EntryKind.PAYMENT and entry.collected and methods.is_cash(entry.method)
     ]
     if cash and (first := sale.entries[0]).till and clocks.now() - first.at < MAX_DELAY:
         after, before = listing_rows.time_of(first.at - EXPLAINS_FOR), listing_rows.time_of(first.at + EXPLAINS_FOR)
@@ -108,7 +110,7 @@ def _claim_recent_cash(till: str) -> bool:
 def _name_recent_cash(till: str) -> Iterator[str]:
     shift, now = shifts.get_open(till).shift, clocks.now()
     for receipt in shift_rows.list_postings(till, shift, RECEIPT, limit=RECEIPTS_EXAMINED):
-        moves_cash = receipt.kind != CORRECTION and summaries.cash_taken(Figures.decode(receipt.figures))
+        moves_cash = receipt.kind != EntryKind.CORRECTION and summaries.cash_taken(Figures.decode(receipt.figures))
         if moves_cash and abs(now - receipt.at) < EXPLAINS_FOR:
             yield f"{receipt.order_id} {receipt.entry}" if receipt.order_id else str(receipt.change_id)
     for movement in shift_rows.list_postings(till, shift, CASH_MOVEMENT):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import money
 from store_manager.errors import ConsignmentStateConflict, field_error
-from store_manager.models.consignments import ARRIVAL, COST, FREIGHT, ConsignmentRow
+from store_manager.models.consignments import ConsignmentRow, StepAction
 from store_manager.money import ZERO
 from store_manager.services.purchasing import purchases, steps
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
@@ -47,7 +47,11 @@ def correct_costs(
         if not unit_costs and freight is None:
             raise field_error("items", "or `freight` is required")
         steps.count_line_units(order, [Item(one, 1) for one in unit_costs])
-        chosen = [one for one in order.steps if one.row.action in (ARRIVAL, FREIGHT) and step in (None, one.row.step)]
+        chosen = [
+            one
+            for one in order.steps
+            if one.row.action in (StepAction.ARRIVAL, StepAction.FREIGHT) and step in (None, one.row.step)
+        ]
         if not chosen and step is not None:
             raise field_error("step", "must be an arrival, or freight that was billed later")
         billed = [one for one in chosen if one.row.freight] or chosen
@@ -59,7 +63,7 @@ def correct_costs(
             raise ConsignmentStateConflict("Only the cost of goods that have arrived can be corrected.")
         for one in chosen:
             right = freight if one is billed[0] else None
-            if one.row.action == ARRIVAL:
+            if one.row.action == StepAction.ARRIVAL:
                 own = [each for each in arrivals if each[0].step == one.row.step]
                 amendments += _amend_arrival(order, own, unit_costs, right)
             elif right is not None:
@@ -68,7 +72,7 @@ def correct_costs(
             return None
         rows = [row for product_id in order.lines for row in _list_rows(order, product_id, amendments)]
         purchases.require_within_bound(order, [row for row in rows if not row.corrects])
-        return Plan(COST, order.head.status, locations.resolve(order.head.destination), rows, note, freight)
+        return Plan(StepAction.COST, order.head.status, locations.resolve(order.head.destination), rows, note, freight)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 

@@ -12,19 +12,12 @@ from uuid import UUID
 from store_manager import money
 from store_manager.errors import ConsignmentStateConflict, PurchaseOrderNotFound, TooManyUnits, field_error
 from store_manager.models.consignments import (
-    ARRIVAL,
-    CLOSED,
-    CLOSING,
-    CORRECTION,
-    DISPATCH,
-    DRAFT,
-    FREIGHT,
     MAX_LINES,
     PURCHASE_ORDER,
-    RETURN,
-    SENT,
     Consignment,
     ConsignmentRow,
+    ConsignmentStatus,
+    StepAction,
 )
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import steps
@@ -133,10 +126,10 @@ def dispatch(order_id: UUID, version: int | None = None, key: IdempotencyKey | N
     """Record that a draft was sent to the supplier. From now on its units count as incoming."""
 
     def plan(draft: Consignment) -> Plan:
-        PURCHASE_ORDERS.require_status(draft, "dispatched", DRAFT)
+        PURCHASE_ORDERS.require_status(draft, "dispatched", ConsignmentStatus.DRAFT)
         locations.resolve(draft.head.destination)
         suppliers.require_active(draft.head.supplier_id)
-        return Plan(DISPATCH, SENT)
+        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
@@ -161,7 +154,7 @@ def receive(
 
     def plan(order: Consignment) -> Plan:
         if not order.was_dispatched:
-            PURCHASE_ORDERS.require_status(order, "received", SENT)
+            PURCHASE_ORDERS.require_status(order, "received", ConsignmentStatus.SENT)
         location, named = locations.resolve(order.head.destination), [item.product_id for item in items]
         lines: Lines = {one: line.row for one, line in order.lines.items()}
         if allow_more and set(named) - set(lines):
@@ -179,7 +172,14 @@ def receive(
             raise field_error("freight", "needs goods that reach the stock")
         arrived = value_arrival(_count_goods(order, items, lines, units), freight or money.ZERO, order.head.currency)
         arrived = [_with_waiting_freight(order, one) for one in arrived]
-        return Plan(ARRIVAL, CLOSED if steps.completes(order, units) else SENT, location, arrived, note, freight)
+        return Plan(
+            StepAction.ARRIVAL,
+            ConsignmentStatus.CLOSED if steps.completes(order, units) else ConsignmentStatus.SENT,
+            location,
+            arrived,
+            note,
+            freight,
+        )
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
@@ -232,19 +232,19 @@ def return_items(
     """
 
     def plan(order: Consignment) -> Plan:
-        PURCHASE_ORDERS.require_status(order, "returned", SENT, CLOSED)
+        PURCHASE_ORDERS.require_status(order, "returned", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         location, leaving = _plan_leaving(
             order, items, "More units would go back than have arrived.", {} if values else None
         )
         if replace:
             upgrades.TO_1_2.require_finished("A replacement")
             if order.was_closed_by_hand:
-                PURCHASE_ORDERS.require_status(order, "replaced", SENT)
+                PURCHASE_ORDERS.require_status(order, "replaced", ConsignmentStatus.SENT)
         worth = values or {one.product_id: _cost_of(order.lines[one.product_id], one.requested) for one in leaving}
         leaving = [_within_kept(order, one, worth[one.product_id]) for one in leaving]
         if values:
             require_within_bound(order, leaving)
-        planned = Plan(RETURN, order.head.status, location, leaving, note, expects_more=replace)
+        planned = Plan(StepAction.RETURN, order.head.status, location, leaving, note, expects_more=replace)
         return _reopening(order, planned) if replace else planned
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
@@ -270,9 +270,9 @@ def _reopening(order: Consignment, plan: Plan) -> Plan:
     """Return the plan of an outflow with the status SENT, if the order expects goods after it."""
     row = ConsignmentRow(step=len(order.steps) + 1, action=plan.action, expects_more=plan.expects_more)
     items = (one.replace(step=row.step, quantity=one.requested) for one in plan.items)
-    after = Consignment((order.head.replace(status=SENT), *order.rows[1:], row, *items))
+    after = Consignment((order.head.replace(status=ConsignmentStatus.SENT), *order.rows[1:], row, *items))
     is_open = not order.was_closed_by_hand and any(line.outstanding.units for line in after.lines.values())
-    return dataclasses.replace(plan, status=SENT) if is_open else plan
+    return dataclasses.replace(plan, status=ConsignmentStatus.SENT) if is_open else plan
 
 
 def correct(
@@ -290,12 +290,12 @@ def correct(
 
     def plan(order: Consignment) -> Plan:
         upgrades.TO_1_2.require_finished("The correction of an arrival")
-        PURCHASE_ORDERS.require_status(order, "corrected", SENT, CLOSED)
+        PURCHASE_ORDERS.require_status(order, "corrected", ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
         message = "More units would be taken back than have arrived."
         location, leaving = _plan_leaving(order, items, message, order.arrival_versions)
         require_within_bound(order, leaving)
         leaving = [_value_latest(order, one) for one in leaving]
-        return _reopening(order, Plan(CORRECTION, order.head.status, location, leaving, note))
+        return _reopening(order, Plan(StepAction.CORRECTION, order.head.status, location, leaving, note))
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
@@ -331,7 +331,7 @@ def _within_kept(order: Consignment, item: ConsignmentRow, value: Decimal | None
         return item.replace(value=value)
     if item.requested < kept.units:
         return item.replace(value=min(value, kept.value))
-    billed = sum(one.value for step, one in order.list_items(item.product_id) if step.row.action == FREIGHT)
+    billed = sum(one.value for step, one in order.list_items(item.product_id) if step.row.action == StepAction.FREIGHT)
     late = min(billed, kept.value - value) if upgrades.TO_1_3.is_finished() else 0
     return item.replace(value=kept.value, late_freight=late if late > 0 else None)
 
@@ -373,7 +373,9 @@ def add_freight(
             if part
         ]
         require_within_bound(order, shares)
-        return Plan(FREIGHT, order.head.status, locations.resolve(order.head.destination), shares, note, freight)
+        return Plan(
+            StepAction.FREIGHT, order.head.status, locations.resolve(order.head.destination), shares, note, freight
+        )
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)
 
@@ -384,6 +386,6 @@ def close(
     """Expect no more goods, or give a draft up. An order that somebody has closed is returned as it is."""
 
     def plan(order: Consignment) -> Plan | None:
-        return None if order.was_closed_by_hand else Plan(CLOSING, CLOSED, note=note)
+        return None if order.was_closed_by_hand else Plan(StepAction.CLOSING, ConsignmentStatus.CLOSED, note=note)
 
     return PURCHASE_ORDERS.advance(order_id, version, key, plan)

@@ -10,7 +10,7 @@ from store_manager import clocks
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao.consignments import LISTING
-from store_manager.models.consignments import CLOSED, DRAFT, SENT, Consignment
+from store_manager.models.consignments import Consignment, ConsignmentStatus
 from store_manager.models.locations import ALL
 from store_manager.services.indexes.consignment_listings import OPEN, scope_of
 from store_manager.services.indexes.sales_totals import EPOCH
@@ -41,7 +41,7 @@ def find_page(
 ) -> paging.Page[Consignment]:
     """Return a page of the consignments at the caller's locations, newest first."""
     location = location and locations.resolve_allowed(location, allows_closed=True)
-    statuses = (DRAFT, SENT) if status == OPEN else (status,)
+    statuses = (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT) if status == OPEN else (status,)
 
     def keep(one: Consignment) -> bool:
         return (
@@ -54,7 +54,7 @@ def find_page(
 
     if number:
         scope = f"number {number}"
-    elif status in (DRAFT, SENT, OPEN):
+    elif status in (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, OPEN):
         scope = _find_scope(kind, OPEN, location or ALL)
     elif supplier_id:
         scope = f"supplier {supplier_id}"
@@ -77,7 +77,7 @@ def list_open(kind: str, location: str = ALL) -> Iterator[Consignment]:
 def list_closed(kind: str, location: str, since: datetime, before: datetime | None = None) -> Iterator[Consignment]:
     """Yield the consignments of a location that ended in a range (naive UTC), and perhaps others."""
     end = listing_rows.time_of(before) if before else listing_rows.AFTER_ALL
-    return _walk(_find_scope(kind, CLOSED, location), listing_rows.time_of(since), end)
+    return _walk(_find_scope(kind, ConsignmentStatus.CLOSED, location), listing_rows.time_of(since), end)
 
 
 def list_unended(kind: str, location: str, moment: datetime) -> Iterator[Consignment]:

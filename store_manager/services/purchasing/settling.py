@@ -14,13 +14,10 @@ from store_manager.dao import conditional
 from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.consignments import (
-    CORRECTION,
-    COST,
-    DISPATCH,
-    FREIGHT,
-    VOID,
     Consignment,
     ConsignmentRow,
+    ConsignmentStatus,
+    StepAction,
 )
 from store_manager.money import ZERO
 from store_manager.services.indexes import consignment_listings
@@ -36,6 +33,8 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.consignments import Step
+
+_ACTIONS_ON_VALUE: dict[str, Action] = {StepAction.FREIGHT: Action.ADD_FREIGHT, StepAction.COST: Action.CORRECT_COST}
 
 
 def settle(consignment: Consignment) -> Consignment:
@@ -63,7 +62,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
     if step.is_outflow:
         wanted = {item.product_id: item.requested for item in items}
         values = {item.product_id: item.value for item in items}
-        came_at = consignment.arrival_versions if row.action == CORRECTION else {}
+        came_at = consignment.arrival_versions if row.action == StepAction.CORRECTION else {}
         move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
         moved = move(
             row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
@@ -74,7 +73,7 @@ def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
         )
     else:
         come = {item.product_id: (item.quantity, item.value) for item in items}
-        action = {FREIGHT: Action.ADD_FREIGHT, COST: Action.CORRECT_COST}.get(row.action, Action.RECEIVE)
+        action = _ACTIONS_ON_VALUE.get(row.action, Action.RECEIVE)
         is_late = action is not Action.RECEIVE and upgrades.TO_1_3.is_finished()
         order = consignment.until(row.step)
         adjustments = {one.product_id: tuple(_list_cost_adjustments(order, one)) for one in items} if is_late else None
@@ -92,7 +91,7 @@ def _list_cost_adjustments(order: Consignment, item: ConsignmentRow) -> Iterator
     amendments = {one.corrects: one.value for one in order.steps[-1].amendments if one.product_id == item.product_id}
     freight = ZERO if amendments else item.value
     for step, earlier in order.list_items(item.product_id):
-        if step.row.action == FREIGHT:
+        if step.row.action == StepAction.FREIGHT:
             freight += amendments.get(earlier.step, ZERO)
         elif value := amendments.get(earlier.step):
             flow, value = (Flow.SUPPLIER_RETURNS, -value) if step.is_outflow else (Flow.PURCHASES, value)
@@ -106,7 +105,7 @@ def _list_cost_adjustments(order: Consignment, item: ConsignmentRow) -> Iterator
 
 def _value_moved(row: ConsignmentRow, item: ConsignmentRow, moved: consignment_moves.Moved) -> Decimal | None:
     """Return what has left. Goods that go back to their supplier keep their cost, also from a stock without a value."""
-    is_whole = row.action != DISPATCH and moved.units == item.requested
+    is_whole = row.action != StepAction.DISPATCH and moved.units == item.requested
     return item.value if is_whole and moved.value is None else moved.value
 
 
@@ -125,9 +124,9 @@ def finish(consignment_id: UUID) -> bool:
     if found is None:
         now = clocks.now()
         void = ConsignmentRow(
-            consignment_id=consignment_id, step=0, line=0, status=VOID, created_at=now, updated_at=now
+            consignment_id=consignment_id, step=0, line=0, status=ConsignmentStatus.VOID, created_at=now, updated_at=now
         )
         is_done = consignment_rows.insert(Consignment((void.replace(version=1, change_id=uuid4(), settled=True),)))
     else:
-        is_done = found.head.status == VOID or consignment_rows.fence(settle(found))
+        is_done = found.head.status == ConsignmentStatus.VOID or consignment_rows.fence(settle(found))
     return is_done or finish(consignment_id)

@@ -24,20 +24,17 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import (
-    CLOSED,
-    CLOSING,
-    DRAFT,
     MAX_ROWS,
     MAX_STEPS,
-    SENT,
-    VOID,
     Consignment,
     ConsignmentRow,
+    ConsignmentStatus,
     Step,
+    StepAction,
 )
 from store_manager.models.intents import Scope
-from store_manager.models.products import RETIRED
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
@@ -127,7 +124,9 @@ class ConsignmentKind:
             return first
         (head, *lines), at = plan(), clocks.now()
         currencies.fix(head.currency)
-        head = head.replace(kind=self.name, status=DRAFT, created_at=at, updated_at=at, **_signature(key))
+        head = head.replace(
+            kind=self.name, status=ConsignmentStatus.DRAFT, created_at=at, updated_at=at, **_signature(key)
+        )
         head = head.replace(made_at=at, version=1, change_id=uuid4(), settled=False)
         draft = Consignment(_number(key.resource_id if key else uuid4(), 0, [head, *lines]))
         with self._changing(draft):
@@ -138,7 +137,7 @@ class ConsignmentKind:
 
     def _find_first(self, key: IdempotencyKey) -> Consignment | None:
         first = consignment_rows.find(key.resource_id, serial=True)
-        if first is not None and first.head.status == VOID:
+        if first is not None and first.head.status == ConsignmentStatus.VOID:
             raise key_spent_error()
         if first is None or not is_repeated(key, first.head.step_key):
             return None
@@ -155,10 +154,10 @@ class ConsignmentKind:
         """Give a draft another `note`, `expected_on` or lines, or a sent one another day. Raises as `advance`."""
 
         def step(draft: Consignment) -> Consignment | None:
-            if draft.head.status == SENT and set(values) == {"expected_on"} and not plan_lines:
+            if draft.head.status == ConsignmentStatus.SENT and set(values) == {"expected_on"} and not plan_lines:
                 with self._changing(draft):
                     return consignment_rows.change_day(draft, draft.head.replace(**values, updated_at=clocks.now()))
-            self.require_status(draft, "changed", DRAFT)
+            self.require_status(draft, "changed", ConsignmentStatus.DRAFT)
             lines = plan_lines(draft) if plan_lines else draft.rows[1:]
             rows = _number(consignment_id, 0, [draft.head.replace(**values, updated_at=clocks.now()), *lines])
             with self._changing(draft):
@@ -189,14 +188,14 @@ class ConsignmentKind:
         rows = sum(
             not (head.source and one.corrects) for one in consignment.rows
         )  # nobody asks for those of a transfer
-        if plan.action != CLOSING and (number >= MAX_STEPS or rows + len(plan.items) >= MAX_ROWS):
+        if plan.action != StepAction.CLOSING and (number >= MAX_STEPS or rows + len(plan.items) >= MAX_ROWS):
             raise ConsignmentStateConflict(f"This {self.noun} has too many steps; it can only be closed.")
         row = ConsignmentRow(action=plan.action, location=plan.location, note=plan.note, freight=plan.freight)
-        ended_at = None if plan.status == CLOSED else head.closed_at
+        ended_at = None if plan.status == ConsignmentStatus.CLOSED else head.closed_at
         row = row.replace(expects_more=plan.expects_more or None, ended_at=ended_at)
         row, *items = _number(head.consignment_id, number, [row.replace(made_at=at, **_signature(key)), *plan.items])
         values = {"status": plan.status, "updated_at": at}
-        values["closed_at"] = (head.closed_at or at) if plan.status == CLOSED else None
+        values["closed_at"] = (head.closed_at or at) if plan.status == ConsignmentStatus.CLOSED else None
         with self._changing(consignment):
             changed = consignment_rows.add_step(consignment, Step(row, tuple(items)), values)
             return changed and settling.settle(changed)
@@ -234,7 +233,7 @@ def find_products(
         if item.product_id in known:
             continue
         product = found.get(item.product_id)
-        if not (is_on_sale(product) or (takes_retired and product and product.state == RETIRED)):
+        if not (is_on_sale(product) or (takes_retired and product and product.state == ResourceState.RETIRED)):
             errors.append(FieldError(param, f"no such product, or it is retired: {item.product_id}"))
         elif not found[item.product_id].tracked:
             errors.append(FieldError(param, packs.explain_missing_stock(found[item.product_id])))

@@ -6,15 +6,10 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import TooManyUnits, TransferNotFound, field_error
 from store_manager.models.consignments import (
-    ARRIVAL,
-    CLOSED,
-    CLOSING,
-    DISPATCH,
-    DRAFT,
-    RECALL,
-    SENT,
     TRANSFER,
     ConsignmentRow,
+    ConsignmentStatus,
+    StepAction,
 )
 from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.steps import ConsignmentKind, Item, Plan
@@ -73,11 +68,11 @@ def dispatch(transfer_id: UUID, version: int | None = None, key: IdempotencyKey 
     """Take the goods of a draft out of the source's stock. Raises `StockShort`, and as `ConsignmentKind.advance`."""
 
     def plan(draft: Consignment) -> Plan:
-        TRANSFERS.require_status(draft, "dispatched", DRAFT)
+        TRANSFERS.require_status(draft, "dispatched", ConsignmentStatus.DRAFT)
         source = locations.resolve_allowed(draft.head.source, "from")
         locations.resolve(draft.head.destination, "to")
         units = {product_id: line.row.quantity for product_id, line in draft.lines.items()}
-        return Plan(DISPATCH, SENT, source, steps.plan_outflow(source, units, units))
+        return Plan(StepAction.DISPATCH, ConsignmentStatus.SENT, source, steps.plan_outflow(source, units, units))
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 
@@ -105,7 +100,7 @@ def receive(
         if is_late:
             upgrades.TO_1_2.require_finished("An arrival after the closing")
         else:
-            TRANSFERS.require_status(transfer, "received", SENT)
+            TRANSFERS.require_status(transfer, "received", ConsignmentStatus.SENT)
         arrives_at = locations.resolve(location or head.destination)
         if arrives_at not in transfer.locations:
             raise field_error("location", f"must be {head.destination}, or {head.source} to call the goods back")
@@ -119,8 +114,10 @@ def receive(
         steps.require_at_most((one.product_id for one in items), units, limits, TooManyUnits, message)
         values = {one: share_value(left[one], units[one]) for one in units}
         arrived = [ConsignmentRow(product_id=one, quantity=units[one], value=values[one]) for one in units]
-        status = CLOSED if steps.completes(transfer, units) else SENT
-        return Plan(RECALL if arrives_at == head.source else ARRIVAL, status, arrives_at, arrived, note)
+        status = ConsignmentStatus.CLOSED if steps.completes(transfer, units) else ConsignmentStatus.SENT
+        return Plan(
+            StepAction.RECALL if arrives_at == head.source else StepAction.ARRIVAL, status, arrives_at, arrived, note
+        )
 
     return TRANSFERS.advance(transfer_id, version, key, plan)
 
@@ -138,6 +135,10 @@ def close(
     def plan(transfer: Consignment) -> Plan | None:
         left = {product_id: line.outstanding for product_id, line in transfer.lines.items() if line.outstanding.units}
         lost = [ConsignmentRow(product_id=one, quantity=units, value=value) for one, (units, value) in left.items()]
-        return None if transfer.head.status == CLOSED else Plan(CLOSING, CLOSED, items=lost, note=note)
+        return (
+            None
+            if transfer.head.status == ConsignmentStatus.CLOSED
+            else Plan(StepAction.CLOSING, ConsignmentStatus.CLOSED, items=lost, note=note)
+        )
 
     return TRANSFERS.advance(transfer_id, version, key, plan)

@@ -9,14 +9,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager.models.consignments import (
-    ARRIVAL,
-    CLOSING,
-    CORRECTION,
-    COST,
-    FREIGHT,
     PURCHASE_ORDER,
-    RETURN,
     TRANSFER,
+    StepAction,
     sum_goods,
 )
 from store_manager.models.locations import ALL
@@ -70,8 +65,14 @@ def sum_purchases(location: str, since: datetime, before: datetime) -> dict[UUID
             continue
         counts = False
         for step in order.steps:
-            counts = since <= step.row.made_at < before if step.row.action == ARRIVAL else counts
-            if counts and step.row.action in (ARRIVAL, FREIGHT, COST, RETURN, CORRECTION):
+            counts = since <= step.row.made_at < before if step.row.action == StepAction.ARRIVAL else counts
+            if counts and step.row.action in (
+                StepAction.ARRIVAL,
+                StepAction.FREIGHT,
+                StepAction.COST,
+                StepAction.RETURN,
+                StepAction.CORRECTION,
+            ):
                 value = sum((item.value or ZERO for item in step.items), ZERO)
                 bought[order.head.supplier_id] += -value if step.is_outflow else value
     return bought
@@ -96,7 +97,7 @@ def list_transfers(moment: datetime, location: str) -> list[Consignment]:
 def list_dated(transfer: Consignment, step: Step) -> Iterator[tuple[ConsignmentRow, datetime]]:
     """Yield the items of a step that have taken effect, and their amendments, each with its time (naive UTC)."""
     for item in step.items:
-        at = step.row.made_at if step.row.action == CLOSING else item.moved_at
+        at = step.row.made_at if step.row.action == StepAction.CLOSING else item.moved_at
         if at and item.quantity:
             yield item, at
             yield from ((one, one.moved_at) for one in transfer.amendments_of(item))
@@ -113,7 +114,7 @@ def in_transit_at(moment: datetime, transfers: list[Consignment]) -> Iterator[Tr
             for item, at in list_dated(transfer, step):
                 if at <= moment:
                     items[item.product_id, step.is_outflow].append(item)
-            if step.row.action == CLOSING:  # what turns up later was no longer in transit
+            if step.row.action == StepAction.CLOSING:  # what turns up later was no longer in transit
                 break
         for product_id in transfer.product_ids:
             left = sum_goods(items[product_id, True]).less(sum_goods(items[product_id, False]))
@@ -135,8 +136,8 @@ def list_losses(since: datetime, before: datetime, location: str = ALL) -> Itera
     """Yield what a location's transfers lost or found again in a range (naive UTC), and perhaps what others did."""
     closed = queries.list_closed(TRANSFER, location, since, before)
     for transfer in {one.head.consignment_id: one for one in closed}.values():
-        for step in dropwhile(lambda one: one.row.action != CLOSING, transfer.steps):
-            sign = 1 if step.row.action == CLOSING else -1
+        for step in dropwhile(lambda one: one.row.action != StepAction.CLOSING, transfer.steps):
+            sign = 1 if step.row.action == StepAction.CLOSING else -1
             for item, at in list_dated(transfer, step):
                 if since <= at < before:
                     value = None if item.value is None else ZERO + sign * item.value

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.models.claims import DRAFT
+from store_manager.models.claims import ResourceState
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances
 
@@ -28,7 +28,7 @@ def fence_resources(resource: UniqueResource[RowT], found: list[OrderIntent]) ->
         row = resource.rows.find(intent.key, serial=True)
         if row is None or row.version > intent.version:
             continue
-        if row.state == DRAFT:  # its intent was written after its last claim, so this finishes it
+        if row.state == ResourceState.DRAFT:  # its intent was written after its last claim, so this finishes it
             resource.find(intent.key)
         else:
             resource.rows.change(row, {})

@@ -9,8 +9,13 @@ from store_manager import clocks
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import users as user_rows
 from store_manager.database import context
-from store_manager.models.gift_cards import DEBT_PAYMENT, OPENING, WRITE_OFF, Card, CardOperation, CustomerAccount
-from store_manager.models.order_money import CORRECTION, REFUND, Entry
+from store_manager.models.gift_cards import (
+    Card,
+    CardAction,
+    CardOperation,
+    CustomerAccount,
+)
+from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO
 from store_manager.services.money import gift_cards, open_items
 from store_manager.services.money.bookings import PAYOUT, SALE
@@ -25,7 +30,16 @@ if TYPE_CHECKING:
 
 
 REVERSAL, RECOVERY = "REVERSAL", "RECOVERY"
-KINDS = (SALE, REFUND, DEBT_PAYMENT, REVERSAL, WRITE_OFF, RECOVERY, OPENING, PAYOUT)
+KINDS = (
+    SALE,
+    EntryKind.REFUND,
+    CardAction.DEBT_PAYMENT,
+    REVERSAL,
+    CardAction.WRITE_OFF,
+    RECOVERY,
+    CardAction.OPENING,
+    PAYOUT,
+)
 """The kinds of lines in a statement."""
 
 AGES = {"not_due": 0, "late_1_to_30": 30, "late_31_to_60": 60, "late_61_to_90": 90, "late_over_90": float("inf")}
@@ -122,21 +136,21 @@ def _describe(account: CustomerAccount, history: list[CardOperation], day: date 
 def _list_lines(history: list[CardOperation]) -> Iterator[Line]:
     """Yield a line for each change of the debt, and for each imported invoice. A payment has its corrected method."""
     history, debt = sorted(history, key=lambda one: (one.at, one.owed > 0)), ZERO
-    corrections = (Entry.decode(one.payout) for one in history if one.kind == CORRECTION)
+    corrections = (Entry.decode(one.payout) for one in history if one.kind == EntryKind.CORRECTION)
     corrected = {one.reference: one.method for one in corrections}
     standing = {one.operation for one in open_items.list_standing(history)}
     for one in filter(lambda one: one.owed, history):
         kind, own_id = (
-            one.kind or (PAYOUT if one.payout else SALE if one.owed < 0 else REFUND),
+            one.kind or (PAYOUT if one.payout else SALE if one.owed < 0 else EntryKind.REFUND),
             one.operation.split()[-1],
         )
         line = Line(one.at, kind, -one.owed, debt, one.order_id, one.note, one.made_by, one.operation)
         if one.payout:
             entry = Entry.decode(one.payout)
-            payment_id = own_id if kind == DEBT_PAYMENT else entry.reference
+            payment_id = own_id if kind == CardAction.DEBT_PAYMENT else entry.reference
             method = corrected.get(payment_id, entry.method)
             line = line._replace(kind=REVERSAL if entry.reference else kind, payment_id=payment_id, method=method)
-        elif kind == WRITE_OFF:
+        elif kind == CardAction.WRITE_OFF:
             write_off_id = own_id if one.operation in standing else None
             line = line._replace(kind=RECOVERY if one.owed < 0 else kind, write_off_id=write_off_id)
         for amount, number in [(part.amount, part.number) for part in one.invoices or ()] or [(line.amount, None)]:

@@ -14,9 +14,10 @@ from functools import cached_property
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from store_manager.models.stocks import MovementReason
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import flows
-from store_manager.services.stock.flows import ALREADY_SOLD, CostAdjustment, Flow, Parts
+from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
@@ -69,7 +70,7 @@ class _Beginning:
 
     def includes(self, movement: Movement) -> bool:
         """Tell whether a movement is one of these, their undo, or finds units that were sold before the first count."""
-        is_sold_before = movement.reason == "FOUND" and movement.happened_at in self.count_times
+        is_sold_before = movement.reason == MovementReason.FOUND and movement.happened_at in self.count_times
         return is_sold_before or movement.sequence in self.versions or movement.operation_id in self.undo_ids
 
 
@@ -80,11 +81,13 @@ def _read_beginning(oldest_first: Iterator[Movement]) -> _Beginning:
     for one in oldest_first:
         count = beginning.first_count
         if count:
-            is_initial = one.reason in (Action.COUNT, Action.REVALUE, "CORRECTION") and _is_soon(one, count.created_at)
+            is_initial = one.reason in (Action.COUNT, Action.REVALUE, MovementReason.CORRECTION) and _is_soon(
+                one, count.created_at
+            )
         elif one.reason == Action.REVALUE:
             is_initial = changed_at is not None and _is_soon(one, changed_at)
         else:
-            is_initial = one.reason in (Action.COUNT, "CORRECTION", "FOUND", *flows.SETTLING)
+            is_initial = one.reason in (Action.COUNT, MovementReason.CORRECTION, MovementReason.FOUND, *flows.SETTLING)
         if is_initial or beginning.includes(one):
             beginning.add(one)
             changed_at = one.created_at
@@ -107,14 +110,14 @@ def _follow_delivery(beginning: _Beginning, first: Movement, later: Iterator[Mov
     for one in later:
         if one.movement_id == undo_id:
             return True
-        if one.reason == ALREADY_SOLD or one.operation_id == undo_id:
+        if one.reason == MovementReason.ALREADY_SOLD or one.operation_id == undo_id:
             beginning.add(one)
             delivered += one.delta
         elif not one.delta and one.reason != Action.COUNT:
             continue
         elif delivered or beginning.units <= 0 or one.reason == Action.COUNT:
             break
-        elif one.reason in ("FOUND", *flows.SETTLING):
+        elif one.reason in (MovementReason.FOUND, *flows.SETTLING):
             beginning.add(one)
         elif _is_delivery(one):
             delivered = one.delta
@@ -122,7 +125,7 @@ def _follow_delivery(beginning: _Beginning, first: Movement, later: Iterator[Mov
 
 
 def _is_delivery(movement: Movement) -> bool:
-    return bool(movement.delta > 0 and movement.reason in ("RECEIVED", Action.RECEIVE))
+    return bool(movement.delta > 0 and movement.reason in (MovementReason.RECEIVED, Action.RECEIVE))
 
 
 def _is_soon(movement: Movement, after: datetime) -> bool:

@@ -16,10 +16,10 @@ from store_manager.dao import chunks
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import sales_sums as sum_rows
-from store_manager.models.handovers import NOTHING, RETURNED, sum_by_line
+from store_manager.models.handovers import NOTHING, HandoverKind, sum_by_line
 from store_manager.models.journal import Figure
 from store_manager.models.locations import ALL
-from store_manager.models.orders import FINAL_STATUSES, PAID, SALE_STATUSES
+from store_manager.models.orders import FINAL_STATUSES, SALE_STATUSES, OrderStatus
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import bookings, journal
 from store_manager.services.reports import stock_scans
@@ -87,7 +87,9 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
 
     before: str | None = listing_rows.time_of(start)
     while before:
-        entries, before = listing_rows.walk(listing_rows.OPEN_ORDERS, PAID, before=before, limit=paging.MAX_PORTION)
+        entries, before = listing_rows.walk(
+            listing_rows.OPEN_ORDERS, OrderStatus.PAID, before=before, limit=paging.MAX_PORTION
+        )
         yield from (one.key for one in entries)
     while end < clocks.now():
         long_reports.advance()
@@ -132,7 +134,7 @@ def _sum_waiting(order: Order, before: datetime) -> Decimal:
     """Return the revenue of a paid order's units that were neither handed over nor refunded before a time."""
     if order.terms.is_sale or any(one.status in FINAL_STATUSES and one.at < before for one in order.history):
         return ZERO
-    gone = sum_by_line(one for one in order.handovers if one.kind != RETURNED and one.at < before)
+    gone = sum_by_line(one for one in order.handovers if one.kind != HandoverKind.RETURNED and one.at < before)
     waiting = ZERO
     for line in order.present_lines:
         if not line.pricing.card_id:

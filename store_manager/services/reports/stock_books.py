@@ -17,7 +17,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.models.consignments import CLOSING
+from store_manager.models.consignments import StepAction
 from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
@@ -188,7 +188,7 @@ def _list_transit_entries(transfer: Consignment) -> Iterator[tuple[UUID, Entry]]
     """Yield with their products the entries of a transfer's goods in transit, which count at its source."""
     is_lost = False
     for step in transfer.steps:
-        row, is_closing = step.row, step.row.action == CLOSING
+        row, is_closing = step.row, step.row.action == StepAction.CLOSING
         if is_closing:
             signs = {Flow.LOST: -1}
         else:  # goods that turn up after the closing are no loss any more

@@ -18,9 +18,8 @@ from store_manager.dao import stock_heads as stock_head_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import DatabaseUnavailable, field_error
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.products import RETIRED
 from store_manager.models.stocks import StockId, stock_id_of
 from store_manager.services.reports.estimates import Estimator, FormerCosts
 from store_manager.services.requests import paging, throttling
@@ -121,7 +120,11 @@ def _prepare(
     kept = {position: list(filter(keep, some)) for position, some in heads.items()}
     found = product_rows.find_many({head.place.product_id for some in kept.values() for head in some})
     former = FormerCosts(found)
-    known = {key: Estimator(one, former) for key, one in found.items() if one.state in (ACTIVE, RETIRED)}
+    known = {
+        key: Estimator(one, former)
+        for key, one in found.items()
+        if one.state in (ResourceState.ACTIVE, ResourceState.RETIRED)
+    }
     return [
         (position, [(head, estimator) for head in some])
         for position, some in kept.items()

@@ -10,9 +10,8 @@ from store_manager import clocks
 from store_manager.dao import scans as scanned_rows
 from store_manager.database import context
 from store_manager.errors import ReportNotReady, RequestInvalid
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.products import RETIRED
 from store_manager.money import ZERO, round_amount
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Estimators
@@ -132,7 +131,8 @@ def _scan_chain(at: datetime, currency: str) -> StockValue:
         found = (
             inventory.look_back(head, estimator)
             for head, key in heads
-            if (estimator := known.get(key)) and estimator.product.state in (ACTIVE, RETIRED)
+            if (estimator := known.get(key))
+            and estimator.product.state in (ResourceState.ACTIVE, ResourceState.RETIRED)
         )
         _add(groups, filter(None, found), currency)
         long_reports.advance(page.reached)

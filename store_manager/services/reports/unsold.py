@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.models.consignments import DISPATCH
+from store_manager.models.claims import ResourceState
+from store_manager.models.consignments import StepAction
 from store_manager.models.locations import ALL
-from store_manager.models.products import RETIRED
-from store_manager.models.stocks import stock_id_of
+from store_manager.models.stocks import MovementReason, stock_id_of
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.reports import sales, stock_scans
 from store_manager.services.reports.stock_scans import Scope
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from store_manager.services.reports.estimates import Estimator, Valued
     from store_manager.services.reports.sales import DayRange
 
-_FINDS = ("COUNTED", "CORRECTION", "FOUND")
+_FINDS = ("COUNTED", MovementReason.CORRECTION, MovementReason.FOUND)
 """The reasons of movements that correct a stock, and bring no goods."""
 
 
@@ -43,7 +43,7 @@ class UnsoldStock:
     @property
     def is_retired(self) -> bool:
         """Whether the product is no longer on sale."""
-        return self.product.state == RETIRED
+        return self.product.state == ResourceState.RETIRED
 
 
 _sold = PageShare[frozenset[object]]()
@@ -110,4 +110,6 @@ def _look_back(stock: Stock, since: datetime) -> _Past:
 
 def _was_sent_before(consignment_ids: set[UUID], moment: datetime) -> bool:
     transfers = (one for one in consignment_rows.find_many(consignment_ids).values() if one.head.source)
-    return any(step.row.made_at < moment for one in transfers for step in one.steps if step.row.action == DISPATCH)
+    return any(
+        step.row.made_at < moment for one in transfers for step in one.steps if step.row.action == StepAction.DISPATCH
+    )

@@ -18,7 +18,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.errors import Conflict
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import FULFILLED
+from store_manager.models.orders import OrderStatus
 from store_manager.money import round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import products
@@ -221,7 +221,7 @@ def _book(
     """Book a sale on its day; return False if an earlier run has done so."""
     key = IdempotencyKey(derive_id("sample", f"sale {sale.number}"), "sample", timedelta(0))
     first = order_rows.find(key.resource_id)
-    if first and first.head.status == FULFILLED and first.head.settled:
+    if first and first.head.status == OrderStatus.FULFILLED and first.head.settled:
         return False
     items = [Item(found[sku].product_id, units, unit=found[sku].unit) for sku, units in sale.units.items()]
     user_id = None if sale.customer is None else customers[sale.customer]

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import consignments as consignment_rows
 from store_manager.dao import suppliers as supplier_rows
-from store_manager.models.consignments import DRAFT
+from store_manager.models.consignments import ConsignmentStatus
 from store_manager.models.locations import MAIN
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import purchases, transfers
@@ -90,5 +90,5 @@ def _items_of(units: Mapping[str, int], found: Mapping[str, Product]) -> list[It
 def _send_once(name: str, create: Callable[..., Consignment], dispatch: Callable[[UUID], Consignment]) -> None:
     key = IdempotencyKey(derive_id("sample", name), "sample", timedelta(0))
     document = consignment_rows.find(key.resource_id, serial=True) or create(key=key)
-    if document.head.status == DRAFT:
+    if document.head.status == ConsignmentStatus.DRAFT:
         dispatch(key.resource_id)

@@ -15,11 +15,18 @@ from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended
+from store_manager.models.text_enums import TextEnum
 
 DEFAULT = "CAD"
 
-OPEN, CHANGING, FIXED = "OPEN", "CHANGING", "FIXED"
-"""While the currency is CHANGING, some sample products may still have the former one."""
+
+class CurrencyState(TextEnum):
+    """Whether the currency can still be chosen."""
+
+    OPEN = "OPEN"
+    CHANGING = "CHANGING"
+    """Some sample products may still have the former currency."""
+    FIXED = "FIXED"
 
 
 class State(NamedTuple):
@@ -42,14 +49,14 @@ def current() -> str:
 def is_fixed() -> bool:
     """Tell whether this process has seen the currency fixed."""
     known = _known.value
-    return known is not None and known.stage == FIXED
+    return known is not None and known.stage == CurrencyState.FIXED
 
 
 def read(*, serial: bool = False) -> State | None:
     """Read the state from the database, and remember it. A store has none before its first start."""
     row = shop_version_rows.find_newest(serial=serial, scope=shop_version_rows.CURRENCY)
     state = State(row.currency, row.currency_stage) if row else None
-    if state and state.stage != CHANGING:
+    if state and state.stage != CurrencyState.CHANGING:
         _known.value = state
     return state
 
@@ -73,13 +80,13 @@ def advance(before: State | None, after: State) -> State | None:
 
 def fix(currency: str) -> None:
     """Fix the currency before a price in it is written. Idempotent. Raises `Contended` if the store has another."""
-    fixed = State(currency, FIXED)
+    fixed = State(currency, CurrencyState.FIXED)
     if _known.value == fixed:
         return
     with context.statements(stats=None):  # once for each process, so no cost of this request
         state = read(serial=True)
         for _ in conditional.attempts(pause=False):  # each round is a step, and no retry
-            if state not in (None, State(currency, OPEN)):
+            if state not in (None, State(currency, CurrencyState.OPEN)):
                 break
             state = advance(state, fixed)
     if state != fixed:

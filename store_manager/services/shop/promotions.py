@@ -15,9 +15,10 @@ from store_manager import clocks
 from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
 from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
 from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
+from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
@@ -36,7 +37,14 @@ if TYPE_CHECKING:
 MAX_BYTES = 100_000
 """Of all promotions as JSON. Each change stores them all, and each till keeps a copy."""
 
-STATUSES = SCHEDULED, RUNNING, ENDED = "SCHEDULED", "RUNNING", "ENDED"
+
+class PromotionStatus(TextEnum):
+    """Whether a promotion applies at a time."""
+
+    SCHEDULED = "SCHEDULED"
+    RUNNING = "RUNNING"
+    ENDED = "ENDED"
+
 
 HIDDEN_CODE = "***"
 """Null would tell a till that the promotion needs no code."""
@@ -73,8 +81,8 @@ class Listed(NamedTuple):
 def status_at(promotion: Promotion, at: datetime) -> str:
     """Return whether a promotion applies at a time (naive UTC)."""
     if promotion.ends_at and promotion.ends_at <= at:
-        return ENDED
-    return SCHEDULED if promotion.starts_at and at < promotion.starts_at else RUNNING
+        return PromotionStatus.ENDED
+    return PromotionStatus.SCHEDULED if promotion.starts_at and at < promotion.starts_at else PromotionStatus.RUNNING
 
 
 def clean_code(typed: str) -> str:
@@ -104,8 +112,8 @@ def find_code_errors(settings: Shop, at: datetime, location: str, codes: Sequenc
 
 
 def _find_obstacle(promotion: Promotion, at: datetime, location: str) -> str | None:
-    if (status := status_at(promotion, at)) != RUNNING:
-        return "has ended" if status == ENDED else "has not begun"
+    if (status := status_at(promotion, at)) != PromotionStatus.RUNNING:
+        return "has ended" if status == PromotionStatus.ENDED else "has not begun"
     return "applies at other locations" if promotion.locations and location not in promotion.locations else None
 
 
@@ -118,7 +126,7 @@ def find_lost(former: str | None, category: str | None) -> list[Promotion]:
         offer.promotion
         for offer in shop.current().offers
         if any(part.keys & old and not part.keys & new for part in offer.parts)
-        and status_at(offer.promotion, clocks.now()) != ENDED
+        and status_at(offer.promotion, clocks.now()) != PromotionStatus.ENDED
     ]
 
 
@@ -241,7 +249,9 @@ def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, po
         upgrades.TO_1_2.require_finished("A promotion that excludes others")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
-    on_sale = {key for key, one in product_rows.find_many(set(added.values())).items() if one.state == ACTIVE}
+    on_sale = {
+        key for key, one in product_rows.find_many(set(added.values())).items() if one.state == ResourceState.ACTIVE
+    }
     if unknown := [param for param, key in added.items() if key not in on_sale]:
         errors = [FieldError(param, f"no such product, or it is retired: {added[param]}") for param in unknown]
         raise RequestInvalid("This promotion names products that don't exist.", errors)

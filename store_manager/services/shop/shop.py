@@ -23,7 +23,7 @@ from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao.caches import StoreCache
 from store_manager.database import context
 from store_manager.errors import Contended, FieldError, NotFound, RequestInvalid, field_error
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.parties import DETAILS
@@ -525,7 +525,7 @@ def _find_unknown_favourites(before: Shop, after: Shop) -> Iterator[FieldError]:
     added = set(after.favourites) - set(before.favourites)
     found = product_rows.find_many(added) if added else {}
     for index, key in enumerate(after.favourites):
-        if key in added and (key not in found or found[key].state != ACTIVE):
+        if key in added and (key not in found or found[key].state != ResourceState.ACTIVE):
             yield FieldError(f"favourites[{index}]", f"no such product, or it is retired: {key}")
 
 
@@ -535,6 +535,6 @@ def _find_classes_in_use(before: Shop, after: Shop) -> list[FieldError]:
         return []
     for page in scanned_rows.scan_products():
         for product in page.items:
-            if product.state == ACTIVE and product.tax_class and not after.find_class(product.tax_class):
+            if product.state == ResourceState.ACTIVE and product.tax_class and not after.find_class(product.tax_class):
                 return [FieldError("tax_classes", f"must keep {product.tax_class!r}: the product {product.sku} has it")]
     return []

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
-from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, REFUSED
+from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, LineOutcome
 from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, restored_products, runs
 from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products, supplier_matches
@@ -235,7 +235,7 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
         for header in begun
         if header.kind in COMPARED_KINDS
         for line in runs.get(header.batch_id).lines
-        if line.outcome == REFUSED
+        if line.outcome == LineOutcome.REFUSED
     )
     return Plan(reference, key, frozenset(ids[header.batch_id] for header in begun), bool(standing), retried)
 

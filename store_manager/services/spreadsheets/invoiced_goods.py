@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, cast
 
 from store_manager import clocks, money
 from store_manager.models.batches import ARRIVALS
-from store_manager.models.consignments import SENT
+from store_manager.models.consignments import ConsignmentStatus
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import StockPlace
 from store_manager.services.batches.arrived_lines import ARRIVED_AS
@@ -68,7 +68,7 @@ def complete_hints(invoice: Invoice, hints: Hints, target: Target) -> Hints:
         return replace(hints, purchase_order=order.number, location=order.head.destination)
     if hints.goods == ARRIVED and hints.purchase_order:
         raise Fault("unused_option", sentence="no_such_order", number=hints.purchase_order)
-    is_open = order and (order.head.status == SENT or ARRIVALS in target.find_booked(reference))
+    is_open = order and (order.head.status == ConsignmentStatus.SENT or ARRIVALS in target.find_booked(reference))
     if order is None:
         return hints
     if not is_open or invoice.is_credit:

@@ -10,7 +10,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import DatabaseUnavailable, KeyInUse, OutcomeUnknown
-from store_manager.models.batches import CHANGED, CREATED, UNCHANGED, UNKNOWN
+from store_manager.models.batches import LineOutcome
 from store_manager.services.batches import runs
 from store_manager.services.batches.previews import COMPARED_KINDS, EXPECTED
 from store_manager.services.catalogue import products, supplier_matches
@@ -62,17 +62,17 @@ class Sender:
     @property
     def has_work(self) -> bool:
         """Whether a row would change something, or was perhaps not done yet."""
-        return bool(self.counts[CREATED] or self.counts[CHANGED] or self.plan.begun)
+        return bool(self.counts[LineOutcome.CREATED] or self.counts[LineOutcome.CHANGED] or self.plan.begun)
 
     @property
     def refuses_all(self) -> bool:
         """Whether the preview has refused every row."""
-        return not (self.has_work or self.counts[UNCHANGED])
+        return not (self.has_work or self.counts[LineOutcome.UNCHANGED])
 
     @property
     def is_incomplete(self) -> bool:
         """Whether a row has a wrong cell, was refused, or has an unknown outcome."""
-        return bool(self.sheet.refused or self.sheet.incomplete or self.refusals or self.counts[UNKNOWN])
+        return bool(self.sheet.refused or self.sheet.incomplete or self.refusals or self.counts[LineOutcome.UNKNOWN])
 
     @property
     def is_partial_delivery(self) -> bool:
@@ -141,7 +141,7 @@ class Sender:
                     currency=self._currency,
                     counted_at=self._counted_at,
                 )
-                unknown = sum(line.outcome == UNKNOWN for line in batch.lines)
+                unknown = sum(line.outcome == LineOutcome.UNKNOWN for line in batch.lines)
                 if unknown < left:
                     end, left = time.monotonic() + PATIENCE_S, unknown
                 if time.monotonic() > end or not unknown:
@@ -159,7 +159,11 @@ class Sender:
 
 def count_undone(header: BatchLine) -> int:
     """Return how many lines of a batch are undone already."""
-    return sum(line.taken_back == CHANGED for line in runs.get(header.batch_id).lines) if header.taken_back_at else 0
+    return (
+        sum(line.taken_back == LineOutcome.CHANGED for line in runs.get(header.batch_id).lines)
+        if header.taken_back_at
+        else 0
+    )
 
 
 def undo(batch_id: UUID) -> Batch:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from store_manager.models.products import RETIRED
+from store_manager.models.claims import ResourceState
 from store_manager.services.spreadsheets import imports
 from store_manager.services.spreadsheets.faults import Fault, show_amount
 from store_manager.services.spreadsheets.layout import kinds
@@ -74,7 +74,7 @@ def _compare(values: dict[str, Any], product: Product | None, target: Target, la
         yield fault
     if product and normalize_code(values.get("name", product.name)) != normalize_code(product.name):
         yield Fault("renamed", name=name, after=values["name"])
-    if product and product.state == RETIRED:
+    if product and product.state == ResourceState.RETIRED:
         yield Fault("restored", name=name, sku=product.sku)
     if product and "category" in values:
         for promotion in target.name_lost_promotions(product.category, values["category"]):

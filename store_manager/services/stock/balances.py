@@ -31,12 +31,12 @@ from store_manager.errors import (
 )
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.changes import CHANGED, STOCK, Change
-from store_manager.models.claims import DRAFT, KEY, REFUSED
+from store_manager.models.claims import KEY, ResourceState
 from store_manager.models.locations import MAIN
-from store_manager.models.products import RETIRED
 from store_manager.models.stocks import (
     DONE_TTL_S,
     LedgerMovement,
+    MovementReason,
     Stock,
     StockMovement,
     StockOperation,
@@ -75,7 +75,10 @@ GROUP_COMMITS = GroupCommits()
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
 
-ADDING_REASONS, REMOVING_REASONS = ("FOUND", "RECEIVED", "RETURNED"), ("DAMAGED", "LOST")
+ADDING_REASONS, REMOVING_REASONS = (
+    (MovementReason.FOUND, MovementReason.RECEIVED, MovementReason.RETURNED),
+    (MovementReason.DAMAGED, MovementReason.LOST),
+)
 
 
 def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
@@ -104,7 +107,9 @@ def get_shown(product_id: UUID, location: str = MAIN) -> Stock:
     """
     stock = get(product_id, location=location)
     row = product_rows.find(product_id) if stock.version == 1 and location == MAIN else None
-    if row is not None and (row.state == REFUSED or (row.state == DRAFT and not PRODUCTS.has_claims(row))):
+    if row is not None and (
+        row.state == ResourceState.REFUSED or (row.state == ResourceState.DRAFT and not PRODUCTS.has_claims(row))
+    ):
         raise _not_found_error(product_id, location)
     return stock
 
@@ -173,7 +178,7 @@ def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovem
 
 def _clears_leftovers(product: Product, place: StockPlace, operation: Operation) -> bool:
     """Tell whether an operation removes or revalues units that are left of a retired or untracked product."""
-    if product.state != RETIRED and not (is_on_sale(product) and not product.tracked):
+    if product.state != ResourceState.RETIRED and not (is_on_sale(product) and not product.tracked):
         return False
     stock = stock_rows.find(place.stock_id)
     if stock is None or not stock.on_hand:
@@ -253,7 +258,7 @@ def adjust(
     )
     operation = replace(operation, reason=values["reason"])
     if values.get("for_sale"):
-        if operation.reason != "FOUND":
+        if operation.reason != MovementReason.FOUND:
             raise field_error("for_sale", "needs the reason FOUND")
         operation = replace(operation, finds=Finds.SOLD_AHEAD)
     return _move_once(StockPlace(product_id, location), operation, values, key)

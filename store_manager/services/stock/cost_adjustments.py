@@ -23,7 +23,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown, StoreError, TooLateToCorrect
 from store_manager.models.consignments import ConsignmentRow, Step
 from store_manager.models.intents import Scope
-from store_manager.models.stocks import StockId, stock_id_of
+from store_manager.models.stocks import MovementReason, StockId, stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
@@ -32,7 +32,7 @@ from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
-from store_manager.services.stock.flows import ALREADY_SOLD, CostAdjustment
+from store_manager.services.stock.flows import CostAdjustment
 from store_manager.services.stock.group_commit import intend_replay
 from store_manager.services.stock.operations import Action, Operation, Undo
 from store_manager.services.system import upgrades
@@ -127,7 +127,7 @@ def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
     with suppress(StoreError):
         stock = balances.get(product_id, location)
         latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=1)
-        propagate(stock.place, next((one for one in latest if one.reason == ALREADY_SOLD), None))
+        propagate(stock.place, next((one for one in latest if one.reason == MovementReason.ALREADY_SOLD), None))
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:

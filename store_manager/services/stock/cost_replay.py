@@ -13,10 +13,11 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 from uuid import uuid5
 
-from store_manager.models.consignments import CLOSING
-from store_manager.models.handovers import HANDED_OVER
+from store_manager.models.consignments import StepAction
+from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
+from store_manager.models.stocks import MovementReason
 from store_manager.money import ZERO, round_amount
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts, arrival_id_of
@@ -129,7 +130,7 @@ class _Changes:
 
 def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
     """Return the key in an order's `stock_values` for a movement that took its units."""
-    handed_over = (one.version for one in order.handovers if one.kind == HANDED_OVER)
+    handed_over = (one.version for one in order.handovers if one.kind == HandoverKind.HANDED_OVER)
     versions = {uuid5(sale.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
     return versions.get(sale.movement_id, FULFILMENT)
 
@@ -182,7 +183,7 @@ class Replay:
                 part = rest.part(item.quantity)
                 if item.value is not None and part.value is not None:
                     yield item, part.value
-                if not step.is_outflow and step.row.action != CLOSING:
+                if not step.is_outflow and step.row.action != StepAction.CLOSING:
                     rest = rest.plus(part.negated())
 
     def _run(self, window: Window) -> None:
@@ -242,7 +243,7 @@ class Replay:
             return moving_average.add(
                 stock.value, stock.units, units, brought, None if brought is None else self.product
             )
-        is_sold = movement.reason == flows.ALREADY_SOLD  # its sales are out of reach, and keep their cost
+        is_sold = movement.reason == MovementReason.ALREADY_SOLD  # its sales are out of reach, and keep their cost
         if flow in (Flow.SURPLUSES, *flows.RECOUNTED) and not is_sold:
             return moving_average.reverse(stock.value, stock.units, -units, abs(own))
         is_kept = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers

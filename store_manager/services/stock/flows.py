@@ -12,7 +12,7 @@ from functools import reduce
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeAlias, TypeVar
 from uuid import UUID, uuid5
 
-from store_manager.models.stocks import MovementColumns
+from store_manager.models.stocks import MovementColumns, MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock.moving_average import Lot
 
@@ -21,17 +21,11 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
-UNDO_REASON = "CORRECTION"
+UNDO_REASON = MovementReason.CORRECTION
 UNDO_NOTE = "Taken back: "
 """The reason of a movement that undoes another one, and how its note begins."""
 
-ALREADY_SOLD = "ALREADY_SOLD"
-"""The reason of the movement that takes off a delivery what was sold before the delivery was booked."""
-
-SETTLED = "SETTLED"
-"""The same for units that came or were freed without a delivery. The sales keep their cost."""
-
-SETTLING = (ALREADY_SOLD, SETTLED)
+SETTLING = (MovementReason.ALREADY_SOLD, MovementReason.SETTLED)
 
 MovementT = TypeVar("MovementT", bound=MovementColumns)
 
@@ -81,7 +75,7 @@ class CostAdjustment(NamedTuple):
 
 
 _SALES = ("FULFILLED", "HANDED_OVER", "RELEASED")
-_WRITE_OFFS = {"DAMAGED": Flow.DAMAGED, "LOST": Flow.LOST, "COUNTED": Flow.MISSING}
+_WRITE_OFFS = {MovementReason.DAMAGED: Flow.DAMAGED, MovementReason.LOST: Flow.LOST, "COUNTED": Flow.MISSING}
 
 
 class Movement(Protocol):
@@ -139,12 +133,14 @@ def is_undo_of_inflow(movement: MovementColumns) -> bool:
 
 def sold_ahead_of(movement: MovementColumns) -> Lot:
     """Return what a movement adds to the units that were sold ahead. Before 1.4.0, only an `ALREADY_SOLD` showed it."""
-    return Lot(*movement.flows[Flow.SURPLUSES] if movement.reason == ALREADY_SOLD else movement.sold_ahead or ())
+    return Lot(
+        *movement.flows[Flow.SURPLUSES] if movement.reason == MovementReason.ALREADY_SOLD else movement.sold_ahead or ()
+    )
 
 
 def needs_replay(movement: MovementColumns) -> bool:
     """Tell whether a movement changes what earlier units cost, so that the change must be propagated."""
-    if movement.reason == ALREADY_SOLD:
+    if movement.reason == MovementReason.ALREADY_SOLD:
         return Flow.REVALUATIONS in split(movement)
     return bool(movement.late_costs and movement.reason != "RECOSTED") or is_undo_of_inflow(movement)
 
@@ -178,11 +174,11 @@ def may_be_loss(movement: Movement) -> bool:
 
 def flow_of(reason: str | None, delta: int, *, has_order: bool = False) -> Flow:
     """Return the flow of a movement without a consignment. Version 1.1.0 accepted every reason with either sign."""
-    if reason in _SALES or (has_order and reason == "RETURNED"):
+    if reason in _SALES or (has_order and reason == MovementReason.RETURNED):
         return Flow.COST_OF_SALES
     if delta < 0:
         return _WRITE_OFFS.get(reason or "", Flow.CORRECTED)
-    return Flow.PURCHASES if reason == "RECEIVED" else Flow.SURPLUSES
+    return Flow.PURCHASES if reason == MovementReason.RECEIVED else Flow.SURPLUSES
 
 
 def add_parts(*several: Mapping[Flow, Lot]) -> Parts:

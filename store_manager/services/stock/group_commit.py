@@ -37,13 +37,11 @@ from store_manager.models.events import STOCK
 from store_manager.models.intents import Scope
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
-    DONE,
     HEAD,
-    HELD,
     MOVEMENT,
     NO_OPERATION,
     OPERATION,
-    VOID,
+    OperationState,
     Stock,
     StockId,
     StockMovement,
@@ -453,7 +451,7 @@ def _read_reservations(
     recorded, to_read = {}, []
     for operation in operations:
         if operation.in_one_piece and operation.action is Action.FULFIL and not reads_all:
-            recorded[operation.operation_id] = Reservation(operation.quantity, HELD)
+            recorded[operation.operation_id] = Reservation(operation.quantity, OperationState.HELD)
         elif operation.action in CHANGE_RESERVATIONS or (reads_all and operation.is_remembered):
             to_read.append(operation.operation_id)
     rows = stock_rows.find_operations(stock_id, to_read, serial=is_serial) if to_read else {}
@@ -492,7 +490,9 @@ def build_change(
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
     operation = decision.operation
     has_own_movement_id = operation.action not in BY_HAND
-    reason = operation.reason or (VOID if decision.state == VOID else operation.action.value)
+    reason = operation.reason or (
+        OperationState.VOID if decision.state == OperationState.VOID else operation.action.value
+    )
     # A reservation and its end have the same operation id, but are two movements; so are partial fulfilments.
     name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
     movement = StockMovement(
@@ -536,7 +536,7 @@ def build_change(
         operation_state=decision.state,
         changed_at=at,
         request_digest=operation.digest,
-        done_version=decision.after.version if decision.state == DONE or decision.reserving else None,
+        done_version=decision.after.version if decision.state == OperationState.DONE or decision.reserving else None,
         order_version=operation.order_version,
         consignment_id=operation.consignment_id,
         moved_value=decision.value,

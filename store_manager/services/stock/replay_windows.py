@@ -8,10 +8,11 @@ from heapq import merge
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from store_manager.models.stocks import MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock import flows
 from store_manager.services.stock.cost_replay import Booked, Window
-from store_manager.services.stock.flows import ALREADY_SOLD, CostAdjustment, Flow
+from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
@@ -37,8 +38,8 @@ class _Search:
     def take(self, one: Booked, unclaimed: Parts) -> None:
         """Claim what a movement has of these units, as far as no other search has."""
         undo, movement = self.undo.movement, one.movement
-        if undo.reason == ALREADY_SOLD:
-            flow, is_mine = Flow.SURPLUSES, movement.reason == "FOUND"
+        if undo.reason == MovementReason.ALREADY_SOLD:
+            flow, is_mine = Flow.SURPLUSES, movement.reason == MovementReason.FOUND
         elif undo.consignment_id:
             flow, is_mine = Flow.PURCHASES, movement.consignment_id == undo.consignment_id
         else:
@@ -74,9 +75,9 @@ def reaches_its_sales(
     there = [((one.created_at, None) for one in some if one.created_at < taken_off.created_at) for some in elsewhere]
     units = 0
     for _, one in islice(merge(here, *there, key=lambda each: each[0], reverse=True), MAX_MOVEMENTS):
-        if one and one.reason == flows.SETTLED:
+        if one and one.reason == MovementReason.SETTLED:
             return False
-        if one and one.reason in (ALREADY_SOLD, "FOUND"):
+        if one and one.reason in (MovementReason.ALREADY_SOLD, MovementReason.FOUND):
             units += flows.split(one).get(Flow.SURPLUSES, Lot()).units
             if units >= 0:
                 return True
@@ -123,7 +124,7 @@ def read(
         right = right.plus(flows.total(parts).negated())
         unclaimed = dict(one.standing)
         searches = [search for search in searches if _goes_on(search, one, unclaimed)]
-        reverses = is_in_reach if movement.reason == ALREADY_SOLD else flows.is_undo_of_inflow
+        reverses = is_in_reach if movement.reason == MovementReason.ALREADY_SOLD else flows.is_undo_of_inflow
         if flows.total(parts).units < 0 and reverses(movement):
             value = movement.moved_value if movement.consignment_id else None
             searches.insert(0, _Search(one, Lot(-movement.delta, value)))  # the earlier one had the first choice

@@ -18,7 +18,7 @@ from store_manager import clocks
 from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
-from store_manager.models.orders import INTENT_TTL_S, PENDING
+from store_manager.models.orders import INTENT_TTL_S, OrderStatus
 from store_manager.models.stocks import StockPlace, stock_id_of
 from store_manager.services.stock import balances, flows, shortages
 from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
@@ -134,7 +134,9 @@ def reserve_sold(
     Missing units without an average cost come at that of the `ordered` units.
     """
     order_id, location, since = order.head.order_id, order.location, order.terms.received_at or order.head.created_at
-    operations = _build_operations(order_id, Action.RESERVE, demand, order.name_for(PENDING), allow_short=True)
+    operations = _build_operations(
+        order_id, Action.RESERVE, demand, order.name_for(OrderStatus.PENDING), allow_short=True
+    )
     for key, operation in operations.items():
         finds = Finds.COUNTED_OFF if key in counted else Finds.SOLD_AHEAD
         at, average = counted.get(key, order.sold_offline_at), (ordered or {}).get(key)

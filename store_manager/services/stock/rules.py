@@ -10,9 +10,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.models.orders import FULFILMENT
-from store_manager.models.stocks import DONE
+from store_manager.models.stocks import MovementReason, OperationState
 from store_manager.services.requests.optimistic_locking import is_expected
-from store_manager.services.stock import flows, moving_average
+from store_manager.services.stock import moving_average
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
@@ -35,7 +35,7 @@ def decide_all(
     decisions = []
     for operation in operations:
         reservation = known.get(operation.operation_id)
-        if reservation is not None and reservation.state == DONE:
+        if reservation is not None and reservation.state == OperationState.DONE:
             decision = Decision(operation, balance, value=reservation.value)
         else:
             decision = decide(balance, operation, reservation)
@@ -57,7 +57,9 @@ def decide(balance: Balance, operation: Operation, reservation: Reservation | No
             return Decision(operation, balance, Refusal.FORGOTTEN)
         reservation = operation.history.last
     if (units := min(operation.quantity, balance.count_written_off(operation.came_at))) > 0:
-        finding = Operation(Action.ADJUST, operation.operation_id, units, reason="FOUND", made_by=operation.made_by)
+        finding = Operation(
+            Action.ADJUST, operation.operation_id, units, reason=MovementReason.FOUND, made_by=operation.made_by
+        )
         found = with_value(balance, accept(balance, finding, delta=units))
         correction = replace(operation, came_at=None, max_short=balance.available + units - found.after.available)
         return replace(decide(found.after, correction, reservation), reserving=found)
@@ -81,7 +83,7 @@ def _with_lacking_found(before: Balance, decision: Decision, units: int) -> Deci
         operation.operation_id,
         units,
         finds=Finds.SOLD_AHEAD,
-        reason="FOUND",
+        reason=MovementReason.FOUND,
         order_id=operation.order_id,
         order_version=operation.order_version or FULFILMENT,
         made_by=operation.made_by,
@@ -100,7 +102,7 @@ def _with_settled(decision: Decision) -> Decision:
     operation, stock = decision.operation, decision.after
     freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
     units = min(freed + operation.sold_ahead.units, stock.sold_ahead.units, stock.on_hand)
-    is_delivery = operation.action is Action.RECEIVE or operation.reason == "RECEIVED"
+    is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
     if not units or not (is_delivery or stock.can_wait):
         return decision
     sold = stock.sold_ahead.part(units)
@@ -113,7 +115,7 @@ def _with_settled(decision: Decision) -> Decision:
     taking = Operation(
         Action.SEND,
         operation.operation_id,
-        reason=flows.ALREADY_SOLD if is_delivery else flows.SETTLED,
+        reason=MovementReason.ALREADY_SOLD if is_delivery else MovementReason.SETTLED,
         order_version=operation.order_version,
         made_by=operation.made_by,
         value=value,

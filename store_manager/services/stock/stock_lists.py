@@ -15,9 +15,9 @@ from store_manager.dao import low_stock as low_stock_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import ProductNotFound, StockNotFound
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
-from store_manager.models.products import RETIRED, Product
+from store_manager.models.products import Product
 from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
 from store_manager.money import round_to_step
 from store_manager.services.catalogue import low_stock
@@ -80,7 +80,7 @@ def find_everywhere(product_id: UUID) -> list[LocatedStock]:
     """Return a product's stock at each open location, and at closed ones that have units. Raises `ProductNotFound`."""
     stock_ids = {stock_id_of(product_id, one.location): one for one in shop.current().all_locations}
     product, found = parallel.run(partial(product_rows.find, product_id), partial(stock_rows.find_many, stock_ids))
-    if product is None or product.state not in (ACTIVE, RETIRED):
+    if product is None or product.state not in (ResourceState.ACTIVE, ResourceState.RETIRED):
         raise ProductNotFound(f"There is no product {product_id}.")
     lines = (
         LocatedStock(one, product, found.get(key) or build_head(StockPlace(product_id, one.location), Balance(), None))
@@ -95,7 +95,7 @@ def get(product_id: UUID, location: str = MAIN) -> Stock:
         return balances.get_shown(product_id, location)
     except StockNotFound:
         product = product_rows.find(product_id)
-        if product and product.state == ACTIVE and (found := _count_packs([product], location)):
+        if product and product.state == ResourceState.ACTIVE and (found := _count_packs([product], location)):
             return found[product_id]
         raise
 
@@ -103,7 +103,9 @@ def get(product_id: UUID, location: str = MAIN) -> Stock:
 def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
     """Return, for the packs among these products, the whole packs that the stocks of their base products fill."""
     bases = product_rows.find_many({one.pack_of for one in found if one.pack_of})
-    heads = balances.find_many((key for key, base in bases.items() if base.state == ACTIVE and base.tracked), location)
+    heads = balances.find_many(
+        (key for key, base in bases.items() if base.state == ResourceState.ACTIVE and base.tracked), location
+    )
     derived = {}
     for pack in found:
         if head := heads.get(pack.pack_of):

@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.stocks import DONE, HELD, RELEASED, VOID
-from store_manager.models.stocks import FULFILLED as TAKEN
+from store_manager.models.stocks import MovementReason, OperationState
 from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.value_rules import with_value
 
@@ -29,13 +28,15 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
         case Action.HAND_OVER:
             decision = _hand_over(balance, operation, reservation)
         case Action.RETURN | Action.RECEIVE:  # never refused: the order or the consignment has noted it
-            decision = accept(balance, operation, delta=operation.quantity, state=DONE, held=operation.quantity)
+            decision = accept(
+                balance, operation, delta=operation.quantity, state=OperationState.DONE, held=operation.quantity
+            )
         case Action.SEND:
             units = min(operation.quantity, balance.available + operation.max_short)
             sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
-            decision = accept(balance, sending, delta=-units, state=DONE, held=units)
+            decision = accept(balance, sending, delta=-units, state=OperationState.DONE, held=units)
         case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST | Action.RECOST:
-            decision = accept(balance, operation, state=DONE if operation.is_remembered else None)
+            decision = accept(balance, operation, state=OperationState.DONE if operation.is_remembered else None)
         case Action.COUNT:
             decision = _count(balance, operation)
         case Action.ADJUST:
@@ -45,7 +46,7 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
 
 def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     if reservation is not None:
-        has_ended = reservation.state in (RELEASED, VOID)
+        has_ended = reservation.state in (OperationState.RELEASED, OperationState.VOID)
         return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
     return _reserve_more(balance, operation, operation.quantity)
 
@@ -61,25 +62,33 @@ def _reserve_more(balance: Balance, operation: Operation, units: int) -> Decisio
     else:
         found = max(units - balance.available, 0)
     if found:
-        operation = replace(operation, reason="FOUND", finds=operation.finds or Finds.SOLD_AHEAD)
-    return accept(balance, operation, delta=found, reserved_delta=units, state=HELD, held=operation.quantity)
+        operation = replace(operation, reason=MovementReason.FOUND, finds=operation.finds or Finds.SOLD_AHEAD)
+    return accept(
+        balance, operation, delta=found, reserved_delta=units, state=OperationState.HELD, held=operation.quantity
+    )
 
 
 def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     if reservation is None:
-        return accept(balance, operation, state=VOID)  # a late write of the reservation will find this and fail
-    if reservation.state == HELD:
-        return accept(balance, operation, reserved_delta=-reservation.held, state=RELEASED, reservation=reservation)
-    return Decision(operation, balance, Refusal.NOT_HELD if reservation.state == TAKEN else None)
+        return accept(
+            balance, operation, state=OperationState.VOID
+        )  # a late write of the reservation will find this and fail
+    if reservation.state == OperationState.HELD:
+        return accept(
+            balance, operation, reserved_delta=-reservation.held, state=OperationState.RELEASED, reservation=reservation
+        )
+    return Decision(operation, balance, Refusal.NOT_HELD if reservation.state == OperationState.FULFILLED else None)
 
 
 def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-    if reservation is None or reservation.state in (RELEASED, VOID):
+    if reservation is None or reservation.state in (OperationState.RELEASED, OperationState.VOID):
         return Decision(operation, balance, Refusal.NOT_HELD)
-    if reservation.state == TAKEN:
+    if reservation.state == OperationState.FULFILLED:
         return Decision(operation, balance)
     held = reservation.held
-    return accept(balance, operation, delta=-held, reserved_delta=-held, state=TAKEN, reservation=reservation)
+    return accept(
+        balance, operation, delta=-held, reserved_delta=-held, state=OperationState.FULFILLED, reservation=reservation
+    )
 
 
 def _take(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -87,18 +96,20 @@ def _take(balance: Balance, operation: Operation, reservation: Reservation | Non
     if not reserving.changes:
         return reserving
     reserving = with_value(balance, reserving)
-    taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, HELD))
+    taking = _fulfil(
+        reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, OperationState.HELD)
+    )
     return replace(taking, reserving=reserving)
 
 
 def _put_back(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     """Undo a taking. A later count may include its units already, so then nothing goes back: the count stands."""
     release = replace(operation, action=Action.RELEASE)
-    if reservation is None or reservation.state != TAKEN:
+    if reservation is None or reservation.state != OperationState.FULFILLED:
         return _release(balance, release, reservation)
     units = 0 if balance.counted > (reservation.done_version or 0) else reservation.held
     release = replace(release, value=reservation.value)
-    return accept(balance, release, delta=units, state=RELEASED, reservation=reservation)
+    return accept(balance, release, delta=units, state=OperationState.RELEASED, reservation=reservation)
 
 
 def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -107,7 +118,7 @@ def _change(balance: Balance, operation: Operation, reservation: Reservation | N
     As in a partial fulfilment, a request from an earlier version of the order is ignored. A reservation that has ended
     stays ended. One that merely holds no units has not ended.
     """
-    if reservation is not None and reservation.state != HELD:
+    if reservation is not None and reservation.state != OperationState.HELD:
         return Decision(operation, balance, Refusal.VOIDED)
     if reservation is not None and (reservation.order_version or 0) >= (operation.order_version or 0):
         return Decision(operation, balance)
@@ -120,13 +131,13 @@ def _hand_over(balance: Balance, operation: Operation, reservation: Reservation 
     The reservation remembers the version of the order that asked for this, and ignores earlier versions. So a
     repeated or delayed partial fulfilment changes nothing.
     """
-    if reservation is None or reservation.state != HELD:
+    if reservation is None or reservation.state != OperationState.HELD:
         return Decision(operation, balance, Refusal.NOT_HELD)
     delta = operation.quantity - reservation.held
     if (reservation.order_version or 0) >= (operation.order_version or 0) or delta > 0:
         return Decision(operation, balance)
-    after = Reservation(operation.quantity, HELD)
-    return accept(balance, operation, delta=delta, reserved_delta=delta, state=HELD, reservation=after)
+    after = Reservation(operation.quantity, OperationState.HELD)
+    return accept(balance, operation, delta=delta, reserved_delta=delta, state=OperationState.HELD, reservation=after)
 
 
 def _count(balance: Balance, operation: Operation) -> Decision:
@@ -139,7 +150,7 @@ def _change_on_hand(balance: Balance, operation: Operation, delta: int, *, refus
         return Decision(operation, balance, refusal)
     if balance.on_hand + delta > MAX_QUANTITY:
         return Decision(operation, balance, Refusal.TOO_MUCH)
-    return accept(balance, operation, delta=delta, state=DONE if operation.is_remembered else None)
+    return accept(balance, operation, delta=delta, state=OperationState.DONE if operation.is_remembered else None)
 
 
 def accept(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager.models.stocks import MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import Flow, Parts
@@ -94,7 +95,7 @@ def _finds_units(decision: Decision) -> bool:
     if decision.delta < 0 or operation.unit_cost is not None or operation.value is not None:
         return False
     if operation.action is Action.ADJUST:
-        return operation.reason in ("FOUND", "CORRECTION") and operation.finds is None
+        return operation.reason in (MovementReason.FOUND, MovementReason.CORRECTION) and operation.finds is None
     return operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF
 
 
@@ -143,7 +144,10 @@ def _value_found(before: Balance, decision: Decision) -> tuple[moving_average.Va
 
 def _is_recount(operation: Operation) -> bool:
     """Tell whether an operation only says that the stock had the wrong number of units."""
-    is_correction = operation.action is Action.ADJUST and operation.reason in ("FOUND", "CORRECTION")
+    is_correction = operation.action is Action.ADJUST and operation.reason in (
+        MovementReason.FOUND,
+        MovementReason.CORRECTION,
+    )
     has_cause = operation.finds or operation.flow or operation.unit_cost is not None
     return operation.action is Action.COUNT or (is_correction and not has_cause)
 
@@ -226,14 +230,18 @@ def _with_recounted(before: Balance, decision: Decision) -> Decision:
 def _is_trade(decision: Decision) -> bool:
     """Tell whether a decision only reserves, sells, restocks or sends away goods, or writes off damaged ones."""
     action, reason = decision.operation.action, decision.operation.reason
-    has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != "FOUND"
-    return (has_document or reason == "DAMAGED") and not decision.parts
+    has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != MovementReason.FOUND
+    return (has_document or reason == MovementReason.DAMAGED) and not decision.parts
 
 
 def _with_missing(before: Balance, decision: Decision) -> Decision:
     """Return a decision whose balance has the units that are missing."""
     operation = decision.operation
-    may_change = operation.action in BY_HAND or (decision.delta > 0 and operation.reason == "FOUND") or decision.parts
+    may_change = (
+        operation.action in BY_HAND
+        or (decision.delta > 0 and operation.reason == MovementReason.FOUND)
+        or decision.parts
+    )
     if not may_change or (before.is_plain and not before.missing.units):
         return decision
     return replace(decision, after=replace(decision.after, missing=_add_missing(before.missing, _split(decision))))

@@ -17,16 +17,12 @@ from store_manager.dao import till_records as till_record_rows
 from store_manager.database import context
 from store_manager.errors import Conflict, Contended
 from store_manager.models.till_records import (
-    BOOKED,
-    ORDER_CHANGED,
-    PRESENT,
-    REFUSED,
-    UNREADABLE,
-    WAITING,
+    RecordOutcome,
     RestoredTill,
     UploadedRecord,
 )
 from store_manager.services.shop import currencies, shop
+from store_manager.services.shop.currencies import CurrencyState
 from store_manager.services.system import leases, restores, upgrades
 from store_manager.services.till_records import lost_cards, lost_customers, lost_orders, lost_postings, uploads
 from store_manager.services.till_records.records import Record
@@ -98,29 +94,29 @@ def _apply_one(restored_at: datetime, position: str) -> None:
     row = till_record_rows.find(restored_at, position)
     record = Record.unseal(row.sealed) if row else None
     if record is None:
-        till_record_rows.write(restored_at, position, outcome=UNREADABLE)
+        till_record_rows.write(restored_at, position, outcome=RecordOutcome.UNREADABLE)
         return
     finish = partial(till_record_rows.write, restored_at, position, sealed="" if record.customer else None)
     # The mark is read second: whoever wrote the booking has written the mark before.
     if uploads.is_present(record) and not ((row := till_record_rows.find(restored_at, position)) and row.is_begun):
-        finish(outcome=PRESENT)
+        finish(outcome=RecordOutcome.PRESENT)
         return
     _require_chosen_currency(record)
     till_record_rows.write(restored_at, position, is_begun=True)
     try:
-        finish(outcome=BOOKED, remarks=_bring_back(record, restored_at))
+        finish(outcome=RecordOutcome.BOOKED, remarks=_bring_back(record, restored_at))
     except Contended:
         raise
     except lost_orders.OrderChanged:
-        finish(outcome=ORDER_CHANGED)
+        finish(outcome=RecordOutcome.ORDER_CHANGED)
     except Conflict as error:
-        finish(outcome=REFUSED, reason=error.message)
+        finish(outcome=RecordOutcome.REFUSED, reason=error.message)
 
 
 def _require_chosen_currency(record: Record) -> None:
     """Stop while the owner can still choose the currency of a record. The backup may be older than that choice."""
     state = currencies.read() if record.order and not currencies.is_fixed() else None
-    if record.order and state and state.stage != currencies.FIXED and state.currency != record.order.head.currency:
+    if record.order and state and state.stage != CurrencyState.FIXED and state.currency != record.order.head.currency:
         raise Conflict(f"The tills have sold in {record.order.head.currency}. Choose that currency, and apply again.")
 
 
@@ -139,11 +135,15 @@ def _bring_back(record: Record, restored_at: datetime) -> set[str]:
 def report() -> Report:
     """Return the state of the last restore. Raises `Conflict` if there was none."""
     restored_at = uploads.require_restored()
-    rows = [row.replace(outcome=row.outcome or WAITING) for row in till_record_rows.walk(restored_at)]
+    rows = [row.replace(outcome=row.outcome or RecordOutcome.WAITING) for row in till_record_rows.walk(restored_at)]
     counts = Counter(row.outcome for row in rows)
-    waiting, booked, present = counts[WAITING], counts[BOOKED], counts[PRESENT]
+    waiting, booked, present = (
+        counts[RecordOutcome.WAITING],
+        counts[RecordOutcome.BOOKED],
+        counts[RecordOutcome.PRESENT],
+    )
     failed, tills = len(rows) - waiting - booked - present, list(_list_tills(restored_at, rows))
-    lacking = [one for one in rows if one.outcome != PRESENT]
+    lacking = [one for one in rows if one.outcome != RecordOutcome.PRESENT]
     return Report(restored_at, restores.find_backup_time(), tills, waiting, booked, present, failed, lacking)
 
 

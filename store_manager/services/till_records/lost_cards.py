@@ -10,8 +10,14 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.dao import gift_cards as card_rows
-from store_manager.models.gift_cards import LIMIT, NEW_CODE, OPENING, Card, CardOperation, CustomerAccount, GiftCard
-from store_manager.models.till_records import CARD_SHORT, LIMIT_RAISED
+from store_manager.models.gift_cards import (
+    Card,
+    CardAction,
+    CardOperation,
+    CustomerAccount,
+    GiftCard,
+)
+from store_manager.models.till_records import Remark
 from store_manager.money import ZERO
 from store_manager.services.indexes import change_plans
 from store_manager.services.money import accounts, card_bookings, gift_cards, money_changes, payouts
@@ -41,10 +47,10 @@ def bring_back(card: Card, operation: CardOperation | None, record: Record) -> s
     card_rows.create(empty.replace(code_id=None) if isinstance(empty, GiftCard) else empty)
     if operation is None:
         return set()
-    if operation.kind == NEW_CODE:
+    if operation.kind == CardAction.NEW_CODE:
         _replace_code(GiftCard.from_card(card), operation)
         return set()
-    if operation.kind == LIMIT:
+    if operation.kind == CardAction.LIMIT:
         _set_terms(CustomerAccount.from_card(card), operation)
         return set()
     if operation.payout:  # its receipt needs settings that the store has
@@ -60,7 +66,9 @@ def bring_back(card: Card, operation: CardOperation | None, record: Record) -> s
 
 
 def _replace_code(card: GiftCard, operation: CardOperation) -> None:
-    is_outdated = any(one.kind == NEW_CODE and one.at > operation.at for one in gift_cards.history(card.card_id))
+    is_outdated = any(
+        one.kind == CardAction.NEW_CODE and one.at > operation.at for one in gift_cards.history(card.card_id)
+    )
     card_rows.create(gift_cards.empty_card(card.code_id).replace(leads_to=card.card_id))
     code = {} if is_outdated else {"code_id": card.code_id, "last4": card.last4}
     gift_cards.apply_once(card.card_id, operation.operation, lambda _: operation.replace(), **code)
@@ -68,7 +76,7 @@ def _replace_code(card: GiftCard, operation: CardOperation) -> None:
 
 def _set_terms(card: CustomerAccount, operation: CardOperation) -> None:
     """Give an account the terms that `card` has, unless a manager has set others since."""
-    limits = (one for one in gift_cards.history(card.card_id) if one.kind == LIMIT)
+    limits = (one for one in gift_cards.history(card.card_id) if one.kind == CardAction.LIMIT)
     is_outdated = any(one.at > operation.at and not one.operation.startswith(ADVANCE) for one in limits)
 
     def build(present: Card) -> CardOperation:
@@ -94,7 +102,7 @@ def apply_to_account(user_id: UUID, operation: CardOperation) -> set[str]:
         gift_cards.apply_once(known.card_id, ADVANCE + key, lambda _: raised, **terms)
     gift_cards.apply_once(known.card_id, key, lambda _: operation.replace(), **terms)
     card_bookings.book_recovery(known.card_id, key)
-    return {LIMIT_RAISED} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()
+    return {Remark.LIMIT_RAISED} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()
 
 
 def apply(card_id: UUID, operation: CardOperation) -> set[str]:
@@ -103,7 +111,7 @@ def apply(card_id: UUID, operation: CardOperation) -> set[str]:
     advances = {one.operation: one.amount for one in gift_cards.history(card_id) if one.operation.startswith(ADVANCE)}
 
     def advance(added: Decimal) -> None:
-        new = CardOperation(kind=OPENING, amount=added, at=operation.at)
+        new = CardOperation(kind=CardAction.OPENING, amount=added, at=operation.at)
         card_bookings.apply_and_book(gift_cards.get(card_id), ADVANCE + key, lambda _: new)
 
     if amount < 0 and card_rows.find_operation(card_id, key) is None:
@@ -115,4 +123,4 @@ def apply(card_id: UUID, operation: CardOperation) -> set[str]:
     owed = sum(advances.values(), ZERO)
     if amount > 0 and owed > 0 and (repaid := min(owed, amount, gift_cards.balance(card_id))):
         advance(-repaid)
-    return {CARD_SHORT} if amount < 0 and ADVANCE + key in advances else set()
+    return {Remark.CARD_SHORT} if amount < 0 and ADVANCE + key in advances else set()

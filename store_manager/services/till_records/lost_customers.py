@@ -11,9 +11,8 @@ from uuid import uuid4
 
 from store_manager.dao import users as user_rows
 from store_manager.errors import EmailTaken
-from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
-from store_manager.models.till_records import EMAIL_TAKEN
-from store_manager.models.users import DELETED
+from store_manager.models.claims import ResourceState
+from store_manager.models.till_records import Remark
 from store_manager.services.customers.users import USERS
 from store_manager.services.unique_values.resources import time_next_change
 
@@ -26,13 +25,13 @@ if TYPE_CHECKING:
 
 def find_erased(user_ids: Collection[UUID]) -> list[UUID]:
     """Return those of these customers whom the store has erased."""
-    return sorted(key for key, user in user_rows.find_many(user_ids).items() if user.state == DELETED)
+    return sorted(key for key, user in user_rows.find_many(user_ids).items() if user.state == ResourceState.DELETED)
 
 
 def is_present(lost: User) -> bool:
     """Tell whether the store has this customer, or has erased them."""
     stored = user_rows.find(lost.user_id, serial=True)
-    return stored is not None and stored.state in (ACTIVE, DELETED)
+    return stored is not None and stored.state in (ResourceState.ACTIVE, ResourceState.DELETED)
 
 
 def bring_back(lost: User) -> set[str]:
@@ -41,19 +40,19 @@ def bring_back(lost: User) -> set[str]:
         stored = _create(lost)
     except EmailTaken:
         stored = _create(lost.replace(email=None))
-    return {EMAIL_TAKEN} if stored.state == ACTIVE and lost.email and not stored.email else set()
+    return {Remark.EMAIL_TAKEN} if stored.state == ResourceState.ACTIVE and lost.email and not stored.email else set()
 
 
 def _create(lost: User) -> User:
     """Take the steps of any creation, from wherever the backup or an earlier call has left them."""
     stored = user_rows.find(lost.user_id, serial=True)
     if stored is None:
-        user_rows.insert(lost.replace(state=DRAFT, version=1, change_id=uuid4()))
-    elif stored.state == REFUSED:
+        user_rows.insert(lost.replace(state=ResourceState.DRAFT, version=1, change_id=uuid4()))
+    elif stored.state == ResourceState.REFUSED:
         values = {name: getattr(lost, name) for name in USERS.erased}
-        user_rows.change(stored, values | {"state": DRAFT, "updated_at": time_next_change(stored)})
+        user_rows.change(stored, values | {"state": ResourceState.DRAFT, "updated_at": time_next_change(stored)})
     stored = USERS.read(lost.user_id)
-    if stored.state == DRAFT:
+    if stored.state == ResourceState.DRAFT:
         USERS.claim_or_refuse(stored)
         stored = USERS.finish(stored)
     return USERS.require_created(stored)

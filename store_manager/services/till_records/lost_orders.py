@@ -19,9 +19,9 @@ from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import Conflict, Contended
 from store_manager.models.gift_cards import GIFT_CARD, CardOperation
-from store_manager.models.orders import FLAGGED, OPEN_STATUSES, PENDING, REJECTED, VOID, Order
+from store_manager.models.orders import FLAGGED, OPEN_STATUSES, Order, OrderStatus
 from store_manager.models.stocks import StockPlace
-from store_manager.models.till_records import CUSTOMER_UNKNOWN, PRODUCT_UNKNOWN, STOCK_FOUND
+from store_manager.models.till_records import Remark
 from store_manager.services.indexes import change_log, order_listings, sales_sums
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
@@ -68,9 +68,9 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     sales_sums.note_change(head.created_at)
     sold = {line.row.product_id for line in order.present_lines if line.row.sku != GIFT_CARD}
     if sold - product_rows.find_many(sold).keys():
-        remarks.add(PRODUCT_UNKNOWN)
+        remarks.add(Remark.PRODUCT_UNKNOWN)
     if head.user_id and user_rows.find(head.user_id) is None:
-        remarks.add(CUSTOMER_UNKNOWN)
+        remarks.add(Remark.CUSTOMER_UNKNOWN)
     return remarks
 
 
@@ -80,7 +80,10 @@ def _locate(lost: Order) -> tuple[Order, Order | None]:
     The restore rejects a sale that the backup saw half done. That id is spent, so the sale gets one with its number.
     """
     order_id = lost.head.order_id
-    while (stored := order_rows.find(order_id, serial=True)) and stored.head.status in (VOID, REJECTED):
+    while (stored := order_rows.find(order_id, serial=True)) and stored.head.status in (
+        OrderStatus.VOID,
+        OrderStatus.REJECTED,
+    ):
         rest = uuid5(order_id, "restored").int % (1 << _BITS_AFTER_NUMBER)
         order_id = UUID(int=order_id.int >> _BITS_AFTER_NUMBER << _BITS_AFTER_NUMBER | rest)
     return Order(tuple(row.replace(order_id=order_id) for row in lost.lines)), stored
@@ -108,7 +111,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
     """Return the stored order, once it lacks nothing of the lost one."""
     for _ in conditional.attempts():
         lost, stored = _locate(original)
-        if stored and stored.head.status == PENDING:
+        if stored and stored.head.status == OrderStatus.PENDING:
             break
         if stored and not stored.head.settled:
             settling.ensure_settled(stored)
@@ -142,7 +145,8 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
     An earlier call may have died after it took units. Only the movements then have their value. If an undo has
     corrected that value since, it corrects the order again.
     """
-    taken, remarks = [], set()
+    taken = []
+    remarks: set[str] = set()
     since = restored_at if is_repeat else clocks.now()
     places = [StockPlace(product_id, order.location) for product_id in order.stock_demand]
     for place in places:
@@ -151,7 +155,7 @@ def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[
         applied = stock_replay.apply_orders(place, [order], is_from_till=True)
         taken += applied.values
         if applied.was_short:
-            remarks.add(STOCK_FOUND)
+            remarks.add(Remark.STOCK_FOUND)
     stock_replay.store_values(order, taken)
     for place in places:
         cost_adjustments.propagate_since(place, since)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import conditional
 from store_manager.dao import shifts as shift_rows
 from store_manager.models.journal import Figures
-from store_manager.models.till_records import CASH_DIFFERS, SHIFT_CLOSED
+from store_manager.models.till_records import Remark
 from store_manager.models.tills import CASH_MOVEMENT, RECEIPT
 from store_manager.money import ZERO
 from store_manager.services.money import journal, shifts, summaries
@@ -78,7 +78,7 @@ def move_cash(record: Record) -> set[str]:
         for shift in shifts.walk_from(moved.till, moved.shift):
             figures = Figures.decode(moved.figures)
             if _has(shift, moved) or (not shift.closed_at and shifts.add_posting(shift, moved.replace(), figures)):
-                return set() if shift.shift == moved.shift else {SHIFT_CLOSED}
+                return set() if shift.shift == moved.shift else {Remark.SHIFT_CLOSED}
     raise shifts.contended_error(moved.till)
 
 
@@ -105,8 +105,8 @@ def close(closed: Shift, record: Record) -> set[str]:
                 continue
         shifts.open_next(shift)
         if not is_same:
-            return {SHIFT_CLOSED}
-        return set() if missed == later else {CASH_DIFFERS}
+            return {Remark.SHIFT_CLOSED}
+        return set() if missed == later else {Remark.CASH_DIFFERS}
     raise shifts.contended_error(closed.till)
 
 

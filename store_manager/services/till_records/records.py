@@ -18,7 +18,7 @@ from store_manager import clocks
 from store_manager.dao.orders import LINE_COLUMNS
 from store_manager.errors import DatabaseUnavailable
 from store_manager.models.gift_cards import Card, CardOperation, GiftCard
-from store_manager.models.orders import PENDING, REJECTED, VOID, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.tills import CASH_MOVEMENT, Posting, Shift
 from store_manager.models.users import User
 from store_manager.services.money import bookings, card_bookings, shifts
@@ -133,7 +133,7 @@ def make_all(notes: Sequence[Note]) -> Iterator[Record]:
     posted = {one.position: one for one in notes if isinstance(one, Posting)}
     orders = sorted((one for one in notes if isinstance(one, Order)), key=lambda order: order.head.version)
     for order in {order.head.order_id: order for order in orders}.values():
-        if order.head.status not in (PENDING, REJECTED, VOID):
+        if order.head.status not in (OrderStatus.PENDING, OrderStatus.REJECTED, OrderStatus.VOID):
             yield Record(*_add_postings(order.head.updated_at, bookings.of_order(order), posted), order=order)
     for note in notes:
         if isinstance(note, CardNote):

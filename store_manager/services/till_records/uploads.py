@@ -12,7 +12,7 @@ from store_manager.dao import scans as scanned_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.dao import till_records as till_record_rows
 from store_manager.errors import Conflict
-from store_manager.models.till_records import UNREADABLE, RestoredTill
+from store_manager.models.till_records import RecordOutcome, RestoredTill
 from store_manager.models.tills import Shift
 from store_manager.services.access import callers
 from store_manager.services.money import bookings
@@ -70,7 +70,10 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     lost = {text: record for text, record in opened.items() if record and _may_be_lost(record, restored_at, moved_at)}
     unreadable = [text for text, record in opened.items() if record is None]
     rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
-    rows += [{"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": UNREADABLE} for text in unreadable]
+    rows += [
+        {"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": RecordOutcome.UNREADABLE}
+        for text in unreadable
+    ]
     write = partial(till_record_rows.write, restored_at)
     parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
     if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers

@@ -38,7 +38,7 @@ from store_manager.dao import listings as listing_rows
 from store_manager.errors import Contended, DatabaseUnavailable, KeyInUse, OutcomeUnknown
 from store_manager.models.base import UniqueModel
 from store_manager.models.changes import CHANGED, CREATED, Change
-from store_manager.models.claims import ACTIVE, DRAFT, REFUSED
+from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, change_plans
@@ -87,8 +87,8 @@ def declare_indexed(model: type[RowT], rows: Rows[RowT]) -> IndexedResource[RowT
         model,
         rows.find,
         rows.find_many,
-        is_listed=lambda row: row.state in (DRAFT, ACTIVE),
-        is_settled=lambda row: row.state != DRAFT,
+        is_listed=lambda row: row.state in (ResourceState.DRAFT, ResourceState.ACTIVE),
+        is_settled=lambda row: row.state != ResourceState.DRAFT,
     )
 
 
@@ -194,7 +194,7 @@ class UniqueResource(ABC, Generic[RowT]):
             kind=self.noun.upper(),
             key=self.id_of(row),
             position=listing_rows.position_of(self.id_of(row), row.updated_at),
-            action=action if row.state in (DRAFT, ACTIVE) else row.state,
+            action=action if row.state in (ResourceState.DRAFT, ResourceState.ACTIVE) else row.state,
             made_by=row.updated_by,
             label=getattr(row, self.label) if self.label else None,
             details=details,
@@ -239,7 +239,7 @@ class UniqueResource(ABC, Generic[RowT]):
             created_at=at,
             updated_at=at,
             updated_by=by,
-            state=DRAFT,
+            state=ResourceState.DRAFT,
             version=1,
             change_id=change_id,
             request_digest=key.digest if key else None,
@@ -250,10 +250,10 @@ class UniqueResource(ABC, Generic[RowT]):
     def _resume_first_call(self, row: RowT, values: dict[str, Any], key: IdempotencyKey) -> RowT:
         """Return the outcome of a key's first call; finish that call if it has been unfinished for too long."""
         key.require_same_request(row.request_digest)
-        if row.state == DRAFT:
+        if row.state == ResourceState.DRAFT:
             key.require_lease_over(row.created_at)
             return self._claim_and_finish(row)
-        if row.state == REFUSED:
+        if row.state == ResourceState.REFUSED:
             # The values of the request, because a refused row may have lost its own.
             taken = self._find_taken(self.model(**values))
             if taken is None:
@@ -284,16 +284,16 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def require_created(self, row: RowT) -> RowT:
         """Return a row that was finished. Raises `Contended` if another request has refused its draft."""
-        if row.state == REFUSED:
+        if row.state == ResourceState.REFUSED:
             raise Contended("The creation took too long and was abandoned; nothing was created.")
         return row
 
     def abandon(self, resource_id: UUID) -> RowT | None:
         """Refuse a draft that lacks its last claim, so that nobody finishes it later; otherwise return as `find`."""
         row = self.rows.find(resource_id, serial=True)
-        if row is None or (row.state == DRAFT and not self.has_claims(row) and self.refuse(row)):
+        if row is None or (row.state == ResourceState.DRAFT and not self.has_claims(row) and self.refuse(row)):
             return None
-        return row if row.state == ACTIVE else self.find(resource_id)
+        return row if row.state == ResourceState.ACTIVE else self.find(resource_id)
 
     def _claim_all(self, draft: RowT) -> Conflict | None:
         """Claim the values of a draft, in order; return the error for the first one that belongs to another row."""
@@ -307,8 +307,8 @@ class UniqueResource(ABC, Generic[RowT]):
         """Refuse a draft, and release what it has claimed; return False if the draft was finished meanwhile."""
         held = self.find_held(draft, list(self.claims_of(draft))[:-1])
         # A late write of its last claim may have been found, and the draft finished, by another request.
-        is_refused = self.rows.change(draft, dict.fromkeys(self.erased) | {"state": REFUSED})
-        if not is_refused and self.read(self.id_of(draft)).state != REFUSED:
+        is_refused = self.rows.change(draft, dict.fromkeys(self.erased) | {"state": ResourceState.REFUSED})
+        if not is_refused and self.read(self.id_of(draft)).state != ResourceState.REFUSED:
             return False
         release_all(held)
         return True
@@ -324,8 +324,8 @@ class UniqueResource(ABC, Generic[RowT]):
 
     def activate(self, draft: RowT) -> RowT:
         """Make a draft active that has its claims and is listed; return the row as it is then. Idempotent."""
-        if self.rows.change(draft, {"state": ACTIVE}):
-            return draft.replace(state=ACTIVE, version=draft.version + 1, change_id=None)
+        if self.rows.change(draft, {"state": ResourceState.ACTIVE}):
+            return draft.replace(state=ResourceState.ACTIVE, version=draft.version + 1, change_id=None)
         return self.read(self.id_of(draft))
 
     # Reading
@@ -340,9 +340,9 @@ class UniqueResource(ABC, Generic[RowT]):
     def find(self, resource_id: UUID) -> RowT | None:
         """Return an active row, or None; a draft that has its claims is finished first."""
         row = self.rows.find(resource_id)
-        if row is not None and row.state == DRAFT and self.has_claims(row):
+        if row is not None and row.state == ResourceState.DRAFT and self.has_claims(row):
             row = self.finish(row)
-        return row if row is not None and row.state == ACTIVE else None
+        return row if row is not None and row.state == ResourceState.ACTIVE else None
 
     def get(self, resource_id: UUID) -> RowT:
         """Return an active row. Raises `not_found_error`."""
@@ -363,8 +363,8 @@ class UniqueResource(ABC, Generic[RowT]):
     def find_many(self, resource_ids: Iterable[UUID]) -> dict[UUID, RowT]:
         """Return those of these rows that are active, by id; a draft that has its claims is finished first."""
         found = self.rows.find_many(resource_ids)
-        rows = {key: self.find(key) if row.state == DRAFT else row for key, row in found.items()}
-        return {key: row for key, row in rows.items() if row is not None and row.state == ACTIVE}
+        rows = {key: self.find(key) if row.state == ResourceState.DRAFT else row for key, row in found.items()}
+        return {key: row for key, row in rows.items() if row is not None and row.state == ResourceState.ACTIVE}
 
     def find_each(self, wanted: list[list[ClaimKey]]) -> list[RowT | None]:
         """Return for each of these lists the active row that has its first value that any row has, or None."""
@@ -509,7 +509,9 @@ class UniqueResource(ABC, Generic[RowT]):
         return self._keeps(row, key) or key in self.requested_by(row)
 
     def _keeps(self, row: RowT, key: ClaimKey) -> bool:
-        return row.state in (DRAFT, ACTIVE) and (key in self.claims_of(row) or key == self.pending_claim_of(row))
+        return row.state in (ResourceState.DRAFT, ResourceState.ACTIVE) and (
+            key in self.claims_of(row) or key == self.pending_claim_of(row)
+        )
 
     def find_holder(self, key: ClaimKey) -> UUID | None:
         """Return the id of the row that has a value or may still get it, or None. A draft is completed first."""
@@ -517,7 +519,7 @@ class UniqueResource(ABC, Generic[RowT]):
         holder = self.rows.find(claim.holder_id, serial=True) if claim else None
         if holder is None or not self._keeps(holder, key):
             return None
-        return self.id_of(holder) if holder.state != DRAFT or self._complete(holder, key) else None
+        return self.id_of(holder) if holder.state != ResourceState.DRAFT or self._complete(holder, key) else None
 
     def claim(self, key: ClaimKey, holder_id: UUID) -> UUID:
         """Claim a value for a holder whose row already wants it; return the id of the row that has the claim now."""
@@ -530,7 +532,7 @@ class UniqueResource(ABC, Generic[RowT]):
             return False
         if not self._keeps(row, key):
             return not self.rows.change(row, {"requested_claims": None}) and self._is_live(holder_id, key)
-        if row.state == DRAFT:
+        if row.state == ResourceState.DRAFT:
             return self._complete(row, key)
         return key in self.claims_of(row) or self.finish_change(row) or self._is_live(holder_id, key)
 
@@ -539,7 +541,7 @@ class UniqueResource(ABC, Generic[RowT]):
         is_committed = found == list(self.claims_of(draft))[-1] or self.has_claims(draft)
         if not is_committed and self._claim_all(draft) is not None and self.refuse(draft):
             return False
-        return self.finish(draft).state == ACTIVE
+        return self.finish(draft).state == ResourceState.ACTIVE
 
     def has_claims(self, draft: RowT) -> bool:
         """Tell whether a draft has its last claim, and with it all that it needs. It may need none."""

@@ -16,14 +16,14 @@ from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import metadata as metadata_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.errors import Conflict, Contended, SettingError, field_error
-from store_manager.models.claims import ACTIVE, REFUSED
+from store_manager.models.claims import ResourceState
 from store_manager.models.consignments import ConsignmentRow
 from store_manager.models.facts import CURRENCY
 from store_manager.money import minor_unit
 from store_manager.services.catalogue import products, sample_products
 from store_manager.services.orders import queries
 from store_manager.services.shop import currencies, shop
-from store_manager.services.shop.currencies import CHANGING, FIXED, OPEN, State
+from store_manager.services.shop.currencies import CurrencyState, State
 from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 
@@ -41,22 +41,22 @@ def prepare(settings: Settings) -> None:
     """
     shop.read()
     wanted = settings.store_currency
-    if currencies.read() == State(wanted or currencies.current(), FIXED):
+    if currencies.read() == State(wanted or currencies.current(), CurrencyState.FIXED):
         return  # the usual start needs no more nodes than a read
     for _ in conditional.attempts():
         state = _read_finished(wanted)
-        if state.stage == OPEN and _find_price():
-            currencies.advance(state, State(state.currency, FIXED))
+        if state.stage == CurrencyState.OPEN and _find_price():
+            currencies.advance(state, State(state.currency, CurrencyState.FIXED))
         elif wanted in ("", state.currency):
             return
-        elif state.stage == FIXED and _find_price():
+        elif state.stage == CurrencyState.FIXED and _find_price():
             raise SettingError(
                 f"STORE_CURRENCY is {wanted}, but the prices of this store are in {state.currency}: set it to "
                 f"{state.currency}, or start a new store with another CASSANDRA_KEYSPACE",
                 setting="STORE_CURRENCY",
             )
         else:
-            currencies.advance(state, State(wanted, CHANGING))
+            currencies.advance(state, State(wanted, CurrencyState.CHANGING))
     raise _contended_error()
 
 
@@ -70,8 +70,8 @@ def choose(currency: str, settings: shop.Shop) -> None:
         state = _read_finished()
         if state.currency == currency:
             return
-        if (price := _find_price()) or state.stage == FIXED:
-            currencies.advance(state, State(state.currency, FIXED))
+        if (price := _find_price()) or state.stage == CurrencyState.FIXED:
+            currencies.advance(state, State(state.currency, CurrencyState.FIXED))
             raise Conflict(
                 f"The currency must stay {state.currency}, because {price or 'a price was entered in it'}. "
                 f"For {currency}, start a new store."
@@ -82,14 +82,14 @@ def choose(currency: str, settings: shop.Shop) -> None:
             if (amount or 0) % minor_unit(currency):
                 raise field_error("currency", f"does not fit the amount {amount} in the shop's {name}")
         upgrades.TO_1_1.require_finished("A choice of the currency")
-        currencies.advance(state, State(currency, CHANGING))
+        currencies.advance(state, State(currency, CurrencyState.CHANGING))
     raise _contended_error()
 
 
 def catch_up() -> None:
     """Read the currency again, and finish a change that was interrupted."""
     state = currencies.read()
-    if state and state.stage == CHANGING:
+    if state and state.stage == CurrencyState.CHANGING:
         _read_finished()
 
 
@@ -106,7 +106,7 @@ def convert_samples() -> None:
 
 def _convert(sample: Product, currency: str) -> bool:
     values = {"currency": currency, "price": sample_products.price_of(sample.sku, currency)}
-    write = products.PRODUCTS.update if sample.state == ACTIVE else products.PRODUCTS.rows.change
+    write = products.PRODUCTS.update if sample.state == ResourceState.ACTIVE else products.PRODUCTS.rows.change
     return write(sample, values)
 
 
@@ -120,17 +120,19 @@ def _read_finished(first: str = "") -> State:
                 metadata_rows.find(CURRENCY) or (newest[0].currency if newest else None) or first or currencies.DEFAULT
             )
             metadata_rows.record(CURRENCY, used)
-            state = currencies.advance(None, State(used, OPEN))
-        elif state.stage == CHANGING:
+            state = currencies.advance(None, State(used, CurrencyState.OPEN))
+        elif state.stage == CurrencyState.CHANGING:
             convert_samples()
             metadata_rows.record(CURRENCY, state.currency)
-            state = currencies.advance(state, State(state.currency, OPEN))
+            state = currencies.advance(state, State(state.currency, CurrencyState.OPEN))
         elif (
-            state.stage == OPEN
+            state.stage == CurrencyState.OPEN
             and not upgrades.TO_1_1.is_finished()
             and (used := metadata_rows.find(CURRENCY) or "") not in ("", state.currency)
         ):
-            state = currencies.advance(state, State(used, OPEN))  # a server of version 1.0.0 has changed it
+            state = currencies.advance(
+                state, State(used, CurrencyState.OPEN)
+            )  # a server of version 1.0.0 has changed it
         else:
             return state
     raise _contended_error()
@@ -156,7 +158,7 @@ def _find_price() -> str | None:
 
 
 def _list_products() -> Iterator[Product]:
-    return (one for page in scanned_rows.scan_products() for one in page.items if one.state != REFUSED)
+    return (one for page in scanned_rows.scan_products() for one in page.items if one.state != ResourceState.REFUSED)
 
 
 def _contended_error() -> Contended:

@@ -24,7 +24,7 @@ from store_manager.database.statements import STATEMENTS, Statement
 from store_manager.errors import DatabaseUnavailable, SchemaBehind
 from store_manager.models import MODELS
 from store_manager.models.base import StoreModel
-from store_manager.models.orders import CONFIRMED, PENDING, Order, OrderRow
+from store_manager.models.orders import Order, OrderRow, OrderStatus
 from store_manager.models.stocks import HEAD, MOVEMENT, NO_OPERATION, Stock, StockMovement
 from tests.support.database.schemas import drop_tables, make_table
 from tests.support.database.statements import counted
@@ -398,11 +398,11 @@ def test_an_order_of_any_length_is_written_by_one_batch_of_two_statements(record
     head = OrderRow(
         order_id=order_id,
         line=0,
-        status=PENDING,
+        status=OrderStatus.PENDING,
         version=1,
         change_id=change_id,
         settled=False,
-        reached={PENDING: NOON},
+        reached={OrderStatus.PENDING: NOON},
     )
     others = [OrderRow(order_id=order_id, line=line, quantity=line, total=Decimal("1.50")) for line in range(1, 100)]
     assert order_rows.insert(Order((head, *others)))
@@ -410,12 +410,14 @@ def test_an_order_of_any_length_is_written_by_one_batch_of_two_statements(record
     assert len({query_id for _, query_id, _ in sent._statements_and_parameters}) == 2
     written = order_rows.find(order_id)
     assert written is not None
-    assert order_rows.change_status(written, CONFIRMED, at=NOON, settled=True) is not None
-    assert order_rows.change_status(written, CONFIRMED, at=NOON, settled=True) is None, "its version has moved on"
+    assert order_rows.change_status(written, OrderStatus.CONFIRMED, at=NOON, settled=True) is not None
+    assert order_rows.change_status(written, OrderStatus.CONFIRMED, at=NOON, settled=True) is None, (
+        "its version has moved on"
+    )
     found = order_rows.find(order_id, serial=True)
     assert found is not None
     assert [row.line for row in found.lines] == list(range(100))
-    assert {(row.status, row.version, len(row.reached)) for row in found.lines} == {(CONFIRMED, 2, 2)}
+    assert {(row.status, row.version, len(row.reached)) for row in found.lines} == {(OrderStatus.CONFIRMED, 2, 2)}
 
 
 def test_a_stock_partition_changes_by_one_guarded_batch_range_delete_included(recorder: Recorder) -> None:

@@ -11,7 +11,7 @@ import pytest
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
-from store_manager.models.orders import CONFIRMED, FULFILLED, REJECTED, Order
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.orders import lifecycle, pending, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -69,14 +69,14 @@ def meanwhile(monkeypatch: pytest.MonkeyPatch, act: Callable[[], object]) -> Non
 
 
 def confirm(order: Order) -> Any:
-    return order_rows.change_status(order, CONFIRMED, at=clocks.now(), settled=True)
+    return order_rows.change_status(order, OrderStatus.CONFIRMED, at=clocks.now(), settled=True)
 
 
 def test_an_order_that_another_call_confirms_meanwhile_is_answered_as_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
     placing = Placing(5)
     placing.stop_at(reservations, "reserve")
     meanwhile(monkeypatch, lambda: confirm(placing.read()))
-    assert placing.place().head.status == CONFIRMED
+    assert placing.place().head.status == OrderStatus.CONFIRMED
     assert placing.reserved() == [1]
 
 
@@ -88,10 +88,10 @@ def test_who_finds_too_little_answers_an_order_that_another_call_has_confirmed(
 
     def restock_and_place() -> None:
         balances.count(placing.product_ids[1], 5, None)
-        assert placing.place().head.status == CONFIRMED
+        assert placing.place().head.status == OrderStatus.CONFIRMED
 
     meanwhile(monkeypatch, restock_and_place)
-    assert placing.place().head.status == CONFIRMED
+    assert placing.place().head.status == OrderStatus.CONFIRMED
     assert placing.reserved() == [1, 1]
 
 
@@ -106,7 +106,7 @@ def test_what_one_call_reserves_while_another_rejects_is_given_back(monkeypatch:
     meanwhile(monkeypatch, restock_and_reserve)
     with pytest.raises(StockShort):
         placing.place()
-    assert placing.read().head.status == REJECTED
+    assert placing.read().head.status == OrderStatus.REJECTED
     assert placing.reserved() == [0, 0]
 
 
@@ -120,7 +120,7 @@ def test_a_first_call_that_found_too_little_does_not_reject_what_another_has_tak
         placing.stop_at(order_rows, "change_status")  # it has reserved both
 
     meanwhile(monkeypatch, restock_and_reserve)
-    assert placing.place().head.status == CONFIRMED
+    assert placing.place().head.status == OrderStatus.CONFIRMED
     assert placing.reserved() == [1, 1]
 
 
@@ -172,5 +172,5 @@ def test_what_a_call_reserves_after_so_long_a_sleep_that_the_order_was_handed_ov
         return reserve(order_id, demand, made_by)
 
     monkeypatch.setattr(reservations, "reserve", sleep_long)
-    assert placing.place().head.status == FULFILLED
+    assert placing.place().head.status == OrderStatus.FULFILLED
     assert placing.reserved() == [0]

@@ -12,7 +12,7 @@ import pytest
 from store_manager.http import access
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
-from store_manager.models.consignments import COST
+from store_manager.models.consignments import StepAction
 from store_manager.models.stocks import stock_id_of
 from store_manager.services.access.callers import AccessKeys, Caller
 from store_manager.services.batches import purchase_lines
@@ -155,7 +155,7 @@ def test_the_costs_of_an_arrival_are_corrected_by_one_step_and_undone_by_one(api
     assert "3 rows undone" in book(invoice, "--undo")
     assert [held(one.product_id) for one in goods] == [(10, "20.00")] * 3
     steps = purchase_lines.find_order(order.draft["number"]).steps  # an order has room for only so many
-    assert [one.row.action for one in steps].count(COST) == 2
+    assert [one.row.action for one in steps].count(StepAction.COST) == 2
 
 
 def test_an_invoice_that_a_colleague_books_during_the_preview_is_not_booked_again(

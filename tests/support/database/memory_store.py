@@ -11,10 +11,10 @@ from uuid import UUID
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
-from store_manager.models.claims import ACTIVE
+from store_manager.models.claims import ResourceState
 from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
-from store_manager.models.stocks import FULFILLED, HELD, StockMovement
+from store_manager.models.stocks import OperationState, StockMovement
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import busy_days, change_plans, order_listings, sales_sums
 from store_manager.services.money import books
@@ -99,7 +99,7 @@ class MemoryStore:
     def held(self, order: Order, product_id: UUID) -> int:
         operation_id = reservations.operation_id_of(order.head.order_id, product_id)
         reservation = self.reservations[product_id].get(operation_id)
-        return reservation.held if reservation is not None and reservation.state == HELD else 0
+        return reservation.held if reservation is not None and reservation.state == OperationState.HELD else 0
 
     def on_version(self, write: Callable[..., Any]) -> Callable[..., Any]:
         """Return a write of an order that applies only to the version that was read."""
@@ -139,9 +139,9 @@ class MemoryStore:
 
     def find_last_movement(self, place: Any, operation_id: UUID) -> StockMovement:
         """Answer a handover that arrives after its order was fulfilled. No other one may find its units gone."""
-        assert self.reservations[place.product_id][operation_id].state == FULFILLED
+        assert self.reservations[place.product_id][operation_id].state == OperationState.FULFILLED
         return StockMovement(reason=Action.FULFIL)
 
     def find_products(self, product_ids: Iterator[UUID]) -> dict[UUID, Product]:
         prices = {product_id: Decimal(self.dice.randint(0, 3)) for product_id in product_ids}
-        return {key: Product(product_id=key, price=price, state=ACTIVE) for key, price in prices.items()}
+        return {key: Product(product_id=key, price=price, state=ResourceState.ACTIVE) for key, price in prices.items()}

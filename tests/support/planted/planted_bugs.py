@@ -25,8 +25,8 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.database.queries import BatchPart, param, params, prepare
 from store_manager.errors import CountBelowReserved
-from store_manager.models.orders import CONFIRMED, PAID, TRANSITIONS, Order
-from store_manager.models.stocks import RELEASED, Stock
+from store_manager.models.orders import TRANSITIONS, Order, OrderStatus
+from store_manager.models.stocks import OperationState, Stock
 from store_manager.services.stock import balances, reservations, rules, unit_rules
 from store_manager.services.stock.group_commit import GroupCommits
 from store_manager.services.stock.operations import Action, Balance, Decision, Operation, Refusal, Reservation
@@ -227,10 +227,12 @@ def release_twice(planted: pytest.MonkeyPatch) -> None:
     release = unit_rules._release
 
     def release_again(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-        if reservation is None or reservation.state != RELEASED:
+        if reservation is None or reservation.state != OperationState.RELEASED:
             return release(balance, operation, reservation)
         held = reservation.held
-        return unit_rules.accept(balance, operation, reserved_delta=-held, state=RELEASED, reservation=reservation)
+        return unit_rules.accept(
+            balance, operation, reserved_delta=-held, state=OperationState.RELEASED, reservation=reservation
+        )
 
     planted.setattr(unit_rules, "_release", release_again)
 
@@ -254,7 +256,7 @@ def refuse_each_count_on_a_version(planted: pytest.MonkeyPatch) -> None:
 
 
 def refuse_to_cancel_what_is_not_paid(planted: pytest.MonkeyPatch) -> None:
-    planted.setitem(TRANSITIONS, CONFIRMED, frozenset({PAID}))
+    planted.setitem(TRANSITIONS, OrderStatus.CONFIRMED, frozenset({OrderStatus.PAID}))
 
 
 def lose_a_line(planted: pytest.MonkeyPatch) -> None:

@@ -13,8 +13,8 @@ import pytest
 from store_manager import clocks
 from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.models import OrderRow, Stock, User
-from store_manager.models.handovers import RETURNED, Handover, HandoverItem
-from store_manager.models.orders import FULFILLED, Order
+from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
+from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
 from store_manager.services.orders import fulfilments, lifecycle, placing
@@ -211,8 +211,8 @@ def test_a_return_is_read_with_its_defaults_and_answered_in_the_order(
     client: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     items = (HandoverItem(0, ID, 1, restock=True, refund=Decimal("29.99")),)
-    handover = Handover(1, RETURNED, 3, NOW, "Marie", items, "Too small")
-    head = OrderRow(**vars(ROW) | {"status": FULFILLED, "transfers": {1: handover.encode()}})
+    handover = Handover(1, HandoverKind.RETURNED, 3, NOW, "Marie", items, "Too small")
+    head = OrderRow(**vars(ROW) | {"status": OrderStatus.FULFILLED, "transfers": {1: handover.encode()}})
     take_back = serve(monkeypatch, fulfilments, "return_items", Order((head,)))
 
     answered = client.post(f"/orders/{ID}/returns", json={"items": [{"product_id": str(ID), "quantity": 1}]})

@@ -31,7 +31,7 @@ from store_manager.maintenance.audit.findings import (
     inspect_repeatedly,
     inspect_unchanged,
 )
-from store_manager.models.stocks import HEAD, HELD, NO_OPERATION, OPERATION, Stock, StockRow
+from store_manager.models.stocks import HEAD, NO_OPERATION, OPERATION, OperationState, Stock, StockRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -162,7 +162,7 @@ class BusyStock:
                     OPERATION,
                     operation_id=one,
                     held=self._held[one],
-                    operation_state=HELD,
+                    operation_state=OperationState.HELD,
                     changed_at=self._changed_at[one],
                 )
                 for one in there[:3]
@@ -186,7 +186,7 @@ def test_what_is_held_on_many_pages_is_added_up_while_the_product_sells(seed: in
         planted.setattr(scanned_rows, "scan_recent_movements", stock.walk_recent)
         planted.setattr(stock_rows, "find", stock.find)
         reading = stock_audits._Reading(PRODUCT)
-        assert all(one.operation_state == HELD for page in reading.read() for one in page)
+        assert all(one.operation_state == OperationState.HELD for page in reading.read() for one in page)
     assert reading.head is not None
     assert reading.held == reading.head.reserved
 

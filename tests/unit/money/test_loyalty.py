@@ -11,8 +11,8 @@ from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.models import Product, User
-from store_manager.models.handovers import RETURNED, Handover
-from store_manager.models.order_money import REFUND
+from store_manager.models.handovers import Handover, HandoverKind
+from store_manager.models.order_money import EntryKind
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.money import bookings, held_points, loyalty, methods, points, pricing
 from store_manager.services.orders import baskets, effects, payment_entries, refunds, sales
@@ -50,7 +50,7 @@ class Customer:
     def take_back(self, order, product, ways=()):
         stamp, number = payment_entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
         moved = tuple(refunds.for_return(order, [refunds.ReturnedItem(UUID(int=product), 1)], None))
-        handover = Handover(number, RETURNED, order.head.version + 1, stamp.at, None, moved)
+        handover = Handover(number, HandoverKind.RETURNED, order.head.version + 1, stamp.at, None, moved)
         planned = payment_entries.plan_refunds(
             order, pricing.Refund(handover.refund, handover.taxes), ways, stamp, number
         )
@@ -108,7 +108,7 @@ def test_a_customer_who_returns_everything_has_gained_nothing(customer, includes
 
         summary = loyalty.summarise(order)
         assert summary.taken_back == summary.earned, seed
-        assert loyalty.sum_in_points(order.entries, REFUND) >= summary.spent * CENT, seed
+        assert loyalty.sum_in_points(order.entries, EntryKind.REFUND) >= summary.spent * CENT, seed
         assert customer.value + spent_elsewhere - in_money == had, seed
         assert spent_elsewhere or not in_money, seed
         debits = [accounting.debits_of(one.figures) for one in bookings.of_order(order)]

@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 
 from store_manager import clocks
 from store_manager.errors import StoreError
-from store_manager.models.orders import CONFIRMED, OPEN_STATUSES, Order, OrderRow
+from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow, OrderStatus
 from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle
 from store_manager.services.orders import items as order_items
@@ -54,7 +54,9 @@ class Shop(MemoryStore):
 
     def place(self) -> None:
         """Place a confirmed order."""
-        head = OrderRow(order_id=UUID(int=100 + len(self.orders)), line=0, status=CONFIRMED, version=2, settled=True)
+        head = OrderRow(
+            order_id=UUID(int=100 + len(self.orders)), line=0, status=OrderStatus.CONFIRMED, version=2, settled=True
+        )
         head.product_id, head.quantity, head.unit_price = self.products[0], 3, Decimal(2)
         head.total = head.order_total = Decimal(6)
         head.currency = "CAD"

@@ -12,7 +12,7 @@ from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
 from store_manager.maintenance.audit.order_money import find_wrong_money
-from store_manager.models.handovers import RETURNED, Handover
+from store_manager.models.handovers import Handover, HandoverKind
 from store_manager.models.order_money import Discount, sum_taxes
 from store_manager.models.products import Product
 from store_manager.services.money import pricing
@@ -48,7 +48,7 @@ def sell(dice):
 def take_back(order, items, refund=None):
     stamp, number = payment_entries.make_stamp(clocks.now(), None), len(order.handovers) + 1
     moved = tuple(refunds.for_return(order, items, refund))
-    handover = Handover(number, RETURNED, order.head.version + 1, stamp.at, None, moved)
+    handover = Handover(number, HandoverKind.RETURNED, order.head.version + 1, stamp.at, None, moved)
     planned = payment_entries.plan_refunds(order, pricing.Refund(handover.refund, handover.taxes), (), stamp, number)
     return order_rows.add_handover(order, handover, planned)
 

@@ -7,7 +7,7 @@ import pytest
 
 from store_manager import clocks
 from store_manager.errors import StockShort
-from store_manager.models.orders import CONFIRMED, REJECTED, VOID
+from store_manager.models.orders import OrderStatus
 from store_manager.services.orders import crash_recovery, placing
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -46,7 +46,7 @@ def reserved(store):
 @pytest.mark.parametrize("point", CRASH_POINTS)
 def test_a_repeated_request_finishes_an_interrupted_order_and_reserves_once(store, point):
     place_and_crash(store, point, 2, 3)
-    assert place(store, 2, 3).head.status == CONFIRMED
+    assert place(store, 2, 3).head.status == OrderStatus.CONFIRMED
     assert (reserved(store), store.listed) == ([2, 3, 0], {ORDER_ID})
 
 
@@ -54,9 +54,11 @@ def test_a_repeated_request_finishes_an_interrupted_order_and_reserves_once(stor
 def test_recovery_releases_an_interrupted_order_unless_it_was_confirmed(store, point):
     place_and_crash(store, point, 2, 3)
     assert crash_recovery.finish_placing(ORDER_ID, pending_before=clocks.now() + timedelta(minutes=1))
-    status = {CRASH_POINTS[0]: VOID, CRASH_POINTS[-1]: CONFIRMED}.get(point, REJECTED)
+    status = {CRASH_POINTS[0]: OrderStatus.VOID, CRASH_POINTS[-1]: OrderStatus.CONFIRMED}.get(
+        point, OrderStatus.REJECTED
+    )
     assert store.orders[ORDER_ID].head.status == status
-    assert reserved(store) == ([2, 3, 0] if status == CONFIRMED else [0, 0, 0])
+    assert reserved(store) == ([2, 3, 0] if status == OrderStatus.CONFIRMED else [0, 0, 0])
 
 
 @pytest.mark.parametrize("seems_available", [False, True])

@@ -16,8 +16,7 @@ from store_manager.database.failures import NO_RESPONSE, TOO_FEW_ALIVE, Failure
 from store_manager.database.tracing import TracedStatement
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, ProductNotFound
 from store_manager.models import Product
-from store_manager.models.claims import ACTIVE
-from store_manager.models.products import RETIRED
+from store_manager.models.claims import ResourceState
 from store_manager.services.ring import traces
 from store_manager.services.ring.topology import KeyLocation, Member, Range, Ring
 from store_manager.services.ring.traces import Access, NodeEvent, Outcome, trace_replicas
@@ -38,7 +37,7 @@ RING = Ring(
 PLACE = KeyLocation(ID.bytes, 0, (ONE, TWO, THREE))
 
 
-def product(state: str = ACTIVE) -> Product:
+def product(state: str = ResourceState.ACTIVE) -> Product:
     return Product(product_id=ID, name="Mouse", sku="A", state=state, version=3)
 
 
@@ -90,7 +89,7 @@ def test_a_read_that_was_not_even_sent_has_failed_for_a_reason(monkeypatch: pyte
 
 
 @pytest.mark.parametrize("operation", Access)
-@pytest.mark.parametrize("there", [None, product(RETIRED)])
+@pytest.mark.parametrize("there", [None, product(ResourceState.RETIRED)])
 def test_a_product_that_is_not_shown_is_not_followed(
     monkeypatch: pytest.MonkeyPatch, operation: Access, there: Product | None
 ) -> None:

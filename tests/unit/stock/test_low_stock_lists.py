@@ -15,9 +15,9 @@ from store_manager.dao import shared_writes
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao.listings import Entry, Walk
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
-from store_manager.models.claims import ACTIVE, DRAFT
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
-from store_manager.models.products import RETIRED, Product
+from store_manager.models.products import Product
 from store_manager.models.stocks import StockPlace
 from store_manager.services.catalogue import low_stock
 from store_manager.services.stock import stock_lists
@@ -43,13 +43,13 @@ def test_a_sale_goes_on_where_only_one_replica_of_a_list_answers(
 
     monkeypatch.setattr(shared_writes, "run_batch", fail)
     monkeypatch.setattr(low_stock_rows.TABLE.add, "run", lambda scope, level, **_: written.append((scope, level)))
-    product = make_product(1, ACTIVE)
+    product = make_product(1, ResourceState.ACTIVE)
     low_stock.add_before_fall(StockPlace(product.product_id), product, 12, 9)
     assert written == [("own", ConsistencyLevel.LOCAL_ONE), ("10", ConsistencyLevel.LOCAL_ONE)]
 
 
 def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
-    product = Product(product_id=UUID(int=1), state=ACTIVE)
+    product = Product(product_id=UUID(int=1), state=ResourceState.ACTIVE)
     with counted() as sent:
         low_stock.add_before_fall(StockPlace(product.product_id), product, 12, 9)
         low_stock.remove_after_rise(product, MAIN, 9, 12, clocks.now())
@@ -58,7 +58,10 @@ def test_the_stock_of_a_product_without_its_time_changes_as_any_other() -> None:
 
 
 def test_the_report_removes_a_retired_product_but_none_that_is_being_created(monkeypatch: pytest.MonkeyPatch) -> None:
-    found = {one.product_id: one for one in map(make_product, (3, 2, 1), (ACTIVE, DRAFT, RETIRED))}
+    found = {
+        one.product_id: one
+        for one in map(make_product, (3, 2, 1), (ResourceState.ACTIVE, ResourceState.DRAFT, ResourceState.RETIRED))
+    }
     removed: list[UUID] = []
 
     def remove(entries: Iterable[Any], *_: Any, **__: Any) -> None:
@@ -71,5 +74,5 @@ def test_the_report_removes_a_retired_product_but_none_that_is_being_created(mon
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
     with counted():
         page = stock_lists.find_low(below=None, limit=10, cursor=None)
-    assert [line.product.state for line in page.items] == [ACTIVE]
-    assert [found[key].state for key in removed] == [RETIRED]
+    assert [line.product.state for line in page.items] == [ResourceState.ACTIVE]
+    assert [found[key].state for key in removed] == [ResourceState.RETIRED]

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.orders import STATUSES, TRANSITIONS, Order, OrderRow
-from store_manager.models.stocks import FULFILLED, HELD, RELEASED, VOID
+from store_manager.models.stocks import OperationState
 from store_manager.money import line_total
 from store_manager.services.stock.operations import Action, Balance, Operation, Refusal, Reservation
 from store_manager.services.stock.rules import decide, decide_all
@@ -33,13 +33,13 @@ def test_a_refused_reservation_is_told_what_is_available() -> None:
     assert decide(Balance(on_hand=5, reserved=4), reserve(2), None).after.available == 1
 
 
-@pytest.mark.parametrize("state", [HELD, FULFILLED])
+@pytest.mark.parametrize("state", [OperationState.HELD, OperationState.FULFILLED])
 def test_a_reservation_that_stands_is_done_again_without_a_change(state: str) -> None:
     decision = decide(Balance(on_hand=5, reserved=2, version=7), reserve(2), Reservation(2, state))
     assert (decision.refusal, decision.changes, decision.after.version) == (None, False, 7)
 
 
-@pytest.mark.parametrize("state", [RELEASED, VOID])
+@pytest.mark.parametrize("state", [OperationState.RELEASED, OperationState.VOID])
 def test_a_reservation_that_has_ended_cannot_be_made_again(state: str) -> None:
     assert decide(Balance(on_hand=5, version=1), reserve(2), Reservation(2, state)).refusal is Refusal.VOIDED
 
@@ -47,7 +47,7 @@ def test_a_reservation_that_has_ended_cannot_be_made_again(state: str) -> None:
 def test_a_release_gives_back_what_was_held_exactly_once() -> None:
     operation = Operation(Action.RELEASE, IDS[0])
     decisions = decide_all(
-        Balance(on_hand=5, reserved=2, version=3), [operation, operation], {IDS[0]: Reservation(2, HELD)}
+        Balance(on_hand=5, reserved=2, version=3), [operation, operation], {IDS[0]: Reservation(2, OperationState.HELD)}
     )
     assert [decision.reserved_delta for decision in decisions] == [-2, 0]
     assert decisions[-1].after == Balance(on_hand=5, reserved=0, version=4)
@@ -56,23 +56,29 @@ def test_a_release_gives_back_what_was_held_exactly_once() -> None:
 @pytest.mark.parametrize("balance", [Balance(on_hand=5, version=1), Balance()])
 def test_a_release_of_what_was_never_reserved_stands_in_its_way(balance: Balance) -> None:
     decision = decide(balance, Operation(Action.RELEASE, IDS[0]), None)
-    assert (decision.state, decision.changes, decision.reserved_delta) == (VOID, True, 0)
+    assert (decision.state, decision.changes, decision.reserved_delta) == (OperationState.VOID, True, 0)
 
 
 def test_a_release_after_fulfilment_is_refused() -> None:
-    decision = decide(Balance(on_hand=5, version=1), Operation(Action.RELEASE, IDS[0]), Reservation(1, FULFILLED))
+    decision = decide(
+        Balance(on_hand=5, version=1), Operation(Action.RELEASE, IDS[0]), Reservation(1, OperationState.FULFILLED)
+    )
     assert decision.refusal is Refusal.NOT_HELD
 
 
 def test_fulfilment_takes_from_hand_and_from_what_is_reserved() -> None:
-    decision = decide(Balance(on_hand=5, reserved=3), Operation(Action.FULFIL, IDS[0]), Reservation(2, HELD))
+    decision = decide(
+        Balance(on_hand=5, reserved=3), Operation(Action.FULFIL, IDS[0]), Reservation(2, OperationState.HELD)
+    )
     assert decision.after == Balance(on_hand=3, reserved=1, version=1)
-    repeated = decide(decision.after, decision.operation, Reservation(2, FULFILLED))
+    repeated = decide(decision.after, decision.operation, Reservation(2, OperationState.FULFILLED))
     assert (repeated.refusal, repeated.after) == (None, decision.after)
 
 
 @pytest.mark.parametrize("action", [Action.FULFIL, Action.HAND_OVER])
-@pytest.mark.parametrize("reservation", [None, Reservation(0, VOID), Reservation(2, RELEASED)])
+@pytest.mark.parametrize(
+    "reservation", [None, Reservation(0, OperationState.VOID), Reservation(2, OperationState.RELEASED)]
+)
 def test_nothing_is_fulfilled_that_is_not_held(action: Action, reservation: Reservation | None) -> None:
     decision = decide(Balance(on_hand=5, version=1), Operation(action, IDS[0]), reservation)
     assert decision.refusal is Refusal.NOT_HELD
@@ -85,17 +91,23 @@ def test_nothing_is_fulfilled_that_is_not_held(action: Action, reservation: Rese
 def test_units_that_a_reservation_no_longer_holds_are_free_or_gone(action: Action, after: Balance) -> None:
     before = Balance(on_hand=9, reserved=5)
     operation = Operation(action, IDS[0], 1, order_version=4)
-    assert decide(before, operation, Reservation(3, HELD, 3)).after == after
-    assert not decide(before, operation, Reservation(3, HELD, 4)).changes, "this version has said so before"
-    assert not decide(before, operation, Reservation(3, HELD, 5)).changes, "a later version has said something else"
-    for ended in (RELEASED, VOID, FULFILLED):
+    assert decide(before, operation, Reservation(3, OperationState.HELD, 3)).after == after
+    assert not decide(before, operation, Reservation(3, OperationState.HELD, 4)).changes, (
+        "this version has said so before"
+    )
+    assert not decide(before, operation, Reservation(3, OperationState.HELD, 5)).changes, (
+        "a later version has said something else"
+    )
+    for ended in (OperationState.RELEASED, OperationState.VOID, OperationState.FULFILLED):
         assert decide(before, operation, Reservation(3, ended)).refusal
 
 
 def test_a_reservation_grows_if_there_is_enough_and_comes_to_be_if_there_was_none() -> None:
     operation = Operation(Action.CHANGE, IDS[0], 4, order_version=4)
-    assert decide(Balance(on_hand=4, reserved=2), operation, Reservation(2, HELD)).after.reserved == 4
-    assert decide(Balance(on_hand=4, reserved=3), operation, Reservation(2, HELD)).refusal is Refusal.SHORT
+    assert decide(Balance(on_hand=4, reserved=2), operation, Reservation(2, OperationState.HELD)).after.reserved == 4
+    assert (
+        decide(Balance(on_hand=4, reserved=3), operation, Reservation(2, OperationState.HELD)).refusal is Refusal.SHORT
+    )
     assert decide(Balance(on_hand=4), operation, None).after.reserved == 4
 
 

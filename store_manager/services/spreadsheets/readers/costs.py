@@ -8,6 +8,7 @@ from functools import partial
 
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
+from store_manager.models.stocks import MovementReason
 from store_manager.money import minor_unit, round_to_step
 from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
@@ -242,7 +243,7 @@ class DeliveryReader(SupplierReader):
         if row.item.quantity is None:
             return
         count = row.item.quantity * size
-        row.values |= {"delta": count, "reason": "CORRECTION" if count < 0 else "RECEIVED"}
+        row.values |= {"delta": count, "reason": MovementReason.CORRECTION if count < 0 else MovementReason.RECEIVED}
         if (location := self.locations.locate(row)) != MAIN:
             row.put("location", location)
         if self.layout.fields.keys() & COST_FIELDS:

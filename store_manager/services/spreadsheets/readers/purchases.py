@@ -7,7 +7,7 @@ from decimal import Decimal
 from functools import cache
 from typing import Any
 
-from store_manager.models.consignments import CLOSED, DRAFT, MAX_LINES, SENT
+from store_manager.models.consignments import MAX_LINES, ConsignmentStatus
 from store_manager.models.locations import MAIN
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout.purchase_columns import OWN_ORDERS
@@ -20,9 +20,13 @@ from store_manager.services.text.normalization import normalize_code
 _PARTLY, _CANCELLED = "partly", "cancelled"
 _STATUSES = {
     _PARTLY: "parti?(al|ally|ly|el|elle|ellement)( .+)?|.+ (partiel|parcial).*|parcial.*",
-    CLOSED: "complete[de]?|closed|done|(fully )?received|terminee?|recue?|(clotur|ferm|livr)ee?|cerrad[oa]|recibid[oa]",
-    SENT: "sent|approved|ordered|open|confirmed|submitted|(envoy|approuv|confirm|valid|command)ee?|enviad[oa]",
-    DRAFT: "draft|pending|new|rfq|brouillon|en attente|borrador|pendiente",
+    ConsignmentStatus.CLOSED: (
+        "complete[de]?|closed|done|(fully )?received|terminee?|recue?|(clotur|ferm|livr)ee?|cerrad[oa]|recibid[oa]"
+    ),
+    ConsignmentStatus.SENT: (
+        "sent|approved|ordered|open|confirmed|submitted|(envoy|approuv|confirm|valid|command)ee?|enviad[oa]"
+    ),
+    ConsignmentStatus.DRAFT: "draft|pending|new|rfq|brouillon|en attente|borrador|pendiente",
     _CANCELLED: "cancell?ed|rejected|void|voided|(annul|refus|rejet)ee?|(cancel|anul|rechaz)ad[oa]",
 }
 _OF_THE_ORDER = ("supplier", "order_status", "freight", "location")
@@ -151,7 +155,7 @@ class PurchaseReader(_OrderReader):
         row.values.clear()
         row.put("number", row.get("order") if "order" in self.layout.fields else self.hints.reference)
         row.put("items", item and [item | {"quantity": units} | {name: one for name, one in counts.items() if one}])
-        row.put("status", SENT if status == _PARTLY else status)
+        row.put("status", ConsignmentStatus.SENT if status == _PARTLY else status)
         row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
         if "supplier" not in row.values:
             row.require("supplier")
@@ -171,17 +175,19 @@ class PurchaseReader(_OrderReader):
             raise Skip("cancelled", sentence="order_cancelled")
         if status is None:
             row.report("order_status", Fault("unknown_order_status", text=status_row.raw("order_status")))
-        elif status == DRAFT:
+        elif status == ConsignmentStatus.DRAFT:
             row.notes.append(Fault("draft_status", text=status_row.raw("order_status").lower()))
         return status
 
     def _read_received(self, row: Row, status: str | None, ordered: int) -> int:
         received = self.count(row, "received")
-        if status == DRAFT or (status == SENT and self.layout.program is not OWN_ORDERS):  # ours stay SENT in part
+        if status == ConsignmentStatus.DRAFT or (
+            status == ConsignmentStatus.SENT and self.layout.program is not OWN_ORDERS
+        ):  # ours stay SENT in part
             if received:
                 row.notes.append(Fault("receipt_ignored"))
             return 0
-        if status == CLOSED and "received" not in self.layout.fields:
+        if status == ConsignmentStatus.CLOSED and "received" not in self.layout.fields:
             row.notes.append(Fault("received_in_full"))
             received = ordered
         if kept := self.less_rejected(row, received):
