@@ -116,13 +116,13 @@ async function refresh(till) {
  */
 async function store(till, sale, body, headers) {
   try {
-    if (sale.id === till.partPaymentId && (await till.partPayments.isTaken(sale.id))) {
+    if (sale.id === till.ownPartPayment.id && (await till.partPayments.isTaken(sale.id))) {
       throw new DuplicateSale();
     }
     return await (till.isOnline && !sale.isLocked ? till.outbox.submit(sale, body, headers) : till.outbox.keep(sale));
   } catch (error) {
     if (error instanceof DuplicateSale) {
-      till.yieldPartPayment();
+      till.ownPartPayment.giveUp();
       throw new Mistake(t("payment_taken_over"));
     }
     throw new Mistake(t("disk_refused"));
@@ -141,7 +141,7 @@ async function submit(till, content, body) {
   /** @type {Sale} */
   const sale = {
     ...content,
-    id: till.partPaymentId || key,
+    id: till.ownPartPayment.id || key,
     key,
     number: numberOfSlip(content.path, key),
     basketId: till.cart.basket.id,

@@ -100,7 +100,7 @@ function Unfinished({ till, payment: { id, at, order, tenders } }) {
       { class: "buttons" },
       order
         ? h("a", { class: "button", href: href("orders", order.order_id) }, t("open_order"))
-        : h(Action, { run: () => till.resumePartPayment(id) }, t("resume_payment")),
+        : h(Action, { run: () => till.ownPartPayment.resume(id) }, t("resume_payment")),
       h(Action, { class: "quiet", run: giveBack }, t("cancel_payment")),
     ),
   );

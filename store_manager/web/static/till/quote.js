@@ -16,7 +16,7 @@ export function QuoteDialog({ till, onClose }) {
   const { expected_total: _, ...priced } = till.cart.request();
   const basket = { ...priced, ...(user_id && { user_id }), location: till.namedLocation };
   async function park() {
-    await till.park();
+    await till.parking.park();
     onClose();
   }
   return h(

@@ -206,7 +206,7 @@ function Options({ till, open }) {
     !cart.isPaying && [
       till.mayAsk("batch_prices") &&
         option("percent", t("discount"), lines.length > 0, () => open({ name: "discount" })),
-      option("pause", t("park"), !cart.isEmpty, () => till.park().then(() => focusField())),
+      option("pause", t("park"), !cart.isEmpty, () => till.parking.park().then(() => focusField())),
       rareActions(till, open).length > 0 && option("more", t("more"), true, () => open({ name: "more" })),
     ],
   );
@@ -231,12 +231,12 @@ function rareActions(till, open) {
 
 /** @param {{till: Till}} props */
 function Parked({ till }) {
-  if (till.parked.length === 0 || till.cart.isPaying) {
+  if (till.parking.baskets.length === 0 || till.cart.isPaying) {
     return null;
   }
-  const buttons = till.parked.map(({ id, at, basket, total }) => {
+  const buttons = till.parking.baskets.map(({ id, at, basket, total }) => {
     const about = basket.customer?.name ?? basket.lines[0]?.product.name ?? t("GIFT_CARD");
-    const run = () => till.resume(id).then(() => focusField());
+    const run = () => till.parking.resume(id).then(() => focusField());
     return h(Action, { key: id, class: "quiet", run }, t("resume", { time: time(at), about, total: money(total) }));
   });
   return h("div", { class: "parked buttons" }, buttons);
@@ -259,8 +259,8 @@ function PayBar({ till, onUnfold }) {
     return h("p", { class: "sum" }, h("span", null, t("total")), sum);
   }
   const content =
-    cart.isEmpty && till.parked.length > 0
-      ? t("parked", { count: till.parked.length })
+    cart.isEmpty && till.parking.baskets.length > 0
+      ? t("parked", { count: till.parking.baskets.length })
       : t("articles", { count: countArticles(cart.basket) });
   return h(
     "div",

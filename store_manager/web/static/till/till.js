@@ -4,8 +4,7 @@ import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
 import { deviceTill, TILL_KEY, usableTills } from "../shared/device-till.js";
 import { Keystrokes } from "../shared/keystrokes.js";
-import { newKey, ROOT } from "../ui/api.js";
-import { Mistake } from "../ui/errors.js";
+import { ROOT } from "../ui/api.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
@@ -14,6 +13,8 @@ import { texts } from "../ui/texts.js";
 import { EMPTY, isPlain } from "./basket/basket.js";
 import { Cart } from "./basket/cart.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
+import { Parking } from "./basket/parking.js";
+import { OwnPartPayment } from "./basket/part-payment.js";
 import { checkCode } from "./basket/promotions.js";
 import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
@@ -31,8 +32,6 @@ import { isOrderNumber } from "./scan/codes.js";
 /**
  * @import {Schema} from "../ui/api.js"
  * @import {Operation} from "../ui/schema.js"
- * @import {Basket} from "./basket/basket.js"
- * @typedef {{id: string, at: string, basket: Basket, total: string}} Parked
  * @typedef {{label: string, cart?: Cart, onText?: (text: string) => void, onProduct?: (id: string) => void}} ScanTarget
  */
 
@@ -55,8 +54,7 @@ export class Till {
   /** @type {Set<() => void>} */
   listeners = new Set();
   #database = new Database(NAME, ["sales", "parked", "copies"]);
-  /** @type {import("./offline/storage.js").Table<Parked>} */
-  #parkedTable = this.#database.table("parked");
+  parking = new Parking(this.#database.table("parked"), this);
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
   promotions = new PromotionsCopy(this.#database.table("copies"), this.connection);
@@ -71,9 +69,7 @@ export class Till {
     this.#otherTabs?.postMessage("part payment");
     this.changed();
   });
-  /** The id of the basket's part payment, and of the sale that will complete it. */
-  partPaymentId = "";
-  #isPartPaymentOnDisk = false;
+  ownPartPayment = new OwnPartPayment(this, () => this.#saveTab());
   /** @type {Promise<boolean> | undefined} */
   #leavingSlip;
   cart = new Cart(this, () => this.#remember());
@@ -82,8 +78,6 @@ export class Till {
   carts = new Set([this.cart]);
   /** The last of these gets the text of the scan field. @type {ScanTarget[]} */
   scanTargets = [];
-  /** @type {Parked[]} */
-  #parked = [];
   message = { text: "", kind: "good" };
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";
@@ -121,10 +115,6 @@ export class Till {
   /** Whether the till sells although nobody is signed in. */
   get isLocked() {
     return isLocked();
-  }
-
-  get parked() {
-    return this.#parked.filter(({ basket }) => !isLocked() || isPlain(basket));
   }
 
   /** The half-paid sales that this till could take up. */
@@ -249,7 +239,7 @@ export class Till {
     const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
     this.copy.moveTo(this.namedLocation);
     try {
-      await Promise.all([this.copy.open(), this.promotions.open(), this.partPayments.read(), this.#readParked()]);
+      await Promise.all([this.copy.open(), this.promotions.open(), this.partPayments.read(), this.parking.read()]);
     } catch {
       this.hasStorage = false;
     }
@@ -257,16 +247,15 @@ export class Till {
     // Pages before version 1.0.0 noted `pendingSaleId` instead of an id of the basket.
     const basketId = tab.basket.id ?? null;
     const sale = this.outbox.sales.find((one) => one.basketId === basketId || one.id === tab.pendingSaleId);
-    const isGone =
-      sale !== undefined || tab.isPartPaymentOnDisk || this.#parked.some((one) => one.basket.id === basketId);
+    const isGone = sale !== undefined || tab.isPartPaymentOnDisk || this.parking.has(basketId);
     const partPayment = this.partPayments.unfinished.find((one) => one.basket?.id === basketId);
     this.lastSaleId = sale?.id ?? tab.lastSaleId ?? "";
     this.cart.set(isGone ? EMPTY : tab.basket);
     if (partPayment) {
-      await this.#takePartPayment(partPayment.id).catch(() => this.#noteDiskFailure());
+      await this.ownPartPayment.take(partPayment.id).catch(() => this.#noteDiskFailure());
     } else if (!isGone && tab.tenders?.length) {
       // Only the tab has these. A duplicate of the tab derives the same id.
-      this.partPaymentId = this.cart.basket.id ?? "";
+      this.ownPartPayment.id = this.cart.basket.id ?? "";
       const tenders = tab.tenders.map((/** @type {{offered: string}} */ one) => ({
         ...one,
         offered: BigInt(one.offered),
@@ -275,7 +264,7 @@ export class Till {
     }
     this.lock.open();
     this.#otherTabs = new BroadcastChannel(NAME);
-    this.#otherTabs.onmessage = () => this.#followPartPayments().catch(() => this.#noteDiskFailure());
+    this.#otherTabs.onmessage = () => this.ownPartPayment.followOtherTabs().catch(() => this.#noteDiskFailure());
     addEventListener("beforeunload", (event) => this.lastSale?.isUnprinted && event.preventDefault());
     this.#askToKeepData();
     addEventListener("appinstalled", () => this.#askToKeepData());
@@ -313,7 +302,9 @@ export class Till {
   }
 
   #readDisk() {
-    return Promise.all([this.#readParked(), this.#followPartPayments()]).catch(() => this.#noteDiskFailure());
+    return Promise.all([this.parking.read(), this.ownPartPayment.followOtherTabs()]).catch(() =>
+      this.#noteDiskFailure(),
+    );
   }
 
   /** @param {{isForced?: boolean}} [options] */
@@ -321,7 +312,7 @@ export class Till {
     const send = async () => {
       await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
-      await Promise.all([this.outbox.send(options), this.#readParked(), this.#followPartPayments()]);
+      await Promise.all([this.outbox.send(options), this.parking.read(), this.ownPartPayment.followOtherTabs()]);
       await sendWaitingMails(this);
       return adoption.status === "fulfilled";
     };
@@ -349,7 +340,7 @@ export class Till {
     if (!this.cart.isEmpty && !this.lastSale?.slip.cards.length) {
       this.lastSaleId = "";
     }
-    this.#savePartPayment().catch(() => this.#noteDiskFailure());
+    this.ownPartPayment.save().catch(() => this.#noteDiskFailure());
     this.#saveTab();
   }
 
@@ -357,7 +348,7 @@ export class Till {
     const { lastSaleId, cart } = this;
     // A card terminal has already charged its part, so a reload must not ask for the whole total again.
     const tenders = cart.tenders.map((one) => ({ ...one, offered: String(one.offered) }));
-    const tab = { basket: cart.basket, tenders, lastSaleId, isPartPaymentOnDisk: this.#isPartPaymentOnDisk };
+    const tab = { basket: cart.basket, tenders, lastSaleId, isPartPaymentOnDisk: this.ownPartPayment.isOnDisk };
     sessionStorage.setItem(NAME, JSON.stringify(tab));
   }
 
@@ -369,53 +360,6 @@ export class Till {
   #noteDiskFailure() {
     this.hasStorage = false;
     this.changed();
-  }
-
-  async #savePartPayment() {
-    const { basket, tenders } = this.cart;
-    const id = this.partPaymentId || (tenders.length > 0 ? newKey() : "");
-    this.partPaymentId = tenders.length > 0 ? id : "";
-    this.#isPartPaymentOnDisk &&= tenders.length > 0;
-    const isSaved = id && (await this.partPayments.save({ id, basket, tenders }));
-    if (id && id === this.partPaymentId) {
-      this.#isPartPaymentOnDisk = true;
-      return isSaved ? this.#saveTab() : this.yieldPartPayment();
-    }
-  }
-
-  async #followPartPayments() {
-    await this.partPayments.read();
-    const id = this.partPaymentId;
-    if (id && (await this.partPayments.isTaken(id)) && id === this.partPaymentId && !this.cart.isHeld) {
-      this.yieldPartPayment();
-    }
-    this.changed();
-  }
-
-  /** Give the basket up, because another tab has taken its part payment. */
-  yieldPartPayment() {
-    this.partPayments.release(this.partPaymentId);
-    this.partPaymentId = "";
-    this.endSale();
-    this.say(t("payment_taken_over"), "bad");
-  }
-
-  /** @param {string} id */
-  async #takePartPayment(id) {
-    const payment = await this.partPayments.take(id);
-    if (payment?.basket) {
-      this.cart.set(payment.basket);
-      this.partPaymentId = id;
-      this.cart.setPaying(true, payment.tenders);
-    }
-  }
-
-  /** Go on with a half-paid sale that another tab, or an earlier start of the browser, has left. @param {string} id */
-  async resumePartPayment(id) {
-    if (await this.park()) {
-      await this.cart.hold(() => this.#takePartPayment(id));
-      go("sale");
-    }
   }
 
   /** Tell whether the clerk may leave the slip. Ask first if it has a gift card's code that is not printed. */
@@ -450,38 +394,6 @@ export class Till {
     this.cart.clear();
   }
 
-  async #readParked() {
-    this.#parked = (await this.#parkedTable.all()).sort((one, other) => one.at.localeCompare(other.at));
-  }
-
-  /**
-   * Put the basket aside on this device, if it has anything, and take up another one. Tell whether the clerk went on.
-   * @param {() => Promise<Basket>} next
-   */
-  async #swap(next) {
-    if (this.cart.tenders.length > 0) {
-      throw new Mistake(t("finish_payment_first"));
-    }
-    if (this.lastSale?.isUnprinted && !(await this.mayLeaveSlip())) {
-      return false;
-    }
-    return this.cart.hold(async () => {
-      if (!this.cart.isEmpty) {
-        const parked = { id: newKey(), at: new Date().toISOString(), basket: this.cart.basket, total: this.cart.total };
-        await this.#parkedTable.update(parked.id, () => parked);
-      }
-      this.endSale();
-      this.cart.set(await next());
-      this.cart.reprice();
-      await this.#readParked();
-      return true;
-    });
-  }
-
-  park() {
-    return this.#swap(async () => EMPTY);
-  }
-
   /** Put aside what only somebody who has signed in may see or sell. A part payment stays on disk with its basket. */
   async hidePrivateSale() {
     const { cart } = this;
@@ -492,30 +404,11 @@ export class Till {
       return;
     }
     if (cart.tenders.length === 0) {
-      await this.park();
+      await this.parking.park();
     } else {
-      await this.#savePartPayment();
-      this.partPayments.release(this.partPaymentId);
-      this.partPaymentId = "";
-      this.endSale();
+      await this.ownPartPayment.save();
+      this.ownPartPayment.release();
     }
-  }
-
-  /** Take up a parked basket. Only one tab gets it. @param {string} id */
-  async resume(id) {
-    let { basket, total } = { basket: EMPTY, total: "" };
-    const isResumed = await this.#swap(async () => {
-      await this.#parkedTable.update(id, (parked) => {
-        ({ basket, total } = parked ?? { basket, total });
-        return undefined;
-      });
-      return basket;
-    });
-    if (total && total !== this.cart.total) {
-      this.totalNotice = rewards("parked_changed", { before: money(total), now: money(this.cart.total) });
-      this.say(this.totalNotice, "ask");
-    }
-    return isResumed;
   }
 
   /** Forget the products, baskets and choices of this store. Its sales, part payments and records stay. */
@@ -530,7 +423,7 @@ export class Till {
   /** Open an order in the basket, to change its items. @param {Schema<"Order">} order */
   async changeOrder(order) {
     const basket = await readBasketOfOrder(order.order_id, this);
-    await this.#swap(async () => basket);
+    await this.parking.swap(async () => basket);
     go("sale");
   }
 }
