@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from cassandra import ConsistencyLevel
-from cassandra.query import UNSET_VALUE
 
-from store_manager.dao import chunks, conditional
+from store_manager.dao import chunks
 from store_manager.dao.versioned import MAX_KEYS, VersionedRows
-from store_manager.database.queries import param, params, prepare
-from store_manager.models.product_details import DEFAULTS, FIXED, NO_DETAILS, encode_details
-from store_manager.models.products import Product
+from store_manager.database.queries import param, prepare
+from store_manager.models.products import FIXED, Product
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -38,45 +35,15 @@ _PRICES = (
 _FIND_PRICES = prepare(Product.objects.filter(product_id__in=param("ids")).only(_PRICES))
 _UNCHANGED = Product.objects.filter(product_id=param()).iff(version=param())
 _TOUCH = prepare(_UNCHANGED.update(updated_at=param()))
-_COPIED = (*DEFAULTS, "option_names")
-_COPY = prepare(_UNCHANGED.update(**params(*_COPIED, "copied_json")))
 
 
 def change(product: Product, values: dict[str, Any]) -> bool:
     """Change a product if it still has the version that was read; return whether it had.
 
-    The same write copies what a server of 1.0.0 has stored, so each version written here has current columns.
-
     Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
     """
-    stale = _list_stale_columns(product)
-    if not stale and DEFAULTS.keys().isdisjoint(values):
-        return ROWS.change(product, values)
-    # If the caller has written a detail since it read the product, only the attribute shows it.
-    if encode_details(product.__dict__)["details_json"] != product.details_json:
-        stale.append("details_json")
-    return ROWS.change(product, values | encode_details(vars(product) | values), stale=stale)
-
-
-def copy_details(product: Product) -> bool:
-    """Write the details that a server of 1.0.0 stored to their columns; return False if the product has changed since.
-
-    The version stays, because nothing changes for callers. So a copy that is applied late does no harm.
-
-    Consistency: LWT on `version`. Safe to send again. Partition: (product_id).
-    """
-    if not (stale := _list_stale_columns(product)):
-        return True
-    values = {name: UNSET_VALUE for name in _COPIED if name not in stale}
-    values |= {"copied_json": product.details_json or NO_DETAILS, "if_version": product.version}
-    return conditional.apply(partial(_COPY.run, product, **values), lambda: False)
-
-
-def _list_stale_columns(product: Product) -> list[str]:
-    """Return the columns that may differ from the JSON. Before the first copy, all of them are null."""
-    if not product.has_outdated_columns:
-        return []
-    return [name for name in _COPIED if product.copied_json is not None or getattr(product, name) is not None]
+    values, outdated_columns = product.add_json_copy(values)
+    return ROWS.change(product, values, stale=outdated_columns)
 
 
 def find_at(product_id: UUID, level: str) -> Product | None:

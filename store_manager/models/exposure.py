@@ -27,7 +27,8 @@ class ApiExposure:
     """How a column appears in the API: `name` if it differs from the column's, `limits` as in JSON Schema.
 
     A `forgotten` column is required, and becomes null when its resource is deleted. One with `names_staff` has the name
-    of somebody who works in the shop.
+    of somebody who works in the shop. A column that `is_detail` has its default in most rows. The example request
+    leaves it out, and so does a compact response for a row without details.
     """
 
     settable_on_create: bool = False
@@ -36,6 +37,7 @@ class ApiExposure:
     forgotten: bool = False
     nullable: bool = True
     names_staff: bool = False
+    is_detail: bool = False
     name: str | None = None
     description: str | None = None
     example: Any = None
@@ -59,8 +61,21 @@ def exposure_of(column: columns.Column) -> ApiExposure:
 
 def changeable_columns(model: type[StoreModel]) -> tuple[str, ...]:
     """Return the names of the columns that callers may set when they change the resource."""
-    columns_of_model = model._columns.items()  # noqa: SLF001 - cqlengine has no public way
-    return tuple(name for name, column in columns_of_model if exposure_of(column).settable_on_change)
+    return tuple(name for name, mark in _list_marks(model) if mark.settable_on_change)
+
+
+def fixed_columns(model: type[StoreModel]) -> tuple[str, ...]:
+    """Return the names of the columns that callers may set only when they create the resource."""
+    return tuple(name for name, mark in _list_marks(model) if mark.settable_on_create and not mark.settable_on_change)
+
+
+def detail_columns(model: type[StoreModel]) -> tuple[str, ...]:
+    """Return the names of the columns that are marked with `is_detail`."""
+    return tuple(name for name, mark in _list_marks(model) if mark.is_detail)
+
+
+def _list_marks(model: type[StoreModel]) -> list[tuple[str, ApiExposure]]:
+    return [(name, exposure_of(model.column(name))) for name in model.columns_except()]
 
 
 def _marked(column: ColumnT, mark: ApiExposure) -> ColumnT:
@@ -69,7 +84,13 @@ def _marked(column: ColumnT, mark: ApiExposure) -> ColumnT:
 
 
 def writable(
-    column: ColumnT, description: str, *, example: Any = None, forgotten: bool = False, **limits: Any
+    column: ColumnT,
+    description: str,
+    *,
+    example: Any = None,
+    forgotten: bool = False,
+    is_detail: bool = False,
+    **limits: Any,
 ) -> ColumnT:
     """Let callers set this column when they create the resource and when they change it."""
     mark = ApiExposure(
@@ -78,27 +99,42 @@ def writable(
         forgotten=forgotten,
         description=description,
         example=example,
-        limits=limits,
+        is_detail=is_detail,
+        limits=limits | RARELY_SET if is_detail else limits,
     )
     return _marked(column, mark)
 
 
-def on_create(column: ColumnT, description: str, *, example: Any = None, **limits: Any) -> ColumnT:
+def on_create(
+    column: ColumnT, description: str, *, example: Any = None, is_detail: bool = False, **limits: Any
+) -> ColumnT:
     """Let callers set this column only when they create the resource."""
-    return _marked(
-        column, ApiExposure(settable_on_create=True, description=description, example=example, limits=limits)
+    mark = ApiExposure(
+        settable_on_create=True,
+        description=description,
+        example=example,
+        is_detail=is_detail,
+        limits=limits | RARELY_SET if is_detail else limits,
     )
+    return _marked(column, mark)
 
 
 def shown(
-    column: ColumnT, description: str, *, name: str | None = None, example: Any = None, nullable: bool = True
+    column: ColumnT,
+    description: str,
+    *,
+    name: str | None = None,
+    example: Any = None,
+    nullable: bool = True,
+    is_detail: bool = False,
 ) -> ColumnT:
     """Show this column to callers, who can't set it; under another name, if one is given.
 
     `nullable=False` promises a value in every response, also for rows of older releases. Unlike cqlengine's `required`,
     it asks nothing of the table's other kinds of rows.
     """
-    return _marked(column, ApiExposure(name=name, description=description, example=example, nullable=nullable))
+    mark = ApiExposure(name=name, description=description, example=example, nullable=nullable, is_detail=is_detail)
+    return _marked(column, mark)
 
 
 def staff_name(column: ColumnT, description: str) -> ColumnT:

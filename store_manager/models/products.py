@@ -7,10 +7,19 @@ from typing import TYPE_CHECKING, Any, Self
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel, UniqueModel
-from store_manager.models.exposure import RARELY_SET, hidden, on_create, shown, staff_name, writable
+from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
+from store_manager.models.exposure import (
+    RARELY_SET,
+    detail_columns,
+    fixed_columns,
+    hidden,
+    on_create,
+    shown,
+    staff_name,
+    writable,
+)
 from store_manager.models.listings import Listing, ListingDirectory
-from store_manager.models.product_details import DEFAULTS, NO_DETAILS, SETTABLE, decode_details, encode_details
+from store_manager.models.product_details import WithJsonCopy
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -25,11 +34,6 @@ _NAME: dict[str, Any] = {"minLength": 1, "maxLength": 200, "format": "code"}
 
 BY_LOCATION = ("reorder_points", "reorder_targets", "prices")
 """The maps whose keys are the codes of locations."""
-LATER_DETAILS = ("supplier_sku", "pack_size", "purchase_cost", *BY_LOCATION, "pack_of", "pack_units", "asks_for_note")
-"""The details that servers of version 1.0.0 do not know. They can be set once the upgrade is finished."""
-
-_read_details = itemgetter(*SETTABLE, "photo_id", *LATER_DETAILS)
-_PLAIN = _read_details(DEFAULTS | dict.fromkeys(LATER_DETAILS))
 
 
 class Cost(columns.Decimal):
@@ -40,12 +44,15 @@ class UnitCost(Cost):
     """A cost with up to four decimal places, as suppliers quote it."""
 
 
-class Product(UniqueModel):
+class Product(WithJsonCopy):
     """A product. Serves: read by id. Owned by LWT on `version`.
 
+    Write it with `create`, `change` and `retire` of `services.catalogue.products`. The Model refuses cqlengine's
+    `create`, `save`, `update` and `delete`. Those are plain writes: they would not keep the SKU unique, and could undo
+    the conditional write of another request (ADR 002).
+
     A row starts as DRAFT. It becomes ACTIVE once it has the claims of its SKU and barcode, REFUSED if another product
-    has one of them, and finally RETIRED. Callers see only ACTIVE products. `pending_barcode` is a new barcode that is
-    not claimed yet.
+    has one of them, and finally RETIRED. Callers see only ACTIVE products.
 
     Partition size: 1 row.
     """
@@ -105,16 +112,16 @@ class Product(UniqueModel):
         **RARELY_SET,
     )
     family = writable(
-        columns.Text(), "The name that the variants of one article share", example="T-shirt", **_NAME, **RARELY_SET
+        columns.Text(), "The name that the variants of one article share", example="T-shirt", is_detail=True, **_NAME
     )
     options = writable(
         columns.Map(columns.Text, columns.Text, default=None),
         "The options that distinguish this variant in its family",
         example={"Size": "M"},
-        **RARELY_SET,
+        is_detail=True,
     )
     unit = on_create(
-        columns.Text(), "What its quantities count; null for pieces", example="g", enum=list(UNITS), **RARELY_SET
+        columns.Text(), "What its quantities count; null for pieces", example="g", enum=list(UNITS), is_detail=True
     )
     price_per = on_create(
         columns.Integer(default=1),
@@ -122,113 +129,107 @@ class Product(UniqueModel):
         example=USUAL_PRICE_PER,
         minimum=1,
         maximum=1_000_000,
-        **RARELY_SET,
+        is_detail=True,
     )
     tracked = writable(
-        columns.Boolean(default=True), "False for an item without stock, such as a service", **RARELY_SET
+        columns.Boolean(default=True), "False for an item without stock, such as a service", is_detail=True
     )
     open_price = writable(
-        columns.Boolean(default=False), "True if each sale names the `unit_price`, which a clerk may do", **RARELY_SET
+        columns.Boolean(default=False), "True if each sale names the `unit_price`, which a clerk may do", is_detail=True
     )
-    barcodes = writable(columns.List(columns.Text, default=None), "Its other barcodes", **RARELY_SET)
+    barcodes = writable(columns.List(columns.Text, default=None), "Its other barcodes", is_detail=True)
     scale_code = writable(
         columns.Text(),
         "The digits that begin its scale labels",
         example="2100042",
         format="code",
         pattern="^2[0-9]{5,6}$",
-        **RARELY_SET,
+        is_detail=True,
     )
-    cost = writable(Cost(), "What the shop pays for it, without taxes", example="12.50", **_PRICE, **RARELY_SET)
-    supplier = writable(columns.Text(), "The name of its supplier", example="Acme", **_NAME, **RARELY_SET)
+    cost = writable(Cost(), "What the shop pays for it, without taxes", example="12.50", is_detail=True, **_PRICE)
+    supplier = writable(columns.Text(), "The name of its supplier", example="Acme", is_detail=True, **_NAME)
     sale_price = writable(
         columns.Decimal(),
         "Replaces `price` from `sale_from` until `sale_until`",
         example="24.99",
+        is_detail=True,
         **_PRICE,
-        **RARELY_SET,
     )
-    sale_from = writable(columns.DateTime(), "When the sale price begins; null for at once", **RARELY_SET)
-    sale_until = writable(columns.DateTime(), "When the regular price applies again; null for never", **RARELY_SET)
-    photo_id = shown(columns.UUID(), "Changes with each new photo; null without one")
-    supplier_sku = writable(columns.Text(), "The supplier's code for it", example="AC-1007", **_NAME, **RARELY_SET)
+    sale_from = writable(columns.DateTime(), "When the sale price begins; null for at once", is_detail=True)
+    sale_until = writable(columns.DateTime(), "When the regular price applies again; null for never", is_detail=True)
+    photo_id = shown(columns.UUID(), "Changes with each new photo; null without one", is_detail=True)
+    supplier_sku = writable(columns.Text(), "The supplier's code for it", example="AC-1007", is_detail=True, **_NAME)
     pack_size = writable(
         columns.Integer(),
         "The units in a pack, if the supplier sells only whole packs",
         example=6,
         minimum=1,
         maximum=1_000_000,
-        **RARELY_SET,
+        is_detail=True,
     )
     purchase_cost = writable(
-        UnitCost(), "What the supplier asks for it, without taxes; null for `cost`", example="12.4875", **RARELY_SET
+        UnitCost(), "What the supplier asks for it, without taxes; null for `cost`", example="12.4875", is_detail=True
     )
     reorder_points = writable(
         columns.Map(columns.Text, columns.Integer, default=None),
         "By location: it is reordered when at most this many units are available or incoming",
         example={"main": 10},
-        **RARELY_SET,
+        is_detail=True,
     )
     reorder_targets = writable(
         columns.Map(columns.Text, columns.Integer, default=None),
         "By location: how many units a reorder fills the stock up to",
         example={"main": 40},
-        **RARELY_SET,
+        is_detail=True,
     )
     prices = writable(
         columns.Map(columns.Text, columns.Decimal, default=None),
         "The prices that replace `price` at other locations than `main`, by location",
         example={"north": "31.99"},
-        **RARELY_SET,
+        is_detail=True,
     )
-    pack_of = on_create(columns.UUID(), "For a pack: the base product, whose stock it takes", **RARELY_SET)
+    pack_of = on_create(columns.UUID(), "For a pack: the base product, whose stock it takes", is_detail=True)
     pack_units = on_create(
-        columns.Integer(), "For a pack: its units of `pack_of`", example=6, minimum=2, maximum=10_000, **RARELY_SET
+        columns.Integer(), "For a pack: its units of `pack_of`", example=6, minimum=2, maximum=10_000, is_detail=True
     )
     asks_for_note = writable(
-        columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", **RARELY_SET
+        columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", is_detail=True
     )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""
     requested_claims = hidden(columns.List(columns.List(columns.Text), default=None))
     """The kinds and values that an unfinished change is claiming."""
     pending_barcode = hidden(columns.Text())
+    """A new barcode that is not claimed yet."""
     state = hidden(columns.Text())
+    """A `ResourceState`."""
     version = hidden(columns.BigInt())
     change_id = hidden(columns.UUID())
     """The write that made this version: after a lost response, it tells whose write was applied."""
     request_digest = hidden(columns.Text())
+    """Of the request that created it. It tells a repeat from another request with the same idempotency key."""
     details_json = hidden(columns.Text())
     copied_json = hidden(columns.Text())
-    """These two are for servers of version 1.0.0 (`store_manager.models.product_details`)."""
-
-    def __init__(self, **values: Any) -> None:
-        super().__init__(**(decode_details(text) | values if (text := values.get("details_json")) else values))
-        self.__dict__.update(encode_details(self.__dict__))
+    """These two are only for servers of version 1.0.0 (`WithJsonCopy`)."""
 
     @classmethod
     def from_row(cls, row: dict[str, Any]) -> Self:
-        """Return a stored product. An empty collection is None, like every other detail that a product lacks."""
+        """Return a stored product, with exact times and with its options in the order in which they were given."""
         product = super().from_row(row)
-        row = product.__dict__
-        if "details_json" in row and product.has_outdated_columns:
-            row.update(decode_details(product.details_json))
+        values = product.__dict__
         for name in ("sale_from", "sale_until"):
-            if moment := row.get(name):  # the driver reads a time as a float, which is inexact in the year 9999
-                row[name] = moment.replace(microsecond=min(round(moment.microsecond, -3), 999_000))
-        if (options := row.get("options")) and (names := row.get("option_names")):
-            row["options"] = {name: options[name] for name in names if name in options} | options
+            if moment := values.get(name):
+                values[name] = _round_to_milliseconds(moment)
+        options = values.get("options")
+        if options and values.get("option_names"):
+            in_given_order = {name: options[name] for name in values["option_names"] if name in options}
+            values["options"] = in_given_order | options
         return product
 
     @property
-    def has_outdated_columns(self) -> bool:
-        """Whether a server of 1.0.0 has written the details after the stored columns. The attributes are current."""
-        return vars(self).get("copied_json") != (self.details_json or NO_DETAILS)
-
-    @property
-    def details(self) -> Self | None:
-        """The product itself, or None if it is plain: then the columns from `family` on have their defaults."""
-        return None if _read_details(vars(self)) == _PLAIN else self
+    def has_details(self) -> bool:
+        """Whether any column that is marked with `is_detail` differs from its default."""
+        return bool(_read_details(vars(self)) != _PLAIN)
 
     def at(self, location: str) -> Self:
         """Return the product with a location's regular price as its `price`. The result must not be stored."""
@@ -241,9 +242,26 @@ class Product(UniqueModel):
 
     def price_at(self, at: datetime) -> Decimal:
         """Return the price at a time (naive UTC): the sale price while the sale lasts, unless it is higher."""
-        has_begun = self.sale_price is not None and (self.sale_from is None or self.sale_from <= at)
-        is_reduced = has_begun and (self.sale_until is None or at < self.sale_until)
-        return min(self.sale_price, self.price) if is_reduced else self.price
+        if self.sale_price is None:
+            return self.price
+        has_begun = self.sale_from is None or self.sale_from <= at
+        has_ended = self.sale_until is not None and self.sale_until <= at
+        return min(self.sale_price, self.price) if has_begun and not has_ended else self.price
+
+
+DETAIL_DEFAULTS: dict[str, Any] = {name: Product.column(name).default for name in detail_columns(Product)}
+"""The details, with the values that a plain product has."""
+
+FIXED = fixed_columns(Product)
+"""The columns that never change, because stocks and orders count in them."""
+
+_read_details = itemgetter(*DETAIL_DEFAULTS)
+_PLAIN = _read_details(DETAIL_DEFAULTS)
+
+
+def _round_to_milliseconds(moment: datetime) -> datetime:
+    """Return a time as it was stored. The driver reads it as a float, which is inexact in the year 9999."""
+    return moment.replace(microsecond=min(round(moment.microsecond, -3), 999_000))
 
 
 class ProductListing(Listing):

@@ -16,6 +16,7 @@ from cassandra.metadata import protect_names
 
 from store_manager.dao import conditional
 from store_manager.dao import metadata as metadata_rows
+from store_manager.dao import product_details as product_detail_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import words as word_rows
 from store_manager.dao.indexes import IndexTable, microseconds_of
@@ -94,7 +95,7 @@ def copy_product_details(row: Mapping[str, Any]) -> None:
 
     def copy() -> None:
         if product := product_rows.find(row["product_id"]):
-            product_rows.copy_details(product)
+            product_detail_rows.copy_details(product)
 
     conditional.retry_until_response(copy, TRANSIENT_ERRORS)
 

@@ -11,12 +11,11 @@ from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.column_types import MapField, field_of
 from store_manager.http.fields import ColumnField, IdField, ObjectField, TextField
 from store_manager.http.pagination import MAX_ENTRIES
-from store_manager.http.representations import Fields, given_field
+from store_manager.http.representations import Fields, fields_on_create, given_field
 from store_manager.models import Product
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.exposure import RARELY_SET, exposure_of
-from store_manager.models.product_details import DEFAULTS, FIXED, SETTABLE
-from store_manager.models.products import BY_LOCATION, LATER_DETAILS
+from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED
 from store_manager.services.text import normalization
 
 MAX_BARCODES = 20
@@ -84,10 +83,12 @@ class _BarcodeList(restx.List):
 
 
 def _field_of(name: str) -> restx.Raw:
+    """Return the field of a detail. It takes null unless its column has a default."""
     column = Product.column(name)
     mark = exposure_of(column)
     if name == "barcodes":
         item = given_field(Product.column("barcode"))
+        item.attribute = None
         return _BarcodeList(item, max_items=MAX_BARCODES, nullable=True, description=mark.description)
     marked: dict[str, Any] = {"description": mark.description, "example": mark.example, "limits": mark.limits}
     if name == "options":
@@ -97,20 +98,21 @@ def _field_of(name: str) -> restx.Raw:
     return field_of(column, nullable=not column.has_default, **marked)
 
 
-DETAILS: Fields = {name: _field_of(name) for name in (*SETTABLE, *LATER_DETAILS)}
-DETAILS["barcodes"].container.attribute = None
-CHANGEABLE_DETAILS = {name: field for name, field in DETAILS.items() if name not in FIXED}
+_FIELDS = {name: _field_of(name) for name in DETAIL_DEFAULTS}
+DETAILS: Fields = {name: _FIELDS[name] for name in fields_on_create(Product) if name in _FIELDS}
+"""The details that callers may give for a new product."""
+CHANGEABLE_DETAILS: Fields = {name: field for name, field in DETAILS.items() if name not in FIXED}
 
-_SHOWN = DETAILS | {"photo_id": _field_of("photo_id")}
 
+def shown_details(*only: str, under: str = "", only_with: str = "has_details", required: bool = False) -> Fields:
+    """Return response fields for these details, by default for all. `under` is the attribute that has them.
 
-def shown_details(*only: str, under: str = "details", required: bool = False) -> Fields:
-    """Return response fields for the details in this attribute.
-
-    Where the attribute is None, a response omits them. If they are `required`, it has their defaults.
+    A response omits them if its attribute `only_with` is false. If they are `required`, it then has their defaults.
     """
-    shown = {name: copy(_SHOWN[name]) for name in only or _SHOWN}
+    shown = {name: copy(_FIELDS[name]) for name in only or _FIELDS}
     for name, field in shown.items():
-        field.attribute, field.only_with = f"{under}.{name}", under
-        field.required, field.otherwise = required, DEFAULTS.get(name)
+        field.attribute = f"{under}.{name}" if under else name
+        field.only_with = only_with
+        field.required = required
+        field.otherwise = DETAIL_DEFAULTS[name]
     return shown

@@ -73,7 +73,7 @@ LINE = Representation(
         "quantity": WholeField(description="The units that were sold or refunded", example=1, required=True),
         "amount": amount("Their price before discounts, or their refund; with tax only if prices include it"),
         "taxes": restx.List(TextField(example="QST"), description="The codes of its taxes", required=True),
-        **shown_details("unit", "price_per", under="measure"),
+        **shown_details("unit", "price_per", under="measure", only_with="measure"),
     },
 )
 DISCOUNT = Representation(

@@ -75,7 +75,7 @@ def _list_returns(order: Order) -> list[Handover]:
     return order.show_as_sold(order.returns)
 
 
-MEASURE = shown_details("unit", "price_per", under="pricing.measure")
+MEASURE = shown_details("unit", "price_per", under="pricing.measure", only_with="pricing.measure")
 LINE_SUMMARY = Representation(
     "OrderLineSummary",
     {

@@ -11,8 +11,8 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
-from store_manager.models.product_details import DEFAULTS, FIXED
-from store_manager.models.products import Product
+from store_manager.models.product_details import DEFAULTS
+from store_manager.models.products import FIXED, Product
 from store_manager.services.batches import new_products, restored_products, steps, stock_lines, waves
 from store_manager.services.batches.product_value_lines import end_open_price, prepare_values
 from store_manager.services.batches.resources import (

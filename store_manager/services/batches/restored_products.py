@@ -13,7 +13,7 @@ from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.errors import OperationNotAllowed, UpgradeUnfinished
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
-from store_manager.models.product_details import FIXED
+from store_manager.models.products import FIXED
 from store_manager.services.batches.resources import changed_since_error, has_values
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations, shop

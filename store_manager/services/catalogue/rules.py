@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.models import product_details
 from store_manager.models.locations import MAIN
-from store_manager.models.product_details import FIXED
-from store_manager.models.products import BY_LOCATION, LATER_DETAILS, USUAL_PRICE_PER
+from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.catalogue import packs
 from store_manager.services.shop import locations
@@ -15,7 +15,7 @@ from store_manager.services.system import upgrades
 from store_manager.services.text import normalization, words
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from decimal import Decimal
 
     from store_manager.models.products import Product
@@ -24,6 +24,9 @@ _SALE = ("sale_price", "sale_from", "sale_until")
 _BUYING = ("supplier", "supplier_sku", "pack_size", "purchase_cost")
 _OF_THE_CHAIN = ("price", *_SALE, "open_price", "tax_class", "category", "family", "cost", "tracked", *_BUYING)
 """The values that decide, at every location, how a product is bought and sold, and what its stock is worth."""
+
+_UNKNOWN_TO_1_0 = [name for name in DETAIL_DEFAULTS if name not in product_details.DEFAULTS]
+"""The details that the JSON of version 1.0.0 lacks. They can be set once the upgrade is finished."""
 
 _CLEARED_WITH = {
     "sale_price": ("sale_from", "sale_until"),
@@ -50,31 +53,61 @@ def check(product: Product, before: Product | None = None) -> None:
     Raises `UpgradeUnfinished` for a detail or a change that older servers do not know, and `OperationNotAllowed`
     for a price or a reorder level at a location where the caller may not work, or for a change of the whole chain.
     """
-    _check_later_details(product, before)
-    for name in BY_LOCATION:
-        own, former = getattr(product, name) or {}, getattr(before, name, None) or {}
-        for location in {code for code, _ in own.items() ^ former.items()}:
-            locations.require_allowed(location)
-    if before and any(getattr(product, name) != getattr(before, name) for name in ("sku", "state", *_OF_THE_CHAIN)):
-        locations.require_everywhere()
+    new_details = _list_new_details(product, before)
+    _require_upgrades(product, new_details)
+    _require_known_locations(product, before, new_details)
+    _require_allowed_locations(product, before)
     if before and product.sku != before.sku:
         upgrades.TO_1_4.require_finished("Changing a SKU")
-    fixed = [name for name in FIXED if before and getattr(before, name) != getattr(product, name)]
-    errors = [FieldError(name, "can't change: retire the product and create another") for name in fixed]
-    errors = errors or list(packs.find_errors(product, before))
-    if errors := errors or [*_find_wrong_prices(product, before), *_find_errors(product), *_find_wrong_levels(product)]:
+    errors = _list_errors(product, before)
+    if errors:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
 
 
-def _check_later_details(product: Product, before: Product | None) -> None:
+def _list_new_details(product: Product, before: Product | None) -> list[str]:
+    """Return the details that get a new value, of those that version 1.0.0 does not know."""
+    with_value = [name for name in _UNKNOWN_TO_1_0 if getattr(product, name) is not None]
+    return [name for name in with_value if getattr(product, name) != getattr(before, name, None)]
+
+
+def _require_upgrades(product: Product, new_details: list[str]) -> None:
     if product.asks_for_note is not None:
         upgrades.TO_1_4.require_finished("Setting `asks_for_note`")
-    for name in LATER_DETAILS:
-        value, former = getattr(product, name), getattr(before, name, None)
-        if value is not None and value != former:
-            upgrades.TO_1_1.require_finished(f"Setting `{name}`")
-            for code in sorted(value.keys() - (former or {}).keys()) if name in BY_LOCATION else ():
+    if new_details:
+        upgrades.TO_1_1.require_finished(f"Setting `{new_details[0]}`")
+
+
+def _require_known_locations(product: Product, before: Product | None, new_details: list[str]) -> None:
+    """Raise `RequestInvalid` if a price or a reorder level is added for a location that does not exist."""
+    for name in new_details:
+        if name in BY_LOCATION:
+            former = getattr(before, name, None) or {}
+            for code in sorted(getattr(product, name).keys() - former.keys()):
                 locations.resolve(code, name, allows_closed=True)
+
+
+def _require_allowed_locations(product: Product, before: Product | None) -> None:
+    """Raise `OperationNotAllowed` unless the caller may work at each location that the change concerns."""
+    for name in BY_LOCATION:
+        present = getattr(product, name) or {}
+        former = getattr(before, name, None) or {}
+        for location in {code for code, _ in present.items() ^ former.items()}:
+            locations.require_allowed(location)
+    if before and _list_changed(product, before, ("sku", "state", *_OF_THE_CHAIN)):
+        locations.require_everywhere()
+
+
+def _list_changed(product: Product, before: Product, names: Iterable[str]) -> list[str]:
+    return [name for name in names if getattr(product, name) != getattr(before, name)]
+
+
+def _list_errors(product: Product, before: Product | None) -> list[FieldError]:
+    """Return the changed columns that are fixed, else the errors of a pack, else all other errors."""
+    if before and (fixed := _list_changed(product, before, FIXED)):
+        return [FieldError(name, "can't change: retire the product and create another") for name in fixed]
+    if pack_errors := list(packs.find_errors(product, before)):
+        return pack_errors
+    return [*_find_wrong_prices(product, before), *_find_wrong_details(product), *_find_wrong_levels(product)]
 
 
 def _find_wrong_prices(product: Product, before: Product | None) -> Iterator[FieldError]:
@@ -102,23 +135,44 @@ def _find_wrong_levels(product: Product) -> Iterator[FieldError]:
         yield FieldError("reorder_targets", f"must be at least the reorder point, at {', '.join(below)}")
 
 
-def _find_errors(product: Product) -> Iterator[FieldError]:
-    if product.details is None:
-        return
+def _find_wrong_details(product: Product) -> Iterator[FieldError]:
+    if product.has_details:
+        yield from _find_wrong_variant(product)
+        yield from _find_wrong_measure(product)
+        yield from _find_wrong_sale(product)
+        yield from _find_repeated_barcodes(product)
+
+
+def _find_wrong_variant(product: Product) -> Iterator[FieldError]:
     if bool(product.family) != bool(product.options):
         yield FieldError("options", "and `family` must be given together")
     if product.family and not words.words_of(product.family):
         yield FieldError("family", "must contain a letter or a digit")
-    if product.price_per != 1 and not product.unit:
+
+
+def _find_wrong_measure(product: Product) -> Iterator[FieldError]:
+    """Yield an error for each detail that only a product which is weighed or measured can have."""
+    if product.unit:
+        return
+    if product.price_per != 1:
         yield FieldError("price_per", "needs a `unit`")
-    if product.scale_code and not (product.unit or product.open_price):
+    if product.scale_code and not product.open_price:
         yield FieldError("scale_code", "needs a `unit` for labels with a weight, or `open_price` for a price")
-    if product.sale_price is None and (product.sale_from or product.sale_until):
-        yield FieldError("sale_price", "is required with `sale_from` or `sale_until`")
-    if product.sale_price is not None and product.open_price:
+
+
+def _find_wrong_sale(product: Product) -> Iterator[FieldError]:
+    """Yield an error for each way in which the sale price and its period do not fit the product."""
+    if product.sale_price is None:
+        if product.sale_from or product.sale_until:
+            yield FieldError("sale_price", "is required with `sale_from` or `sale_until`")
+    elif product.open_price:
         yield FieldError("sale_price", "can't be combined with `open_price`")
     if product.sale_from and product.sale_until and product.sale_until <= product.sale_from:
         yield FieldError("sale_until", "must be after `sale_from`")
-    codes = [normalization.normalize_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
+
+
+def _find_repeated_barcodes(product: Product) -> Iterator[FieldError]:
+    written = [product.barcode, *(product.barcodes or ())]
+    codes = [normalization.normalize_barcode(code) for code in written if code]
     if len(set(codes)) < len(codes):
         yield FieldError("barcodes", "must differ from each other and from `barcode`")

@@ -15,7 +15,8 @@ servers of  removed in  shim
 0.1.0       2.0.0       SKUs and categories are also stored as typed: `services/catalogue/products.py`
 0.1.0       2.0.0       payments and items keep their former form: `dao/orders.py`, `models/handovers.py`
 1.0.0       2.0.0       every use of `TO_1_1`, such as the sale that reserves: `services/orders/sold_units.py`
-1.0.0       2.0.0       a product's details are also written as JSON: `models/product_details.py`, `dao/products.py`
+1.0.0       2.0.0       a product's details are also written as JSON: `models/product_details.py`,
+                        `dao/product_details.py`
 1.0.0       2.0.0       sums are kept apart from theirs: `dao/sales_sums.py`, `services/indexes/sales_sums.py`,
                         `models/sales.py`, `models/journal.py`
 1.0.0       2.0.0       a currency that they have changed is taken over: `services/upkeep/currency_changes.py`

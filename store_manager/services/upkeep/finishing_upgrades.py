@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from store_manager.dao import conditional
-from store_manager.dao import products as product_rows
+from store_manager.dao import product_details as product_detail_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue.products import complete_indexes
@@ -23,7 +23,7 @@ def finish() -> None:
     legacy_search.finish()
     for page in scanned_rows.scan_products():
         for product in page.items:  # if one has changed since the scan, that change has copied it
-            conditional.retry_until_response(partial(product_rows.copy_details, product))
+            conditional.retry_until_response(partial(product_detail_rows.copy_details, product))
         conditional.retry_until_response(partial(complete_indexes, page.items))
         conditional.retry_until_response(partial(low_stock.fill_newer_lists, [one.product_id for one in page.items]))
     upgrades.finish()

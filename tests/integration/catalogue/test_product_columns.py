@@ -7,6 +7,7 @@ from uuid import uuid4
 
 import pytest
 
+from store_manager.dao import product_details as product_detail_rows
 from store_manager.dao import products as product_rows
 from store_manager.models import Product
 from store_manager.schema.moves import copy_product_details
@@ -91,7 +92,7 @@ def test_old_and_new_servers_keep_each_others_changes(old_server_stores):
     assert stored(product, "cost", "supplier", "tracked", "open_price") == [2, None, False, True]
     assert json.loads(*stored(product, "details_json")) == {"cost": "2.00", "tracked": False, "open_price": True}
     old_server_stores(product)
-    assert products.get(product.product_id).details is None
+    assert not products.get(product.product_id).has_details
 
 
 def test_a_copy_of_what_was_read_before_a_change_is_not_applied(old_server_stores):
@@ -99,7 +100,7 @@ def test_a_copy_of_what_was_read_before_a_change_is_not_applied(old_server_store
     old_server_stores(product, cost="2.00")
     read = product_rows.find(product.product_id)
     products.change(product.product_id, {"cost": Decimal(3)}, None)
-    assert not product_rows.copy_details(read)
+    assert not product_detail_rows.copy_details(read)
     assert stored(product, "cost") == [3]
 
 
@@ -108,7 +109,7 @@ def test_a_product_that_changes_while_the_upgrade_is_finished_is_still_copied(ol
     old_server_stores(product, cost="2.00")
     scanned = product_rows.find(product.product_id)
     products.change(product.product_id, {"name": "Mug"}, None)
-    product_rows.copy_details(scanned)
+    product_detail_rows.copy_details(scanned)
     assert stored(product, "cost", "supplier") == [2, None]
 
 
@@ -142,7 +143,7 @@ def test_finishing_the_upgrade_copies_every_product_before_it_opens_the_gate(old
     product = shops.new_product(cost=Decimal(1), supplier="Acme")
     old_server_stores(product, cost="2.00")
     with monkeypatch.context() as dying:
-        dying.setattr(product_rows, "copy_details", lambda _: 1 / 0)
+        dying.setattr(product_detail_rows, "copy_details", lambda _: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             finishing_upgrades.finish()
     assert not upgrades.read()

@@ -71,6 +71,7 @@ def make_object(model, dice):
         for step in path:
             holder = vars(holder).setdefault(step, SimpleNamespace())
         setattr(holder, last, make_value(field, dice))
+        holder.has_details = True  # plain `marshal` omits no field
     return thing
 
 
