@@ -12,6 +12,7 @@ reference.
 from __future__ import annotations
 
 import hashlib
+import math
 from collections import Counter
 from dataclasses import dataclass
 from itertools import islice
@@ -212,46 +213,94 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
     if not sheet.lines.count:
         raise _no_rows_error(sheet)
     is_delivery = sheet.kind.name == DELIVERY
-    same = (ADJUSTMENTS, ARRIVALS) if is_delivery else (sheet.kind.batch_kind,)
-    headers = [header for header in find_batches(reference) if header.kind in same]
-    standing = {header.batch_id for header in headers if header.taken_back_at is None}
-    ended = (
-        len(headers) - len(standing) if is_delivery or sheet.kind.name == STOCK or sheet.has_credit else len(headers)
-    )
+    batch_kinds = (ADJUSTMENTS, ARRIVALS) if is_delivery else (sheet.kind.batch_kind,)
+    headers = [header for header in find_batches(reference) if header.kind in batch_kinds]
     shared_key = _find_shared_key(sheet, reference, headers, read_lines) if is_delivery else None
-    key = shared_key or _hash(sheet.digest, normalize_code(reference), ended)
-    ids = {_id_of(sheet, key, piece): piece for piece in range(-(-sheet.accepted // MAX_LINES))}
-    if is_delivery and not standing <= ids.keys() and not _only_corrects_costs(sheet):
-        if sheet.layout.invoice:
-            advice = "To book it in another way, undo that first. To correct its costs, say that its goods arrived."
-            raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
-        message = f"Another delivery was booked as “{reference}”."
-        raise ReferenceTaken(f"{message} Undo that one first, or give this one another reference.")
-    begun = [header for header in headers if header.batch_id in standing and header.batch_id in ids]
-    if begun:  # a key accepts only the same request again, so the reference keeps its first spelling
-        reference = begun[0].reference
-    retried = frozenset(
-        ids[header.batch_id] * MAX_LINES + line.number
-        for header in begun
-        if header.kind in COMPARED_KINDS
-        for line in runs.get(header.batch_id).lines
-        if line.outcome == LineOutcome.REFUSED
+    key = shared_key or _derive_key_from_lines(sheet, reference, headers)
+
+    piece_by_batch_id = _number_pieces(sheet, key)
+    standing_ids = _collect_standing_ids(headers)
+    begun_ids = standing_ids & piece_by_batch_id.keys()
+    if is_delivery and standing_ids != begun_ids:
+        _refuse_second_delivery(sheet, reference)
+
+    begun = [header for header in headers if header.batch_id in begun_ids]
+    return Plan(
+        # A key accepts only the same request again, so the reference keeps its first spelling.
+        reference=begun[0].reference if begun else reference,
+        key=key,
+        begun=frozenset(piece_by_batch_id[batch_id] for batch_id in begun_ids),
+        can_undo=bool(standing_ids),
+        retried=_find_retried_lines(begun, piece_by_batch_id),
     )
-    return Plan(reference, key, frozenset(ids[header.batch_id] for header in begun), bool(standing), retried)
+
+
+def _collect_standing_ids(headers: list[BatchLine]) -> set[UUID]:
+    """Return the ids of the batches that stand, which means that nobody has undone them."""
+    return {header.batch_id for header in headers if header.taken_back_at is None}
+
+
+def _derive_key_from_lines(sheet: Sheet, reference: str, headers: list[BatchLine]) -> str:
+    """Return a key for these lines under this reference. `headers` are the reference's earlier batches.
+
+    | The file                                | Its key changes with each | So the same file, sent again, |
+    |-----------------------------------------|---------------------------|-------------------------------|
+    | a delivery, a count, or store credit    | batch that is undone      | finds its earlier batches     |
+    | any other, such as products or prices   | batch                     | makes new batches             |
+    """
+    is_booked_once = sheet.kind.name in (DELIVERY, STOCK) or sheet.has_credit
+    undone_count = len(headers) - len(_collect_standing_ids(headers))
+    return _hash(sheet.digest, normalize_code(reference), undone_count if is_booked_once else len(headers))
 
 
 def _find_shared_key(sheet: Sheet, reference: str, headers: list[BatchLine], read_lines: ReadLines) -> str | None:
     """Return the key that all readings of a delivery share; None if other batches are booked under its reference."""
     if not upgrades.TO_1_3.is_finished():  # an older server derives another id from it, and would book a retry again
         return None
-    last_undone = next((header.batch_id for header in headers if header.taken_back_at), None)
-    key = DELIVERY_KEY + _hash(normalize_code(reference), last_undone)
-    others = {header.batch_id: header for header in headers if not header.taken_back_at}
-    for piece, lines in split(sheet) if others else ():
-        header = others.get(_id_of(sheet, key, piece))
+    last_undone_id = next((header.batch_id for header in headers if header.taken_back_at), None)
+    key = DELIVERY_KEY + _hash(normalize_code(reference), last_undone_id)
+    standing = [header for header in headers if not header.taken_back_at]
+    if standing and not _are_pieces_of(sheet, key, standing, read_lines):
+        return None
+    return key
+
+
+def _are_pieces_of(sheet: Sheet, key: str, headers: list[BatchLine], read_lines: ReadLines) -> bool:
+    """Tell whether each of these batches has the id and the lines of a piece of the file."""
+    unmatched = {header.batch_id: header for header in headers}
+    for piece, lines in split(sheet):
+        header = unmatched.get(_id_of(sheet, key, piece))
         if header and runs.has_lines(header, read_lines(sheet.kind.batch_kind, [line.values for line in lines])):
-            del others[header.batch_id]
-    return None if others else key
+            del unmatched[header.batch_id]
+    return not unmatched
+
+
+def _number_pieces(sheet: Sheet, key: str) -> dict[UUID, int]:
+    """Return the number of each piece of the file, by the id that its batch has under this key."""
+    piece_count = math.ceil(sheet.accepted / MAX_LINES)
+    return {_id_of(sheet, key, piece): piece for piece in range(piece_count)}
+
+
+def _refuse_second_delivery(sheet: Sheet, reference: str) -> None:
+    """Raise `ReferenceTaken` for a delivery whose reference has other batches, unless it only corrects costs."""
+    if _only_corrects_costs(sheet):
+        return
+    if sheet.layout.invoice:
+        advice = "To book it in another way, undo that first. To correct its costs, say that its goods arrived."
+        raise ReferenceTaken(f"This invoice was booked as “{reference}”. {advice}")
+    advice = "Undo that one first, or give this one another reference."
+    raise ReferenceTaken(f"Another delivery was booked as “{reference}”. {advice}")
+
+
+def _find_retried_lines(begun: list[BatchLine], piece_by_batch_id: dict[UUID, int]) -> frozenset[int]:
+    """Return the refused lines of the begun batches of `COMPARED_KINDS`. Line 5 of piece 2 is line 205 of the file."""
+    retried: set[int] = set()
+    for header in begun:
+        if header.kind in COMPARED_KINDS:
+            first_line = piece_by_batch_id[header.batch_id] * MAX_LINES
+            lines = runs.get(header.batch_id).lines
+            retried.update(first_line + line.number for line in lines if line.outcome == LineOutcome.REFUSED)
+    return frozenset(retried)
 
 
 def _hash(*parts: object) -> str:
