@@ -4,7 +4,6 @@ import re
 from contextlib import suppress
 from dataclasses import replace
 from decimal import ROUND_DOWN, Decimal
-from functools import partial
 
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
@@ -71,65 +70,140 @@ class SupplierReader(GoodsReader):
 
         Raises Question if the total contradicts the listed cost by more than the rounding of that cost.
         """
-        listed, text = self.read_cost(row, product), row.get("row_total")
-        if text is not None and listed is None:
-            self.check_currency(row, "row_total")
-        cost = (
-            None if listed is None else self.round_per_unit(Decimal(listed) / pack_units) if pack_units > 1 else listed
-        )
+        cost = self.read_cost(row, product)
+        total = row.get("row_total")
+        if cost is None:
+            if total is not None:
+                self.check_currency(row, "row_total")
+        elif pack_units > 1:
+            cost = self.round_per_unit(Decimal(cost) / pack_units)
         if not count or row.line.refused:
             return cost
-        priced = Decimal(count) / product.price_per
-        amount = None if cost is None else Decimal(self.round_money(Decimal(cost) * priced))
-        if text is not None and amount != (total := Decimal(text)):
-            if amount is not None and abs(amount - total) > minor_unit(self.target.currency) * (1 + abs(priced) / 2):
-                raise self._total_question(row, amount)
-            cost = self.round_per_unit(total / priced)
-        if cost is not None and Decimal(cost) < 0:
-            row.report("row_total" if text else "cost", Fault("negative_cost"))
-        elif cost is not None:
-            row.item.amount = Decimal(self.round_money(Decimal(cost) * priced))
-            row.notes += [] if Decimal(cost) else [Fault("no_cost", sentence="free_goods")]
+        priced_quantity = Decimal(count) / product.price_per  # 1.5 for 1,500 g with a cost per kilogram
+        cost = self._fit_to_total(row, cost, total, priced_quantity)
+        if cost is None:
+            return None
+        if Decimal(cost) < 0:
+            row.report("row_total" if total else "cost", Fault("negative_cost"))
+            return cost
+        row.item.amount = self._amount_of(cost, priced_quantity)
+        if Decimal(cost) == 0:
+            row.notes.append(Fault("no_cost", sentence="free_goods"))
         return cost
 
-    def check_cost(self, row: Row, product: Product, text: str | None) -> None:
-        """Leave a row open if its cost is unusual for the product, until a person accepts it. Free goods pass."""
-        if text and not row.line.refused and self._may_count_singles(row, product, Decimal(text)):
+    def _fit_to_total(self, row: Row, cost: str | None, total: str | None, quantity: Decimal) -> str | None:
+        """Return the cost at which a quantity gives the row's total; the listed cost if the row has no total.
+
+        A listed cost may be rounded, so the total may differ by half a cent for each unit, and by one more cent.
+
+        | Quantity | Listed cost | Total  | Result                             |
+        |----------|-------------|--------|------------------------------------|
+        | 300      | 0.33        | 99.00  | 0.33                               |
+        | 300      | 0.33        | 100.00 | 0.3333                             |
+        | 300      | 0.33        | 101.00 | Question, since 2.00 is above 1.51 |
+        | 300      | none        | 101.00 | 0.3367                             |
+        """
+        listed_amount = None if cost is None else self._amount_of(cost, quantity)
+        if total is None or listed_amount == Decimal(total):
+            return cost
+        tolerance = minor_unit(self.target.currency) * (1 + abs(quantity) / 2)
+        if listed_amount is not None and abs(listed_amount - Decimal(total)) > tolerance:
+            raise self._total_question(row, listed_amount)
+        return self.round_per_unit(Decimal(total) / quantity)
+
+    def _amount_of(self, cost: str, quantity: Decimal) -> Decimal:
+        return Decimal(self.round_money(Decimal(cost) * quantity))
+
+    def check_cost(self, row: Row, product: Product, cost_text: str | None) -> None:
+        """Leave a row open if its cost is unusual for the product, until a person accepts it.
+
+        The first fitting row of this table counts.
+
+        | Case                                                   | Result                                      |
+        |--------------------------------------------------------|---------------------------------------------|
+        | the row is refused already, or has no cost             | nothing                                     |
+        | a remembered case size may not hold for this row       | open: does it count cases or single units?  |
+        | the goods are free, or the cost is plausible           | nothing                                     |
+        | all costs are accepted, or this one was for its item   | the note `cost_accepted`                    |
+        | the user accepts the cost of this row                  | that note, and the cost is remembered       |
+        | otherwise                                              | open, with the case sizes that would fit    |
+        """
+        if row.line.refused or not cost_text:
+            return
+        cost = Decimal(cost_text)
+        if self._may_count_singles(row, product, cost):
             units.ask_whether_cases(row, row.item.case_size or 1)
-        if row.line.refused or (cost := Decimal(text or 0)) <= 0:
             return
-        ask = partial(
-            known_costs.find_question, product=product, target=self.target, language=self.source.sheet.language
-        )
-        if (question := ask(cost)) is None:
+        question = self._find_cost_question(cost, product) if cost > 0 else None
+        if question is None:
             return
-        accepted = self.matcher.recall_cost(row)
-        if self.hints.accept_all_costs or (accepted and Decimal(self.round_per_unit(accepted)) == cost):
+        if self._was_accepted_before(row, cost) or self.hints.accept_all_costs:
             row.notes.append(Fault("cost_accepted"))
         elif row.number in self.hints.accepted_costs:
             row.notes.append(Fault("cost_accepted"))
             self.matcher.learn_cost(row, cost)
         else:
-            row.report(next(field for field in COST_FIELDS if field in row.filled), question)
-            if not product.unit and units.name_counted(row) != units.CASE:
-                billed, sizes = cost * (row.item.case_size or 1), {1, product.pack_size or 1}
-                row.item.likely_case_sizes = tuple(size for size in sorted(sizes) if not ask(billed / size))
+            cost_field = next(field for field in COST_FIELDS if field in row.filled)
+            row.report(cost_field, question)
+            self._offer_case_sizes(row, product, cost)
+
+    def _find_cost_question(self, cost: Decimal, product: Product) -> Fault | None:
+        return known_costs.find_question(cost, product, self.target, self.source.sheet.language)
+
+    def _was_accepted_before(self, row: Row, cost: Decimal) -> bool:
+        """Tell whether a person has accepted just this cost for the supplier's item."""
+        accepted_cost = self.matcher.recall_cost(row)
+        if not accepted_cost:
+            return False
+        return Decimal(self.round_per_unit(accepted_cost)) == cost
+
+    def _offer_case_sizes(self, row: Row, product: Product, cost: Decimal) -> None:
+        """Offer the case sizes that would make an unusual cost plausible. It tries 1 and the product's pack size.
+
+        If a can is known to cost 0.50 and comes in packs of 24, a row with a cost of 12.00 is offered the size 24.
+        """
+        if product.unit or units.name_counted(row) == units.CASE:
+            return
+        billed_cost = cost * (row.item.case_size or 1)
+        sizes = sorted({1, product.pack_size or 1})
+        row.item.likely_case_sizes = tuple(
+            size for size in sizes if self._find_cost_question(billed_cost / size, product) is None
+        )
 
     def _may_count_singles(self, row: Row, product: Product, cost: Decimal) -> bool:
-        """Tell whether a remembered case size gives a low cost that no known cost is compared with."""
-        size = row.item.case_size or 1
-        if size == 1 or product.unit or units.name_counted(row) or row.number in self.hints.case_sizes:
+        """Tell whether a row may count single units, although it was read with a remembered case size.
+
+        The cost of a single unit, divided by that size, is unusually low. That goes unnoticed if the goods are free,
+        or if the user may not see the known costs. For such a user, a billed cost up to the selling price is doubtful.
+        """
+        case_size = row.item.case_size or 1
+        if case_size == 1 or product.unit:
             return False
-        return not cost or (not self.target.shows_costs and cost * size <= product.price)
+        is_told_what_it_counts = units.name_counted(row) or row.number in self.hints.case_sizes
+        if is_told_what_it_counts:
+            return False
+        if cost == 0:
+            return True
+        return not self.target.shows_costs and cost * case_size <= product.price
 
     def keep_total(self, row: Row, price_per: int, count: int) -> None:
-        """Keep a row's total exact: the last unit takes the cents that a cost with four decimal places would lose."""
-        total, last = Decimal(row.get("row_total") or 0), price_per if count > 0 else -price_per
-        if "row_total" in row.filled and total != row.item.amount and abs(count) > price_per:
-            cost = (total * price_per / count).quantize(COST_STEP, ROUND_DOWN)
-            rest = abs(total - Decimal(self.round_money(cost * (count - last) / price_per)))
-            row.parts = [{"delta": count - last, "unit_cost": f"{cost:f}"}, {"delta": last, "unit_cost": f"{rest:f}"}]
-            row.item.amount = total
+        """Keep a row's total exact: the last unit takes the cents that a cost with four decimal places would lose.
+
+        So 300 units for 100.00 become 299 units at 0.3333 and 1 unit at 0.34.
+        """
+        total = Decimal(row.get("row_total") or 0)
+        loses_cents = "row_total" in row.filled and total != row.item.amount
+        if not loses_cents or abs(count) <= price_per:
+            return
+        last_units = price_per if count > 0 else -price_per
+        other_units = count - last_units
+        cost = (total * price_per / count).quantize(COST_STEP, ROUND_DOWN)
+        last_cost = abs(total - Decimal(self.round_money(cost * other_units / price_per)))
+        row.parts = [
+            {"delta": other_units, "unit_cost": f"{cost:f}"},
+            {"delta": last_units, "unit_cost": f"{last_cost:f}"},
+        ]
+        row.item.amount = total
 
     def _total_question(self, row: Row, amount: Decimal) -> Question:
         total, costs = row.filled["row_total"], [*row.filled.get("cost", ()), *row.filled.get("case_cost", ())]
@@ -150,7 +224,8 @@ class SupplierReader(GoodsReader):
 
     def read_cost(self, row: Row, product: Product) -> str | None:
         """Return the cost of the product's `price_per` units, less its discount; None if it is missing or wrong."""
-        cost, rate = self._read_listed_cost(row, product), row.get("discount_rate")
+        cost = self._read_listed_cost(row, product)
+        rate = row.get("discount_rate")
         if rate and not 0 < rate <= ALL_PERCENT:
             row.report("discount_rate", Fault("not_a_percent", text=row.raw("discount_rate")))
         elif rate and cost:
@@ -159,35 +234,82 @@ class SupplierReader(GoodsReader):
         return cost
 
     def _read_listed_cost(self, row: Row, product: Product) -> str | None:
+        """Return the cost of the product's `price_per` units, before a discount; None if it is missing, 0 or wrong.
+
+        | The row lists         | The product's cost is for | Result |
+        |-----------------------|---------------------------|--------|
+        | 3.10                  | a piece                   | 3.10   |
+        | 45.00 per 100         | a piece                   | 0.45   |
+        | 12.00 a case of 24    | a piece                   | 0.50   |
+        | 20.00 a kg            | 100 g                     | 2.00   |
+        """
         field = "cost" if "cost" in row.filled else "case_cost"
-        if (cost := row.get(field)) is None or not Decimal(cost):
+        cost = row.get(field)
+        if cost is None or Decimal(cost) == 0:
             return None
         self.check_currency(row, field)
-        if (per := row.get("price_per")) is not None and per <= 0:
+        listed_per = self._read_listed_per(row, field)
+        if listed_per is not None and listed_per <= 0:
             row.report("price_per", Fault("not_positive", text=row.raw("price_per")))
             return None
-        column = row.filled[field][0]
-        if per is None and (stated := _PER_IN_HEADER.search(self.layout.header.names[column])):
-            per = Decimal(stated[1])
-        if per and per != 1:
-            counts_units = not (units.is_case(row) or units.unit_of(row) in MEASURES)
-            cost = f"{(Decimal(cost) * (product.price_per if counts_units else 1) / per).normalize():f}"
-        is_of_piece = column in self.layout.assigned or (
-            "case_size" in row.filled and names_pieces(self.layout.header.names[column])
-        )
-        names_measure = product.unit and units.measure_of_amount(row, field)
-        if field == "cost" and (names_measure or (is_of_piece and not row.item.case_size) or not units.is_case(row)):
-            measure = units.measure_of_amount(row, field) or units.unit_of(row)
-            if units.lacks_measure(row, measure) and not units.is_case(row):
-                row.report(field, Fault("no_case_size", sentence="invoice_unit"))
-                return None
-            fitted = self.fit_amount(row, field, cost, product, measure)
-            return self.round_per_unit(Decimal(fitted)) if fitted and per else fitted
-        if (size := units.read_case_size(row)) is None or (product.unit and not row.item.case_size):
+        if listed_per and listed_per != 1:
+            cost = _divide_listed_cost(row, product, cost, listed_per)
+        if field == "case_cost" or self._is_cost_of_case(row, product):
+            return self._convert_case_cost(row, product, field, cost)
+        unit_cost = self._convert_unit_cost(row, product, cost)
+        if unit_cost and listed_per:
+            return self.round_per_unit(Decimal(unit_cost))
+        return unit_cost
+
+    def _read_listed_per(self, row: Row, field: str) -> Decimal | None:
+        """Return the quantity that a listed cost is for, if the row or else the header of the cost says it."""
+        in_row: Decimal | None = row.get("price_per")
+        if in_row is not None:
+            return in_row
+        in_header = _PER_IN_HEADER.search(self.layout.header.names[row.filled[field][0]])
+        return Decimal(in_header[1]) if in_header else None
+
+    def _is_cost_of_case(self, row: Row, product: Product) -> bool:
+        """Tell whether the field `cost` is for a whole case.
+
+        It is in a row that counts cases, unless the cell names a measure or the column is known to be for pieces.
+        A case size that a person or the store has given counts more than what is known of the column.
+        """
+        if product.unit and units.measure_of_amount(row, "cost"):  # such as `30.00 / kg`
+            return False
+        column = row.filled["cost"][0]
+        header_names_pieces = "case_size" in row.filled and names_pieces(self.layout.header.names[column])
+        is_column_of_pieces = column in self.layout.assigned or header_names_pieces
+        if is_column_of_pieces and not row.item.case_size:
+            return False
+        return units.is_case(row)
+
+    def _convert_case_cost(self, row: Row, product: Product, field: str, case_cost: str) -> str | None:
+        """Return the cost of `price_per` units from that of a case. Reports a case whose size is unknown."""
+        case_size = units.read_case_size(row)
+        # A file's case size counts pieces, so it does not say how many grams a case has.
+        lacks_size_in_measure = product.unit and not row.item.case_size
+        if case_size is None or lacks_size_in_measure:
             row.report(field, Fault("no_case_size"))
             return None
         row.notes.append(Fault("cost_of_case"))
-        return self.round_per_unit(Decimal(cost) * product.price_per / size)
+        return self.round_per_unit(Decimal(case_cost) * product.price_per / case_size)
+
+    def _convert_unit_cost(self, row: Row, product: Product, cost: str) -> str | None:
+        """Return the cost of `price_per` units from that of a piece or a measure. Reports a unit that does not fit."""
+        measure = units.measure_of_amount(row, "cost") or units.unit_of(row)
+        if units.lacks_measure(row, measure) and not units.is_case(row):
+            row.report("cost", Fault("no_case_size", sentence="invoice_unit"))
+            return None
+        return self.fit_amount(row, "cost", cost, product, measure)
+
+
+def _divide_listed_cost(row: Row, product: Product, cost: str, listed_per: Decimal) -> str:
+    """Return, unrounded, the cost of one case or kilogram if the row counts those, or else of `price_per` units."""
+    counts_cases_or_measures = units.is_case(row) or units.unit_of(row) in MEASURES
+    wanted_quantity = 1 if counts_cases_or_measures else product.price_per
+    divided = Decimal(cost) * wanted_quantity / listed_per
+    return f"{divided.normalize():f}"
 
 
 def counted_field(row: Row) -> str:
