@@ -115,35 +115,46 @@ class GoodsReader(LineReader):
         return key
 
     def put_units(self, row: Row, name: str, count: Decimal | None, *, are_cases: bool = False) -> None:
-        """Give the line a count, converted from the row's unit to that of the product which the line names."""
-        measure = units.unit_of(row)
+        """Give the line a count, converted from the row's unit to that of the product which the line names.
+
+        | The row counts | The product is counted in | Result                                          |
+        |----------------|---------------------------|-------------------------------------------------|
+        | 2 cases of 24  | pieces                    | 48                                              |
+        | 2 kg           | grams                     | 2000                                            |
+        | 2 kg           | pieces                    | 2 with a note, but an invoice's row is refused  |
+        | 2 lb           | grams                     | the row is refused                              |
+        | 2 wheels       | grams                     | 2 with a note, but a supplier's row is refused  |
+        | 2, of no unit  | grams                     | 2, but a supplier's row is refused              |
+        """
+        unit = units.unit_of(row)
         if count is not None and (are_cases or units.is_case(row)):
             count *= self._count_case(row, is_needed=are_cases)
-        elif (self.layout.invoice and (product := row.item.product) and product.unit != units.in_store(measure)) or (
-            count and self.layout.kind.name in FROM_SUPPLIERS and units.lacks_measure(row, measure)
-        ):
+        elif self._supplier_counts_otherwise(row, unit, count):
             row.report("unit", Fault("no_case_size", sentence="invoice_unit"))
         elif count and self._must_ask_for_unit(row):
             row.item.likely_case_sizes = (1000, 1)
             row.report("unit", Fault("no_unit"))
             return
-        elif count is not None and (measure in MEASURES or measure in OTHER_MEASURES):
-            unit = row.item.product and row.item.product.unit
-            if unit is None:
-                row.notes.append(Fault("by_piece", unit=measure))
-            elif unit == MEASURES.get(measure):
-                count *= 1000
-            elif unit != measure:
-                row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=unit))
-        elif "case_size" in row.filled and measure not in PIECES:
-            row.notes.append(Fault("by_piece", unit=measure))
+        elif count is not None and (unit in MEASURES or unit in OTHER_MEASURES):
+            count = _convert_measure(row, count, unit)
         else:
-            units.note_unknown(row)
+            _note_unconverted(row, unit)
         self.put_count(row, name, count)
 
     def put_count(self, row: Row, name: str, count: Decimal | None) -> None:
         """Give the line a count in the units of its product."""
         row.put(name, count)
+
+    def _supplier_counts_otherwise(self, row: Row, unit: str, count: Decimal | None) -> bool:
+        """Tell whether only a person can convert a supplier's unit to the product's.
+
+        An invoice must have a unit that fits. Any file of a supplier must count a measured product in a measure.
+        """
+        product = row.item.product
+        if self.layout.invoice and product and product.unit != units.in_store(unit):
+            return True
+        is_from_supplier = self.layout.kind.name in FROM_SUPPLIERS
+        return bool(count) and is_from_supplier and units.lacks_measure(row, unit)
 
     def _must_ask_for_unit(self, row: Row) -> bool:
         """Tell whether a row may count kilograms or grams. The shop's own counts and exports are in grams."""
@@ -197,6 +208,26 @@ class GoodsReader(LineReader):
         except Fault:  # such as `variable`
             return True
         return len({one.value if isinstance(one, numbers.Number) else one for one in prices}) > 1
+
+
+def _convert_measure(row: Row, count: Decimal, measure: str) -> Decimal:
+    """Return kilograms, litres or metres in thousandths, if the product is counted in those. Other counts stay."""
+    product_unit = row.item.product.unit if row.item.product else None
+    if product_unit is None:
+        row.notes.append(Fault("by_piece", unit=measure))
+    elif product_unit == MEASURES.get(measure):
+        return count * 1000
+    elif product_unit != measure:
+        row.report("unit", Fault("other_unit", text=row.raw("unit"), unit=product_unit))
+    return count
+
+
+def _note_unconverted(row: Row, unit: str) -> None:
+    """Add a note if a row is counted in pieces although its unit may mean more, such as a bundle."""
+    if "case_size" in row.filled and unit not in PIECES:
+        row.notes.append(Fault("by_piece", unit=unit))
+    else:
+        units.note_unknown(row)
 
 
 class PriceReader(GoodsReader):

@@ -55,6 +55,13 @@ class Clue(NamedTuple):
     is_sure: bool = True
 
 
+class _Candidate(NamedTuple):
+    """A product that a row may mean. If it is not sure, only a doubtful code has found it."""
+
+    product: Product
+    is_sure: bool
+
+
 class Matcher:
     """Finds the products of the rows of one file, in their order."""
 
@@ -79,26 +86,52 @@ class Matcher:
         """
         self._read_ahead(row)
         supplier = self._supplier_of(row)
-        item, (code, match) = row.item, self._recall(row)
-        item.code = next(filter(None, map(row.shown, PRODUCT_FIELDS[:-1])), "")[:MAX_CODE]
-        item.name, item.barcode = unescape(name := _name_of(row)) or name, (row.get("barcode") or "")[:MAX_CODE]
-        answer = self._hints.matches.get(row.number)
-        product, fault = self._take(answer) if answer else self._search(row, supplier, match)
-        if product is None and (answer == "" or (match and not (answer or match.product_id))):
-            if not match or match.product_id:
-                self._learn(row, code)
-            raise Skip("left_out", sentence="" if answer == "" else "left_out_before")
-        if fault:
-            row.report(next(field for field in PRODUCT_FIELDS if field in row.filled), fault)
-        if product:
-            row.line.product_name = product.name
-            item.product, item.candidates = Named.of(product), []
-            item.case_size = self._find_case_size(row, supplier, product, None if answer else match)
-            if (answer or row.number in self._hints.case_sizes) and not self._may_count_otherwise(row):
-                self._learn(row, code)
-            elif answer and not (match and _is_about(match, row)):
-                self._learn(row, code, case_size=None)
+        code, match = self._recall(row)
+        _label_item(row)
+        answered_sku = self._hints.matches.get(row.number)
+        if answered_sku:
+            product, fault = self._take(answered_sku)
+        else:
+            product, fault = self._search(row, supplier, match)
+        if product is None:
+            self._skip_if_left_out(row, code, match)
+            if fault:
+                first_field = next(field for field in PRODUCT_FIELDS if field in row.filled)
+                row.report(first_field, fault)
+            return None
+        row.line.product_name = product.name
+        row.item.product = Named.of(product)
+        row.item.candidates = []
+        row.item.case_size = self._find_case_size(row, supplier, product, None if answered_sku else match)
+        self._learn_answers(row, code, match)
         return product
+
+    def _skip_if_left_out(self, row: Row, code: str, match: SupplierMatch | None) -> None:
+        """Raise Skip if a person leaves a row out now, or has left its item out before and now says nothing."""
+        answered_sku = self._hints.matches.get(row.number)
+        was_left_out = match is not None and not match.product_id
+        if answered_sku == "":
+            if not was_left_out:
+                self._learn(row, code)
+            raise Skip("left_out")
+        if answered_sku is None and was_left_out:
+            raise Skip("left_out", sentence="left_out_before")
+
+    def _learn_answers(self, row: Row, code: str, match: SupplierMatch | None) -> None:
+        """Remember the product and the case size that a person has chosen for a row.
+
+        A row that may not count as its supplier bills teaches no case size. It only teaches a product that is new
+        for its item, so that a remembered case size stays.
+        """
+        has_chosen_product = bool(self._hints.matches.get(row.number))
+        has_chosen_size = row.number in self._hints.case_sizes
+        if not has_chosen_product and not has_chosen_size:
+            return
+        is_product_remembered = match is not None and _is_about(match, row)
+        if not self._may_count_otherwise(row):
+            self._learn(row, code)
+        elif has_chosen_product and not is_product_remembered:
+            self._learn(row, code, case_size=None)
 
     def recall_cost(self, row: Row) -> Decimal | None:
         """Return the unusual cost that a person has accepted for a row's item and product."""
@@ -121,12 +154,15 @@ class Matcher:
 
     def _recall(self, row: Row) -> tuple[str, SupplierMatch | None]:
         """Return what the supplier's match of a row is remembered by, and that match."""
-        matches, name, barcode = self._matches_of(self._supplier_of(row)), _name_of(row), row.get("barcode") or ""
-        code = next(filter(None, map(row.get, (self._code_field, "barcode", "sku", "id"))), None)
-        code = (code or name or " ".join([row.raw("handle"), *options_in(row)]))[:MAX_CODE].strip()
+        matches = self._matches_of(self._supplier_of(row))
+        name = _name_of(row)
+        barcode = row.get("barcode") or ""
+        codes = map(row.get, (self._code_field, "barcode", "sku", "id"))
+        code = next(filter(None, codes), None) or name or " ".join([row.raw("handle"), *options_in(row)])
+        code = code[:MAX_CODE].strip()
         match = matches.get(normalize_code(code))
-        if match and (_differ(fold_name, match.name, name) or _differ(normalize_barcode, match.barcode, barcode)):
-            code = " ".join(filter(None, (code, barcode, name)))[:MAX_CODE].strip()  # sizes or sundries share the code
+        if match and _is_other_item(match, name, barcode):  # sizes or sundries share the code
+            code = " ".join(filter(None, (code, barcode, name)))[:MAX_CODE].strip()
             match = matches.get(normalize_code(code))
         return code, match
 
@@ -135,27 +171,61 @@ class Matcher:
         return product, None if product else Fault("no_such_product", text=sku)
 
     def _search(self, row: Row, supplier: str, match: SupplierMatch | None) -> tuple[Product | None, Fault | None]:
-        """Return the only product that a row names, or else the question."""
-        clues, offers = self._list_clues(row), self._list_offers(row, supplier)
-        named = {its.sku for its in map(self._look_up, clues) if its}
-        clues += [one for one in offers if one.value in named] or offers[:MAX_NAMED]  # variants may share a code
-        if match and self._look_up(chosen := Clue("product_id", match.product_id)):
-            known = normalize_barcode(match.barcode or "")
-            clues = [
-                chosen,
-                *(one for one in clues if one.field == "barcode" and normalize_barcode(one.value) != known),
-            ]
-        found = [(its, clue.is_sure or self._is_confirmed(row, its)) for clue in clues if (its := self._look_up(clue))]
-        found = found or self._find_without_codes(row)
-        products = list({product.sku: product for product, _ in found}.values())
-        row.item.candidates = list(map(Named.of, products))
-        names = ", ".join(f"{one.sku} ({one.name})" for one in products)
+        """Return the only product that a row names, or else the question. The row's item gets all that it may mean.
+
+        | The row may mean                        | Product | Question           |
+        |-----------------------------------------|---------|--------------------|
+        | no product                              | None    | None               |
+        | one product, by at least one sure code  | that    | None               |
+        | one product, by doubtful codes only     | None    | `doubtful_product` |
+        | several products                        | None    | `several_products` |
+        """
+        clues = self._choose_clues(row, supplier, match)
+        candidates = self._follow_clues(row, clues) or self._find_without_codes(row)
+        products = list({candidate.product.sku: candidate.product for candidate in candidates}.values())
+        row.item.candidates = [Named.of(product) for product in products]
+        if not products:
+            return None, None
+        names = ", ".join(f"{product.sku} ({product.name})" for product in products)
         if len(products) > 1:
             return None, Fault("several_products", names=names)
-        if products and not any(is_sure for _, is_sure in found):
-            self._ask_whose_codes(names)
-            return None, Fault("doubtful_product", text=row.item.name or row.item.code, names=names)
-        return next(iter(products), None), None
+        if any(candidate.is_sure for candidate in candidates):
+            return products[0], None
+        self._ask_whose_codes(names)
+        return None, Fault("doubtful_product", text=row.item.name or row.item.code, names=names)
+
+    def _choose_clues(self, row: Row, supplier: str, match: SupplierMatch | None) -> list[Clue]:
+        """Return the clues that count for a row.
+
+        A product that a person has chosen before replaces all codes, except a barcode that the item did not have then.
+        """
+        clues = self._list_clues(row)
+        clues += self._choose_offers(self._list_offers(row, supplier), clues)
+        if match is None:
+            return clues
+        remembered = Clue("product_id", match.product_id)
+        if not self._look_up(remembered):
+            return clues
+        known_barcode = normalize_barcode(match.barcode or "")
+        barcodes = [clue for clue in clues if clue.field == "barcode"]
+        new_barcodes = [clue for clue in barcodes if normalize_barcode(clue.value) != known_barcode]
+        return [remembered, *new_barcodes]
+
+    def _choose_offers(self, offers: list[Clue], other_clues: list[Clue]) -> list[Clue]:
+        """Return the offers that the other clues agree with, or else the first ones. Variants may share a code."""
+        products = [self._look_up(clue) for clue in other_clues]
+        named_skus = {product.sku for product in products if product}
+        agreeing = [offer for offer in offers if offer.value in named_skus]
+        return agreeing or offers[:MAX_NAMED]
+
+    def _follow_clues(self, row: Row, clues: list[Clue]) -> list[_Candidate]:
+        """Return a candidate for each clue that finds a product."""
+        candidates = []
+        for clue in clues:
+            product = self._look_up(clue)
+            if product:
+                candidates.append(_Candidate(product, is_sure=clue.is_sure or self._is_confirmed(row, product)))
+        return candidates
 
     def _is_confirmed(self, row: Row, product: Product) -> bool:
         """Tell whether a row means the product that only a doubtful code has found."""
@@ -181,63 +251,102 @@ class Matcher:
             raise Question("whose_codes", choices, columns=named["columns"], names=names)
 
     def _list_clues(self, row: Row) -> list[Clue]:
-        clues = [Clue("barcode", barcode)] if (barcode := row.get("barcode")) else []
-        if in_name := _CODE_IN_NAME.match(row.raw("name")):
-            clues.append(Clue("sku", in_name[1]))
+        """Return a row's barcode and SKUs. A row with neither gets the SKUs that an import would have given it."""
+        clues = []
+        barcode = row.get("barcode")
+        if barcode:
+            clues.append(Clue("barcode", barcode))
+        code_in_name = _CODE_IN_NAME.match(row.raw("name"))
+        if code_in_name:
+            clues.append(Clue("sku", code_in_name[1]))
         if "sku" in row.filled:
-            skus = [self._skus.read(row.copy_aside()), row.get("sku") if self._is_bought else None]
-            clues += [Clue("sku", sku, self._is_ours) for sku in skus if sku]
-        elif not clues:  # the import of a catalogue took the id as the SKU, or made one
-            key = "-".join(filter(None, (row.get("id"), variant_in(row))))
-            made = None if variant_in(row) else self._skus.read(row.copy_aside(), name=row.raw("name"))
-            clues += [Clue("sku", sku, self._is_ours or not key) for sku in (key, key and make_sku([key]), made) if sku]
-        return clues
+            as_imported = self._skus.read(row.copy_aside())
+            as_written = row.get("sku") if self._is_bought else None
+            clues += [Clue("sku", sku, is_sure=self._is_ours) for sku in (as_imported, as_written) if sku]
+            return clues
+        return clues or self._list_derived_skus(row)
+
+    def _list_derived_skus(self, row: Row) -> list[Clue]:
+        """Return the SKUs that the import of a catalogue gives a row without one: its id, or one that it makes."""
+        full_id = "-".join(part for part in (row.get("id"), variant_in(row)) if part)
+        skus: list[str | None] = [full_id, make_sku([full_id])] if full_id else []
+        if not variant_in(row):
+            skus.append(self._skus.read(row.copy_aside(), name=row.raw("name")))
+        is_sure = self._is_ours or not full_id  # an id may be the supplier's own
+        return [Clue("sku", sku, is_sure) for sku in skus if sku]
 
     def _list_offers(self, row: Row, supplier: str) -> list[Clue]:
-        offers = self._offers.get(normalize_code(row.get(self._code_field) or ""), ())
-        return [Clue("sku", one.sku, bool(supplier and one.supplier)) for one in offers if _may_supply(supplier, one)]
+        """Return the SKUs of the products that have the row's supplier's code, and that this supplier may supply."""
+        products = self._offers.get(normalize_code(row.get(self._code_field) or ""), ())
+        return [
+            Clue("sku", product.sku, is_sure=bool(supplier and product.supplier))
+            for product in products
+            if _may_supply(supplier, product)
+        ]
 
-    def _find_without_codes(self, row: Row) -> list[tuple[Product, bool]]:
+    def _find_without_codes(self, row: Row) -> list[_Candidate]:
         """Return what fits a row whose codes are unknown: a SKU that is the supplier's code, or the exact name."""
-        name, same_code = row.raw("name"), self._look_up(Clue("sku", row.get("supplier_sku")))
-        if same_code and name and self._is_confirmed(row, same_code):
-            return [(same_code, True)]
+        name = row.raw("name")
+        with_same_code = self._look_up(Clue("sku", row.get("supplier_sku")))
+        if with_same_code and name and self._is_confirmed(row, with_same_code):
+            return [_Candidate(with_same_code, is_sure=True)]
         has_codes = row.filled.keys() & {"sku", "barcode"} or variant_in(row)
-        named = self._target.find_by_name(name) if name and not has_codes else []
-        return [(one, True) for one in named] or ([(same_code, False)] if same_code else [])
+        with_same_name = self._target.find_by_name(name) if name and not has_codes else []
+        if with_same_name:
+            return [_Candidate(product, is_sure=True) for product in with_same_name]
+        return [_Candidate(with_same_code, is_sure=False)] if with_same_code else []
 
     def _find_case_size(self, row: Row, supplier: str, product: Product, match: SupplierMatch | None) -> int | None:
-        """Return the product's units in each thing that a row counts, unless the row says that itself."""
-        answer, unit = self._hints.case_sizes.get(row.number), units.name_counted(row)
-        if unit == units.CASE and (stated := units.read_case_size(row.copy_aside())):
-            if answer not in (None, stated):
-                row.report("unit", Fault("other_case_size", size=stated))
+        """Return the product's units in each thing that a row counts, unless the row says that itself.
+
+        The first fitting row of this table counts.
+
+        | Case                                                  | Result                                          |
+        |-------------------------------------------------------|-------------------------------------------------|
+        | the row states its size, as in `case of 12`           | None; an answer other than 12 is a wrong cell   |
+        | a person has answered with a size                     | that size                                       |
+        | the file is the shop's own, not a supplier's          | None                                            |
+        | a size is remembered, but the row may count otherwise | None; for cases of several pieces, it is asked  |
+        | a size is remembered                                  | that size                                       |
+        | the row counts cases                                  | the size that the product tells, if any         |
+        """
+        answered_size = self._hints.case_sizes.get(row.number)
+        counted = units.name_counted(row)
+        stated_size = units.read_case_size(row.copy_aside()) if counted == units.CASE else None
+        if stated_size:
+            if answered_size not in (None, stated_size):
+                row.report("unit", Fault("other_case_size", size=stated_size))
             return None
-        if answer or not self._is_bought or self._source.sheet.layout.program is OWN_ORDERS:
-            return answer
-        size: int | None = None
-        same = (unit, "") if unit == units.UNNAMED else (unit,)  # version 1.3.0 remembered it as pieces
-        if match and match.product_id == product.product_id and (match.unit or "") in same:
-            size = match.case_size
-        if size and self._may_count_otherwise(row):
-            if size > 1 and not product.unit:
-                units.ask_whether_cases(row, size)
-            return None
-        if size is None and unit == units.CASE:
-            is_stored = _may_supply(supplier, product) and not units.may_be_sold_whole(row)
-            size = (product.pack_size if is_stored else None) or (1 if product.pack_of else None)
-        return size
+        is_shops_own = not self._is_bought or self._source.sheet.layout.program is OWN_ORDERS
+        if answered_size or is_shops_own:
+            return answered_size
+        remembered_size = _recall_case_size(match, product, counted)
+        if remembered_size is not None:
+            return self._check_remembered_size(row, product, remembered_size)
+        return _case_size_of_product(row, supplier, product) if counted == units.CASE else None
+
+    def _check_remembered_size(self, row: Row, product: Product, size: int) -> int | None:
+        """Return a remembered case size if it holds for a row. If in doubt, a row of pieces is asked what it counts."""
+        if not size or not self._may_count_otherwise(row):
+            return size
+        if size > 1 and not product.unit:
+            units.ask_whether_cases(row, size)
+        return None
 
     def _may_count_otherwise(self, row: Row) -> bool:
         """Tell whether a row may not count as its supplier bills, and no cost would show that. Its size is its own.
 
         Free goods often come singly, and the shop writes its orders itself.
         """
-        unit, kind, aside = units.name_counted(row), self._source.sheet.kind.name, row.copy_aside()
-        costs = [Decimal(cost) for field in COST_FIELDS if (cost := aside.get(field))]
+        counted = units.name_counted(row)
+        kind = self._source.sheet.kind.name
+        aside = row.copy_aside()
+        costs = [Decimal(cost) for cost in map(aside.get, COST_FIELDS) if cost]
         if kind == PURCHASES:
-            return unit == units.UNNAMED or not (unit or any(costs))
-        return kind == DELIVERY and not unit and not all(costs)
+            lacks_unit_and_cost = not counted and not any(costs)
+            return counted == units.UNNAMED or lacks_unit_and_cost
+        is_free = any(cost == 0 for cost in costs)
+        return kind == DELIVERY and not counted and is_free
 
     def _learn(self, row: Row, code: str, **answers: Any) -> None:
         """Let an answer hold for the later rows of its item, and offer it for the supplier's later documents."""
@@ -295,12 +404,48 @@ def variant_in(row: Row) -> str:
     return "" if variant == "0" else variant
 
 
+def _label_item(row: Row) -> None:
+    """Give a row's item the code, the name and the barcode by which people recognise it."""
+    codes = (row.shown(field) for field in PRODUCT_FIELDS if field != "name")
+    first_code = next((code for code in codes if code), "")
+    row.item.code = first_code[:MAX_CODE]
+    name = _name_of(row)
+    row.item.name = unescape(name) or name
+    row.item.barcode = (row.get("barcode") or "")[:MAX_CODE]
+
+
+def _recall_case_size(match: SupplierMatch | None, product: Product, counted: str) -> int | None:
+    """Return the case size that a person has given before, if that was for the same product and the same unit."""
+    if match is None or match.product_id != product.product_id:
+        return None
+    remembered_unit = match.unit or ""
+    is_from_1_3 = counted == units.UNNAMED and remembered_unit == ""  # version 1.3.0 remembered it as pieces
+    size: int | None = match.case_size
+    return size if remembered_unit == counted or is_from_1_3 else None
+
+
+def _case_size_of_product(row: Row, supplier: str, product: Product) -> int | None:
+    """Return the product's pack size, or else 1 for a product that is itself a pack, or else None.
+
+    The pack size does not hold for another supplier, or for a unit such as a box, which the shop may sell whole.
+    """
+    pack_size: int | None = product.pack_size
+    if pack_size and _may_supply(supplier, product) and not units.may_be_sold_whole(row):
+        return pack_size
+    return 1 if product.pack_of else None
+
+
 def _name_of(row: Row) -> str:
     return " ".join([row.raw("name"), *options_in(row)])[:MAX_CODE].strip() if "name" in row.filled else ""
 
 
 def _is_about(match: SupplierMatch, row: Row) -> bool:
     return bool(row.item.product and row.item.product.product_id == match.product_id)
+
+
+def _is_other_item(match: SupplierMatch, name: str, barcode: str) -> bool:
+    """Tell whether a row's name or barcode contradicts that of a match. An empty one contradicts nothing."""
+    return _differ(fold_name, match.name, name) or _differ(normalize_barcode, match.barcode, barcode)
 
 
 def _differ(normalize: Callable[[str], str], one: str | None, other: str) -> bool:

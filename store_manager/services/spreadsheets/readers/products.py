@@ -370,21 +370,46 @@ class ProductReader(StockReader):
         return 1000
 
     def _read_stock(self, row: Row, scale: int) -> None:
+        """Give the line its stock and the settings about it. `scale` is 1000 if the file counts in kg, and else 1."""
         row.copy("tracked", "scale_code")
-        if (minimum := row.get("low_stock_at")) is not None:
+        minimum = row.get("low_stock_at")
+        if minimum is not None:
             row.put("low_stock_at", minimum * scale)
-        is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
-        trackers = [cell for column in self._trackers for cell in row.cells[column : column + 1]]
-        has_no_tracker = bool(self._trackers) and all(map(is_empty, trackers))
-        if self.layout.program.name and row.raw("on_hand").replace("_", "").lower() == "instock":
-            row.values.setdefault("tracked", False)  # the program only says that there are some
-        elif (is_service or has_no_tracker) and (row.get("on_hand") or 0) <= 0:
+        if self._seems_untracked(row):
             row.values.setdefault("tracked", False)
-        if "pack_of" in row.filled and not self.layout.program.name:  # its stock is that of its base product
+        is_pack = "pack_of" in row.filled and not self.layout.program.name
+        if is_pack:  # its stock is that of its base product
             return
         if row.values.get("tracked") is False:
             row.notes.append(Fault("untracked"))
-            return
+        else:
+            self._read_quantities(row, scale)
+
+    def _seems_untracked(self, row: Row) -> bool:
+        """Tell whether a row shows that nobody counts its product.
+
+        | The row                                                | Seems untracked              |
+        |--------------------------------------------------------|------------------------------|
+        | is from a known program, and its count says `in_stock` | always                       |
+        | has a type such as a service                           | unless its count is above 0  |
+        | has nothing in its program's columns of a tracker      | unless its count is above 0  |
+        """
+        says_only_in_stock = row.raw("on_hand").replace("_", "").lower() == "instock"
+        if self.layout.program.name and says_only_in_stock:
+            return True
+        is_service = not UNTRACKED_TYPES.isdisjoint(row.word("goods_type").split())
+        if is_service or self._has_no_tracker(row):
+            count = row.get("on_hand")
+            return count is None or count <= 0
+        return False
+
+    def _has_no_tracker(self, row: Row) -> bool:
+        """Tell whether the file has columns that say what tracks a product's stock, and the row leaves all empty."""
+        cells = [row.cells[column] for column in self._trackers if column < len(row.cells)]
+        return bool(self._trackers) and all(is_empty(cell) for cell in cells)
+
+    def _read_quantities(self, row: Row, scale: int) -> None:
+        """Give the line the units at each location. They are only a first stock, unless the user imports a count."""
         counts = self.read_counts(row, negative_as_zero=True)
         if counts is None:
             if "name" in row.values and "price" in row.values and not self._is_own:

@@ -75,6 +75,11 @@ class _OrderReader(SupplierReader):
             row.report("rejected", Fault("too_many_rejected"))
         return max(received - rejected, 0)
 
+    def put_freight(self, row: Row, freight: str | None) -> None:
+        """Give the line its freight, unless that is missing or 0."""
+        if freight and Decimal(freight):
+            row.put("freight", self.round_money(Decimal(freight)))
+
     def combine(self, rows: Iterator[Row], sheet: Sheet) -> Iterator[Line]:
         """Yield a line for each order. A wrong cell in one of its rows refuses it as a whole."""
         orders: dict[str, Line] = {}
@@ -130,6 +135,7 @@ class PurchaseReader(_OrderReader):
             self._order_rows.setdefault((normalize_code(row.raw("order")), field), row)
 
     def _row_with(self, row: Row, field: str) -> Row:
+        """Return the row that gives a field for this row's order: itself if it has the field, or if no row has."""
         return row if field in row.filled else self._order_rows.get((normalize_code(row.raw("order")), field), row)
 
     def supplier_of(self, row: Row) -> str:
@@ -137,34 +143,59 @@ class PurchaseReader(_OrderReader):
         return super().supplier_of(self._row_with(row, "supplier"))
 
     def read(self, row: Row) -> None:
-        """Read an item with its order."""
+        """Make a line of one item and its order. Raises Skip for an order that is cancelled or stored, or no units."""
         status = self._read_status(row)
         if self.layout.program is OWN_ORDERS and self._is_stored(row.raw("order")):
             raise Skip("copy", sentence="order_stored")  # its goods would arrive a second time
-        if "order" in self.layout.fields:
+        has_order_column = "order" in self.layout.fields
+        if has_order_column:
             row.require("order")
         row.require("quantity")
-        item = self.read_item(row, "quantity")
-        units = item["quantity"] if item else 0
-        if not units and self.layout.program is OWN_ORDERS:  # it arrived without being ordered
-            units = self.count(row, "received")
-        if item and not units and not row.line.refused:
-            raise Skip("no_value")
-        received = self._read_received(row, status, units) if item else 0
-        counts = {"received": received, "free": min(self.count(row, "free"), received)}
+        item = self._read_ordered_item(row, status)
         row.values.clear()
-        row.put("number", row.get("order") if "order" in self.layout.fields else self.hints.reference)
-        row.put("items", item and [item | {"quantity": units} | {name: one for name, one in counts.items() if one}])
+        row.put("number", row.get("order") if has_order_column else self.hints.reference)
+        if item:
+            row.put("items", [item])
         row.put("status", ConsignmentStatus.SENT if status == _PARTLY else status)
+        self._read_order_details(row)
+
+    def _read_ordered_item(self, row: Row, status: str | None) -> dict[str, Any] | None:
+        """Return a row's item with its ordered units, and any received and free ones; None if it names no product.
+
+        Only received units can be free: of 10 ordered, 4 received and 6 free, the item has 4 free.
+        Raises Skip for an item without units, unless its row is wrong.
+        """
+        item = self.read_item(row, "quantity")
+        ordered = item["quantity"] if item else 0
+        if not ordered and self.layout.program is OWN_ORDERS:  # it arrived without being ordered
+            ordered = self.count(row, "received")
+        if item is None:
+            self.count(row, "free")  # a wrong cell there is reported, too
+            return None
+        if not ordered and not row.line.refused:
+            raise Skip("no_value")
+        item["quantity"] = ordered
+        received = self._read_received(row, status, ordered)
+        free = min(self.count(row, "free"), received)
+        if received:
+            item["received"] = received
+        if free:
+            item["free"] = free
+        return item
+
+    def _read_order_details(self, row: Row) -> None:
+        """Give the line its supplier, location, freight and expected day. All but the day may be in another row."""
         row.put("supplier", self._row_with(row, "supplier").get("supplier") or self.hints.supplier)
         if "supplier" not in row.values:
             row.require("supplier")
-        if (location := self.locations.locate(self._row_with(row, "location"))) != MAIN:
+        location = self.locations.locate(self._row_with(row, "location"))
+        if location != MAIN:
             row.put("location", location)
-        if (freight := self._row_with(row, "freight").get("freight")) and Decimal(freight):
-            row.put("freight", self.round_money(Decimal(freight)))
-        if moment := row.get("expected_on"):
-            row.put("expected_on", datetime.fromisoformat(moment).astimezone(self.target.timezone).date().isoformat())
+        self.put_freight(row, self._row_with(row, "freight").get("freight"))
+        expected_at = row.get("expected_on")
+        if expected_at:
+            expected_on = datetime.fromisoformat(expected_at).astimezone(self.target.timezone).date()
+            row.put("expected_on", expected_on.isoformat())
 
     def _read_status(self, row: Row) -> str | None:
         status_row = self._row_with(row, "order_status")
@@ -180,17 +211,26 @@ class PurchaseReader(_OrderReader):
         return status
 
     def _read_received(self, row: Row, status: str | None, ordered: int) -> int:
+        """Return the units that an item adds to the stock.
+
+        | The order is                                    | Units                                |
+        |-------------------------------------------------|--------------------------------------|
+        | a draft, or sent according to another program   | 0                                    |
+        | closed, and the file has no column of receipts  | the ordered less the rejected ones   |
+        | anything else                                   | the received less the rejected ones  |
+        """
         received = self.count(row, "received")
-        if status == ConsignmentStatus.DRAFT or (
-            status == ConsignmentStatus.SENT and self.layout.program is not OWN_ORDERS
-        ):  # ours stay SENT in part
+        # The store's own orders stay SENT while only a part has arrived.
+        is_only_sent = status == ConsignmentStatus.SENT and self.layout.program is not OWN_ORDERS
+        if status == ConsignmentStatus.DRAFT or is_only_sent:
             if received:
                 row.notes.append(Fault("receipt_ignored"))
             return 0
         if status == ConsignmentStatus.CLOSED and "received" not in self.layout.fields:
             row.notes.append(Fault("received_in_full"))
             received = ordered
-        if kept := self.less_rejected(row, received):
+        kept = self.less_rejected(row, received)
+        if kept:
             row.notes.append(Fault("adds_stock"))
         if kept > ordered:
             row.notes.append(Fault("more_than_ordered"))
@@ -213,18 +253,30 @@ class ArrivalReader(_OrderReader):
         if field not in row.filled or row.get(field) == 0:
             raise Skip("no_value")
         item = self.read_item(row, field)
-        units = self.less_rejected(row, item["quantity"]) if item else 0
-        if item and units != item["quantity"] and row.item.amount:
-            row.item.amount = Decimal(self.round_money(row.item.amount * units / item["quantity"]))
-        row.item.quantity = units // self._size
-        if not (units or row.line.refused):
+        kept = self._count_kept(row, item["quantity"]) if item else 0
+        row.item.quantity = kept // self._size
+        if not kept and not row.line.refused:
             raise Skip("no_value")
         row.values.clear()
         row.put("number", self.layout.purchase_order)
-        if item and units == item["quantity"] and row.item.amount is not None and not row.line.refused:
-            self.keep_total(row, self._price_per, units)
-        parts = [{"quantity": one["delta"], "unit_cost": one["unit_cost"]} for one in row.parts]
-        row.put("items", item and [item | part for part in parts or [{"quantity": units}]])
-        row.put("allow_more", self.hints.allow_more or None)
-        if (freight := row.get("freight")) and Decimal(freight):
-            row.put("freight", self.round_money(Decimal(freight)))
+        if item:
+            row.put("items", self._list_items(row, item, kept))
+        if self.hints.allow_more:
+            row.put("allow_more", self.hints.allow_more)
+        self.put_freight(row, row.get("freight"))
+
+    def _count_kept(self, row: Row, delivered: int) -> int:
+        """Return the units that were not rejected, and lower the row's amount to theirs."""
+        kept = self.less_rejected(row, delivered)
+        if kept != delivered and row.item.amount:
+            row.item.amount = Decimal(self.round_money(row.item.amount * kept / delivered))
+        return kept
+
+    def _list_items(self, row: Row, item: dict[str, Any], kept: int) -> list[dict[str, Any]]:
+        """Return the item with its kept units. It becomes two items if a single unit cost would lose cents."""
+        is_kept_in_full = kept == item["quantity"] and not row.line.refused
+        if is_kept_in_full and row.item.amount is not None:
+            self.keep_total(row, self._price_per, kept)
+        if row.parts:
+            return [item | {"quantity": part["delta"], "unit_cost": part["unit_cost"]} for part in row.parts]
+        return [item | {"quantity": kept}]
