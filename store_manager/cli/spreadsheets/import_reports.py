@@ -12,6 +12,8 @@ from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS, HIS
 from store_manager.services.spreadsheets.sheets import Line, Sheet, name_rows
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from store_manager.services.batches import runs
     from store_manager.services.spreadsheets.surprises import Surprise
 
@@ -19,6 +21,12 @@ out = Console(highlight=False, soft_wrap=True, markup=False, emoji=False)
 
 _NAMING = ("sku", "barcode", "email", "phone", "number", "name", "code", "supplier")
 _OF_NEW = ("name", "price", "category", "phone", "balance", "store_credit", "status")
+_WORDING_OF_BALANCES = {
+    "debt": "owes {}",
+    "credit_limit": "may owe {}",
+    "points": "{} points",
+    "received": "{} received",
+}
 _DOCUMENTS = {HISTORY: "sales and returns", PURCHASES: "orders"}
 _MAX_VALUE = 60
 
@@ -85,35 +93,66 @@ def _list_cells(sheet: Sheet, shown: int, *, refused: bool) -> None:
 
 
 def describe_outcome(sheet: Sheet, line: Line, done: runs.Line) -> str:
-    """Return what becomes of a row, in one line."""
-    key = next(key for key in _NAMING if key in line.values)
-    name = "gift card" if key == "code" else line.values[key]  # a code is a secret
+    """Return what becomes of a row, in one line.
+
+    | The row            | Example                                |
+    |--------------------|----------------------------------------|
+    | is refused         | `B2 A1: ` and the problem's message    |
+    | adds something new | `row 2 A1: new, Mug, 9.50, 4 in stock` |
+    | changes something  | `row 2 A1: price 9.50 -> 9.90 (Mug)`   |
+    """
+    naming_field = next(field for field in _NAMING if field in line.values)
+    name = "gift card" if naming_field == "code" else line.values[naming_field]  # a code is a secret
     if "location" in line.values:
         name = f"{name} at {line.values['location']}"
     if done.problem is not None:
-        details = done.problem.details
-        param = (details.get("errors") or [details])[0].get("param", key)
-        return f"{sheet.cell_name_of(line.row, param)} {name}: {done.problem.message}"
+        wrong_field = _find_wrong_field(done.problem.details, default=naming_field)
+        return f"{sheet.cell_name_of(line.row, wrong_field)} {name}: {done.problem.message}"
     after = done.after or {}
     if done.before is None:
-        if after.get("open_price") and not after.get("price"):
-            after = after | {"price": "open price"}
-        values = [_show(after[field]) for field in _OF_NEW if field in after]
-        if "sold_at" in line.values:
-            values = [line.values["sold_at"], count_rows(len(line.values["items"]))]
-        stock = [f"{after['quantity']} in stock"] if "quantity" in after else []
-        stock += [f"{units} at {location}" for location, units in after.get("other_stocks", {}).items()]
-        stock += [f"owes {after['debt']}"] if after.get("debt") else []
-        stock += [f"may owe {after['credit_limit']}"] if after.get("credit_limit") else []
-        stock += [f"{after['points']} points"] if after.get("points") else []
-        stock += [f"{after['received']} received"] if after.get("received") else []
-        return f"row {line.row} {name}: {', '.join(['new', *values, *stock])}"
-    changes = (
-        "restored" if field == "state" else f"{field} {_show(value)} -> {_show(after.get(field))}"
-        for field, value in done.before.items()
-    )
-    product = f" ({line.product_name})" if line.product_name and sheet.kind.name not in FROM_SUPPLIERS else ""
-    return f"row {line.row} {name}: {', '.join(changes)}{product}"
+        facts = ["new", *_list_main_values(line, after), *_list_balances(after)]
+        return f"row {line.row} {name}: {', '.join(facts)}"
+    changes = ", ".join(_list_changes(done.before, after))
+    shows_product = line.product_name and sheet.kind.name not in FROM_SUPPLIERS
+    product = f" ({line.product_name})" if shows_product else ""
+    return f"row {line.row} {name}: {changes}{product}"
+
+
+def _find_wrong_field(details: Mapping[str, Any], default: str) -> str:
+    """Return the field that a problem is about. Of several errors, the first counts."""
+    first_error = details["errors"][0] if details.get("errors") else details
+    field: str = first_error.get("param", default)
+    return field
+
+
+def _list_main_values(line: Line, after: Mapping[str, Any]) -> list[str]:
+    """Return the time and the size of a past sale, or the name, price and such of anything else that is new."""
+    if "sold_at" in line.values:
+        return [line.values["sold_at"], count_rows(len(line.values["items"]))]
+    if after.get("open_price") and not after.get("price"):
+        after = {**after, "price": "open price"}
+    return [_show(after[field]) for field in _OF_NEW if field in after]
+
+
+def _list_balances(after: Mapping[str, Any]) -> list[str]:
+    """Return the stocks that something new begins with, also those of 0, and its other figures that are set."""
+    balances = []
+    if "quantity" in after:
+        balances.append(f"{after['quantity']} in stock")
+    for location, units in after.get("other_stocks", {}).items():
+        balances.append(f"{units} at {location}")
+    for field, wording in _WORDING_OF_BALANCES.items():
+        if after.get(field):
+            balances.append(wording.format(after[field]))
+    return balances
+
+
+def _list_changes(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
+    """Return each change as `price 9.50 -> 9.90`. A state only changes when a retired product is restored."""
+    return [
+        "restored" if field == "state" else f"{field} {_show(old_value)} -> {_show(after.get(field))}"
+        for field, old_value in before.items()
+    ]
 
 
 def count_rows(rows: int) -> str:
