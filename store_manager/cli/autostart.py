@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from store_manager import machine_files
 from store_manager.hosting.node.nodes import MAX_NODES
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import systemd
@@ -25,7 +26,7 @@ from store_manager.settings.names import NAMES
 )
 def autostart(nodes: int | None, output: Path) -> None:
     """Write a systemd unit that starts the shop of this folder at boot, as the user who owns its data."""
-    unit = systemd.describe(Path.cwd(), local_nodes.find_home().resolve(), local_nodes.choose_nodes(nodes))
+    unit = systemd.describe(Path.cwd(), machine_files.HOME.path.resolve(), local_nodes.choose_nodes(nodes))
     systemd.write(unit, output)
     name = shlex.quote(output.name if output.parent == systemd.UNITS else str(output.resolve()))
     click.echo(f"Wrote {output}. Stop the store if it runs. Then start it, now and at every boot:\n")

@@ -11,6 +11,7 @@ import click
 from rich.console import Console
 from rich.table import Column, Table
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.lab import network_partitions
 from store_manager.hosting.lab.clusters import Cluster
@@ -41,8 +42,8 @@ class _Location:
 @click.option(
     "--home",
     type=click.Path(path_type=Path, file_okay=False),
-    envvar="LAB_HOME",
-    default=Path(".lab"),
+    envvar=machine_files.HOME_VARIABLE,
+    default=machine_files.DEFAULT_HOME,
     show_default=True,
     show_envvar=True,
     help="The directory of the lab; deleting it removes the lab.",

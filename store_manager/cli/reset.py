@@ -19,8 +19,7 @@ def reset(nodes: int | None, *, yes: bool, ask_if_sold: bool) -> None:
     """Delete all data of `store-manager run`; the downloaded Cassandra and the backups stay."""
     clusters = removal.list_clusters(nodes)
     if not clusters:
-        local_nodes.remember_shop(nodes or 1, None)
-        removal.forget_origin()
+        removal.forget_shop(nodes or 1)
         click.echo("There is no data to remove.")
         return
     sold = [cluster for cluster in clusters if local_nodes.may_have_sales(cluster)]

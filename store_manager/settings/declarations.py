@@ -7,6 +7,7 @@ import ipaddress
 from dataclasses import dataclass, field
 from typing import Any
 
+from store_manager import machine_files
 from store_manager.errors import SettingError
 from store_manager.settings.certificates import load_certificate, require_accepted_by_clients, require_served
 from store_manager.settings.printers import PRINTERS
@@ -365,7 +366,11 @@ class Settings:
         "Name or address at which `run` serves a shop's devices over HTTPS; `store-manager setup` writes it",
         matching(r"[a-z0-9]+([.-]+[a-z0-9]+)*", "a name in lowercase letters, such as shop.local, or an IPv4 address"),
     )
-    store_certificates: str = _declare(".lab/certificates", "Folder with the root certificate of that address", TEXT)
+    store_certificates: str = _declare(
+        str(machine_files.CERTIFICATES.inside(machine_files.DEFAULT_HOME).path),
+        "Folder with the root certificate of that address",
+        TEXT,
+    )
     store_name: str = _declare("", "Name that the pages propose for a new shop; `store-manager setup` writes it", TEXT)
     store_currency: str = _declare(
         "",

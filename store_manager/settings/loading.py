@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from decouple import Config
 
+from store_manager import machine_files
 from store_manager.errors import SettingError
 from store_manager.settings import names, trials
 from store_manager.settings.declarations import SETTINGS, Settings
@@ -18,14 +19,6 @@ from store_manager.settings.values import format_value
 if TYPE_CHECKING:
     from store_manager.settings.declarations import Setting
 
-CONNECTION_FILE = "connection.env"
-"""On a machine that shares its shop, `run` writes there how the nodes are reached now. That overrules `.env`."""
-
-
-def find_machines_folder(directory: Path | None = None) -> Path:
-    """Return the folder in which a machine keeps what it knows of its shop's machines."""
-    return (directory or Path.cwd()) / (os.environ.get("LAB_HOME") or ".lab") / "machines"
-
 
 def load(directory: Path | None = None, **defaults: str) -> Settings:
     """Return the settings of the environment, else of `.env` in `directory`, else `defaults`, else the declared ones.
@@ -33,11 +26,11 @@ def load(directory: Path | None = None, **defaults: str) -> Settings:
     `directory` is the working directory by default. Raises SettingError, which names the setting that is wrong. A name
     or line that only looks like a setting gets a warning on standard error: logging is not configured yet.
     """
-    file = EnvFile((directory or Path.cwd()) / ".env")
+    file = EnvFile(machine_files.ENV_FILE.find_path(directory or Path.cwd()))
     for warning in (*file.warnings, *names.describe_unknown(os.environ, file.data)):
         sys.stderr.write(f"Warning: {warning}\n")
     if not os.environ.get("CASSANDRA_HOSTS"):
-        file.data |= EnvFile(find_machines_folder(directory) / CONNECTION_FILE).data
+        file.data |= EnvFile(machine_files.CONNECTION.find_path(directory)).data
     config = Config(file)
     texts = {one: _read(one, config) or defaults.get(one.attribute, "") for one in SETTINGS}
     for one in SETTINGS if trials.is_here(directory) else ():

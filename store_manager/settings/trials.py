@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import os
-from pathlib import Path
+from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.settings.declarations import is_loopback
+
+if TYPE_CHECKING:
+    from pathlib import Path
 
 TURNED_OFF = ("STORE_ADDRESS", "BACKUP_TO", "SMTP_HOST", "PRINTERS")
 """The settings that a trial goes without, even if the owner copies the shop's `.env`."""
@@ -20,11 +24,6 @@ def forbids(name: str, text: str) -> bool:
     return name in TURNED_OFF
 
 
-def find_file(directory: Path | None = None) -> Path:
-    """Return the file that marks a trial."""
-    return (directory or Path()) / (os.environ.get("LAB_HOME") or ".lab") / "restore-trial"
-
-
 def is_here(directory: Path | None = None) -> bool:
     """Tell whether the store of a folder, by default the working directory, is a trial."""
-    return os.path.lexists(find_file(directory))
+    return os.path.lexists(machine_files.RESTORE_TRIAL.find_path(directory))

@@ -22,7 +22,6 @@ from store_manager.maintenance.cluster import management
 from store_manager.maintenance.cluster.errors import ManagementError
 from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
 from store_manager.services.system.machine_states import FACTOR_3, STREAMING, SURVIVORS
-from store_manager.settings.loading import CONNECTION_FILE
 from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(1800)]
@@ -53,7 +52,7 @@ def connect(computer):
 
 
 def manage(*computers):
-    texts = [(one.folder / ".lab/machines" / CONNECTION_FILE).read_text() for one in computers]
+    texts = [(one.folder / ".lab/machines/connection.env").read_text() for one in computers]
     return management.connect([management.Endpoint.parse(re.search("JMX_HOSTS=(.*)", text)[1]) for text in texts])
 
 

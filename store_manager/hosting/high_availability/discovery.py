@@ -18,12 +18,12 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from store_manager import machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import mdns, shop_certificates
 from store_manager.maintenance.backups import generations
-from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -124,24 +124,22 @@ class Discovery(mdns.Responders):
             return
         proof = base64.b64decode(told.get("proof") or "")
         self._root.key.public_key().verify(proof, _statement_of(restored_at), _SIGNATURE)
-        superseded_at, path = read_superseding_time(), member_state.path_of(member_state.SUPERSEDED)
+        superseded_at = read_superseding_time()
         if (membership := member_state.find()) and membership.roster.find(service.get_name()):
             if restored_at >= superseded_at:
-                path.unlink(missing_ok=True)
+                machine_files.SUPERSEDED.delete()
             generations.announce(restored_at)
         elif restored_at > superseded_at:
-            private_files.write(path, restored_at)
+            private_files.write(machine_files.SUPERSEDED, restored_at)
 
 
 def read_superseding_time() -> str:
     """Return the time of the restore that has stopped this machine, or nothing."""
-    with suppress(OSError):
-        return member_state.path_of(member_state.SUPERSEDED).read_text(encoding="utf-8", errors="replace")
-    return ""
+    return machine_files.SUPERSEDED.find() or ""
 
 
 def _read_own_time() -> str:
-    return alarms.read_note(generations.ANNOUNCED) or ""
+    return machine_files.RESTORED_AT.find() or ""
 
 
 def _statement_of(restored_at: str) -> bytes:

@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import join_codes, member_state, peer_api, shared_settings
@@ -19,8 +19,6 @@ from store_manager.hosting.high_availability.rosters import Roster
 from store_manager.hosting.network import mdns, ports, root_certificate, shop_certificates
 from store_manager.hosting.node import resources
 from store_manager.hosting.system import env_edits
-from store_manager.maintenance.backups import generations
-from store_manager.services.system import alarms
 from store_manager.settings import Settings, to_environment
 from store_manager.utils.build_id import describe_build
 
@@ -74,14 +72,19 @@ class JoiningMachine:
         values = acceptance["settings"] | own
         for name in shared_settings.FILES:
             if values[name]:
-                private_files.write(path := Path(own["STORE_CERTIFICATES"], f"{name.lower()}.crt"), values[name])
-                values[name] = str(path)
+                file = machine_files.SHARED_CERTIFICATE.named(name.lower()).inside(Path(own["STORE_CERTIFICATES"]))
+                private_files.write(file, values[name])
+                values[name] = str(file.path)
         settings, present = env_edits.preview(before, values), to_environment(before)
         shop_certificates.save_root(settings, _parse_identity(*acceptance["root"]))
         shop_certificates.renew(settings)
-        env_edits.update(Path(".env"), {name: one for name, one in values.items() if one != present[name]} | own)
-        alarms.write_note(generations.ANNOUNCED, acceptance["restored_at"])
-        alarms.write_note(member_state.WAS_MEMBER, None)
+        changed = {name: value for name, value in values.items() if value != present[name]}
+        env_edits.update(machine_files.ENV_FILE.path, changed | own)
+        if acceptance["restored_at"] is None:
+            machine_files.RESTORED_AT.delete()
+        else:
+            machine_files.RESTORED_AT.write_or_log(acceptance["restored_at"])
+        machine_files.WAS_MEMBER.delete()
         roster = Roster.parse(acceptance["roster"])
         membership = Membership(self._machine_id, roster, self._address, acceptance["addresses"])
         membership.save()

@@ -14,15 +14,13 @@ from dataclasses import asdict
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import join_codes, member_state, peer_api, shared_settings
 from store_manager.hosting.high_availability.cluster_view import Status
 from store_manager.hosting.high_availability.rosters import FIRST, NODE_PORTS
 from store_manager.hosting.network import shop_certificates
 from store_manager.hosting.node.nodes import CQL_PORT
-from store_manager.maintenance.backups import generations
-from store_manager.services.system import alarms
 from store_manager.services.system.machine_states import FACTOR_3, FULL_COUNT, READY, SURVIVORS, WAITING
 
 if TYPE_CHECKING:
@@ -132,7 +130,7 @@ class JoinServer:
             "settings": shared_settings.read(heartbeat.settings),
             "root": (root.certificate_pem, root.key_pem),
             "authority": (self._authority.certificate_pem, self._authority.key_pem),
-            "restored_at": alarms.read_note(generations.ANNOUNCED),
+            "restored_at": machine_files.RESTORED_AT.find(),
         }
         if not heartbeat.advance(view.roster, roster):
             raise DeploymentInvalid("The shop's machines have just changed. Try again.")

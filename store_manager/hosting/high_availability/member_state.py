@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import os
 import secrets
-import shutil
 import socket
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import absences, rosters
@@ -19,33 +18,18 @@ from store_manager.hosting.high_availability.rosters import FIRST, Member, Roste
 from store_manager.hosting.network import authorities, interfaces, root_certificate
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER
 from store_manager.services.system.machine_states import FULL_COUNT
-from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
-    from pathlib import Path
 
     from store_manager.hosting.high_availability.absences import Absence
-
-MEMBERSHIP, AUTHORITY, AUTHORITY_KEY = "membership.json", "nodes.crt", "nodes.key"
-MACHINE_KEY, NODE_KEY = "machine.pem", "node.pem"
-SUPERSEDED = "superseded"
-"""This file exists once the machine has found the shop restored elsewhere. It has the time of that restore."""
-
-WAS_MEMBER = "was-member"
-"""The note that keeps `run` from starting an empty shop under the name of one that this machine has left."""
 
 _JOIN_AGAIN = "Switch it off. To join it again, run `store-manager machines invite` on a machine that sells."
 
 
-def path_of(name: str) -> Path:
-    """Return one of these files."""
-    return find_machines_folder() / name
-
-
 def describe_supersession() -> str | None:
     """Say what to do, if this machine has found the shop restored elsewhere. A single machine can, too."""
-    if not path_of(SUPERSEDED).exists():
+    if not machine_files.SUPERSEDED.path.exists():
         return None
     return (
         "The shop was restored on another machine, or resumed there. So this one has stopped, and keeps its data. "
@@ -91,26 +75,27 @@ class Membership:
 
     def save(self) -> None:
         """Write it, so that it survives a power cut. Raises DeploymentInvalid."""
-        private_files.write(path_of(MEMBERSHIP), json.dumps(asdict(self), indent=2))
+        private_files.write(machine_files.MEMBERSHIP, asdict(self))
 
 
 def find() -> Membership | None:
     """Return this machine's membership, or None if it has neither invited nor joined. Raises DeploymentInvalid."""
     try:
-        values = json.loads(path_of(MEMBERSHIP).read_bytes())
+        values = machine_files.MEMBERSHIP.read()
         return rosters.parse(Membership, values, roster=Roster.parse(values["roster"]), absences=absences.parse(values))
     except (FileNotFoundError, NotADirectoryError):
         return None
     except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
         raise DeploymentInvalid(
-            f"{path_of(MEMBERSHIP)} is damaged or can't be read. If two other machines sell, run `store-manager "
-            "reset` here, and replace this machine. Otherwise, delete that file, and follow the restore sheet."
+            f"{machine_files.MEMBERSHIP.path} is damaged or can't be read. If two other machines sell, run "
+            "`store-manager reset` here, and replace this machine. Otherwise, delete that file, and follow the "
+            "restore sheet."
         ) from error
 
 
 def exists() -> bool:
     """Tell whether this machine has invited or joined."""
-    return os.path.lexists(path_of(MEMBERSHIP))
+    return os.path.lexists(machine_files.MEMBERSHIP.path)
 
 
 def is_shared() -> bool:
@@ -138,24 +123,26 @@ def found(address: str) -> None:
 
 def save_authority(authority: authorities.Identity) -> None:
     """Keep the nodes' authority, and give this machine its certificate."""
-    private_files.write(path_of(AUTHORITY), authority.certificate_pem)
-    private_files.write(path_of(AUTHORITY_KEY), authority.key_pem)
-    private_files.write(path_of(MACHINE_KEY), authorities.issue(authority, IPv4Address(interfaces.LOOPBACK)))
+    private_files.write(machine_files.AUTHORITY, authority.certificate_pem)
+    private_files.write(machine_files.AUTHORITY_KEY, authority.key_pem)
+    private_files.write(machine_files.MACHINE_KEY, authorities.issue(authority, IPv4Address(interfaces.LOOPBACK)))
 
 
 def read_authority() -> authorities.Identity:
     """Return the authority that signs the certificates of machines and nodes. Raises DeploymentInvalid."""
     try:
-        return root_certificate.parse(path_of(AUTHORITY).read_bytes(), path_of(AUTHORITY_KEY).read_bytes(), "")
+        return root_certificate.parse(
+            machine_files.AUTHORITY.read_bytes(), machine_files.AUTHORITY_KEY.read_bytes(), ""
+        )
     except (OSError, DeploymentInvalid) as error:
         raise DeploymentInvalid(
-            f"{path_of(AUTHORITY)} or its key is damaged. Copy both from another machine of the shop."
+            f"{machine_files.AUTHORITY.path} or its key is damaged. Copy both from another machine of the shop."
         ) from error
 
 
 def certify_node(address: str) -> None:
     """Give the node a certificate for its present address."""
-    private_files.write(path_of(NODE_KEY), authorities.issue(read_authority(), IPv4Address(address)))
+    private_files.write(machine_files.NODE_KEY, authorities.issue(read_authority(), IPv4Address(address)))
 
 
 def save_connection(addresses: Iterable[str], jmx_port: int) -> None:
@@ -166,20 +153,18 @@ def save_connection(addresses: Iterable[str], jmx_port: int) -> None:
         "CASSANDRA_DATACENTER": DATA_CENTER,
         "CASSANDRA_REPLICATION_FACTOR": FULL_COUNT,
         "CASSANDRA_TLS": "true",
-        "CASSANDRA_TLS_CA": f'"{path_of(AUTHORITY)}"',
-        "CASSANDRA_TLS_CERT": f'"{path_of(MACHINE_KEY)}"',
+        "CASSANDRA_TLS_CA": f'"{machine_files.AUTHORITY.path}"',
+        "CASSANDRA_TLS_CERT": f'"{machine_files.MACHINE_KEY.path}"',
         "CASSANDRA_JMX_HOSTS": f"{interfaces.LOOPBACK}:{jmx_port}",
         **dict.fromkeys(("CASSANDRA_TLS_KEY", "CASSANDRA_USERNAME", "CASSANDRA_PASSWORD"), ""),
     }
     text = "".join(f"{name}={value}\n" for name, value in values.items())
     with suppress(OSError):
-        if path_of(CONNECTION_FILE).read_text(encoding="utf-8") == text:
+        if machine_files.CONNECTION.read() == text:
             return
-    private_files.write(path_of(CONNECTION_FILE), text)
+    private_files.write(machine_files.CONNECTION, text)
 
 
 def forget() -> None:
     """Delete the membership with its keys. Do so only after the node's data are gone or set aside."""
-    for name in (CONNECTION_FILE, MEMBERSHIP):  # in this order, a crash leaves nothing that names a missing file
-        path_of(name).unlink(missing_ok=True)
-    shutil.rmtree(find_machines_folder(), ignore_errors=True)
+    machine_files.remove_marked(machine_files.Reset.WITH_MEMBERSHIP)

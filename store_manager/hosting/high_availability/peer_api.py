@@ -13,9 +13,9 @@ from contextlib import contextmanager, suppress
 from socketserver import BaseRequestHandler
 from typing import TYPE_CHECKING, Any
 
+from store_manager import machine_files
 from store_manager.errors import StoreError
 from store_manager.hosting.errors import DeploymentInvalid
-from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network.first_page_server import MAX_CONNECTIONS, POLL_S, BoundedServer
 from store_manager.hosting.server.main import find_address
 
@@ -40,11 +40,12 @@ def make_context(protocol: ssl._SSLMethod = ssl.PROTOCOL_TLS_CLIENT) -> ssl.SSLC
     context = ssl.SSLContext(protocol)
     context.check_hostname = False
     try:
-        context.load_verify_locations(member_state.path_of(member_state.AUTHORITY))
-        context.load_cert_chain(member_state.path_of(member_state.MACHINE_KEY))
+        context.load_verify_locations(machine_files.AUTHORITY.path)
+        context.load_cert_chain(machine_files.MACHINE_KEY.path)
     except OSError as error:
         raise DeploymentInvalid(
-            f"The certificates in {member_state.path_of('')} are damaged. Copy them from another machine of the shop."
+            f"The certificates in {machine_files.MACHINES.path} are damaged. "
+            "Copy them from another machine of the shop."
         ) from error
     return context
 

@@ -15,6 +15,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import jars, java, processes
@@ -28,7 +29,7 @@ def create(home: Path) -> Path:
 
     A node is started for a moment, to learn which classes it loads. Raises NodeError.
     """
-    directory = (home / "jars").resolve()
+    directory = machine_files.JARS.inside(home).path.resolve()
     with tempfile.TemporaryDirectory(prefix="store-manager-archive-") as work:
         class_list = _list_classes(Path(work), directory)
         class_path = ":".join(str(jar) for jar in jars.fetch(directory))
@@ -45,9 +46,9 @@ def create(home: Path) -> Path:
     return new.replace(directory / CLASS_ARCHIVE)
 
 
-def _list_classes(home: Path, jar_directory: Path) -> Path:
-    class_list = home / "classes"
-    cluster = Cluster(home, 1, network=NETWORK, owned=True, jar_directory=jar_directory)
+def _list_classes(scratch: Path, jar_directory: Path) -> Path:
+    class_list = scratch / "classes"
+    cluster = Cluster(scratch, 1, network=NETWORK, owned=True, jar_directory=jar_directory)
     os.environ["JDK_JAVA_OPTIONS"] = f"-XX:DumpLoadedClassList={class_list}"
     try:
         cluster.up()

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import clocks, logs
+from store_manager import clocks, logs, machine_files
 from store_manager.errors import SettingError, StoreError
 from store_manager.hosting.network import host_names, interfaces, shop_certificates
 from store_manager.services.system import alarms
@@ -125,7 +125,8 @@ def _get(settings: Settings, path: str, timeout_s: float = PROBE_TIMEOUT_S) -> t
     if not shop_certificates.has_root(settings):
         return 0, b""
     try:
-        context = ssl.create_default_context(cafile=shop_certificates.folder_of(settings) / "root.crt")
+        root = machine_files.ROOT_CERTIFICATE.inside(shop_certificates.folder_of(settings))
+        context = ssl.create_default_context(cafile=root.path)
         with closing(http.client.HTTPConnection(settings.store_address, settings.http_port)) as connection:
             plain = socket.create_connection((find_host(settings), settings.http_port), timeout_s)
             connection.sock = context.wrap_socket(plain, server_hostname=settings.store_address)

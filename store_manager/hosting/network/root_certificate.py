@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network.authorities import Identity, create_authority
 
@@ -36,7 +36,9 @@ def create(shop: Host) -> Identity:
 def read(directory: Path) -> Identity:
     """Read `root.crt` and `root.key`; raises DeploymentInvalid."""
     try:
-        return parse((directory / "root.crt").read_bytes(), (directory / "root.key").read_bytes(), str(directory))
+        certificate_pem = machine_files.ROOT_CERTIFICATE.inside(directory).read_bytes()
+        key_pem = machine_files.ROOT_KEY.inside(directory).read_bytes()
+        return parse(certificate_pem, key_pem, str(directory))
     except OSError as error:
         raise DeploymentInvalid(f"{directory} must hold root.crt and root.key as readable PEM files.") from error
 

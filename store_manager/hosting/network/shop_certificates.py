@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network import root_certificate
@@ -40,17 +40,19 @@ _DAMAGED = (DeploymentInvalid, InvalidSignature, UnsupportedAlgorithm, ValueErro
 
 def folder_of(settings: Settings) -> Path:
     """Return the folder with the root and the certificate of STORE_ADDRESS."""
-    return Path(settings.store_certificates) / settings.store_address
+    return (
+        machine_files.ADDRESS_CERTIFICATES.named(settings.store_address).inside(Path(settings.store_certificates)).path
+    )
 
 
 def server_file_of(settings: Settings) -> Path:
     """Return the file with the server's certificate and its key: one file, so both are replaced at once."""
-    return folder_of(settings) / "server.pem"
+    return machine_files.SERVER_CERTIFICATE.inside(folder_of(settings)).path
 
 
 def has_root(settings: Settings) -> bool:
     """Tell whether `setup` has made a root for STORE_ADDRESS."""
-    return bool(settings.store_address) and (folder_of(settings) / "root.crt").exists()
+    return bool(settings.store_address) and machine_files.ROOT_CERTIFICATE.inside(folder_of(settings)).path.exists()
 
 
 def read_root(settings: Settings) -> Identity:
@@ -89,10 +91,11 @@ def save_root(settings: Settings, root: Identity) -> None:
     """Make this the root of STORE_ADDRESS. The folder of another root is renamed. Raises DeploymentInvalid."""
     _require_limited(root, settings)
     folder = folder_of(settings)
-    if has_root(settings) and (folder / "root.crt").read_bytes() != root.certificate_pem.encode():
+    certificate_file = machine_files.ROOT_CERTIFICATE.inside(folder)
+    if has_root(settings) and certificate_file.read_bytes() != root.certificate_pem.encode():
         folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
-    private_files.write(folder / "root.key", root.key_pem)
-    private_files.write(folder / "root.crt", root.certificate_pem)  # last: without it, the next call starts again
+    private_files.write(machine_files.ROOT_KEY.inside(folder), root.key_pem)
+    private_files.write(certificate_file, root.certificate_pem)  # last: without it, the next call starts again
 
 
 def _require_limited(root: Identity, settings: Settings) -> None:
@@ -130,7 +133,8 @@ def renew(settings: Settings) -> bool:
         lifetime=last - first + LIFETIME,
         start=first,
     )
-    private_files.write(server_file_of(settings), issued.certificate_pem + issued.key_pem)
+    server_file = machine_files.SERVER_CERTIFICATE.inside(folder_of(settings))
+    private_files.write(server_file, issued.certificate_pem + issued.key_pem)
     return True
 
 

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import re
 from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.node import releases
 from store_manager.hosting.node.errors import translate_file_errors
-from store_manager.utils import durable_files
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -39,7 +38,7 @@ class ClusterRecord:
     def read(cls, path: Path) -> ClusterRecord:
         """Read a record; raises NodeError if there is none, or if it is damaged."""
         try:
-            values: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
+            values = machine_files.CLUSTER_RECORD.at(path).read()
             lists = ("joined", "replacing", "second_datacenter")
             return cls(**values | {name: tuple(values.get(name, ())) for name in lists})
         except FileNotFoundError:
@@ -51,13 +50,15 @@ class ClusterRecord:
 
     def write(self, path: Path) -> None:
         """Write the record, instead of an earlier one."""
-        durable_files.write(path, json.dumps(asdict(self)))
+        machine_files.CLUSTER_RECORD.at(path).write(asdict(self))
 
 
 def mend(directory: Path, expected: ClusterRecord) -> None:
     """Write a damaged or missing record again from the nodes' own files, unless further nodes have joined."""
-    path, first = directory / "cluster.json", directory / "node1"
-    if not (first / "data").is_dir() or (directory / f"node{expected.nodes + 1}").exists():
+    path = machine_files.CLUSTER_RECORD.inside(directory).path
+    first = machine_files.NODE.named(1).inside(directory).path
+    joined = machine_files.NODE.named(expected.nodes + 1).inside(directory).path
+    if not (first / "data").is_dir() or joined.exists():
         return
     network = None
     with suppress(OSError):

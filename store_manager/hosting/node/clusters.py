@@ -13,6 +13,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Self, TextIO
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.node import jars, lifecycle, nodes, processes, releases, resources
 from store_manager.hosting.node import java as runtimes
@@ -70,13 +71,14 @@ class LocalCluster:
     @classmethod
     def load(cls, home: Path, name: str = DEFAULT_NAME) -> Self:
         """Return the cluster that an earlier command brought up here; raises NodeError if there is none."""
-        record = ClusterRecord.read(home / name / "cluster.json")
+        directory = machine_files.CLUSTER.named(name).inside(home).path
+        record = ClusterRecord.read(machine_files.CLUSTER_RECORD.inside(directory).path)
         return cls(home, record.nodes, name=name, network=record.network, heap_mb=record.heap_mb)
 
     @property
     def directory(self) -> Path:
         """The directory with everything about this cluster."""
-        return self.home / self.name
+        return machine_files.CLUSTER.named(self.name).inside(self.home).path
 
     @property
     def nodes(self) -> list[Node]:
@@ -214,7 +216,7 @@ class LocalCluster:
 
     @property
     def _record_path(self) -> Path:
-        return self.directory / "cluster.json"
+        return machine_files.CLUSTER_RECORD.inside(self.directory).path
 
     @property
     def _record(self) -> ClusterRecord:
@@ -244,7 +246,7 @@ class LocalCluster:
 
     def _open_lock(self) -> TextIO:
         self.directory.mkdir(parents=True, exist_ok=True)
-        return (self.directory / ".lock").open("w")
+        return machine_files.CLUSTER_LOCK.inside(self.directory).open()
 
     def _require_stopped(self) -> None:
         running = [node.address for node in self.nodes if self.process(node)]
@@ -269,8 +271,9 @@ class LocalCluster:
         for node in starting:
             for address, port in node.endpoints:
                 resources.require_free_port(address, port)
+        jar_directory = self.jar_directory or machine_files.JARS.inside(self.home).path
         # Resolved, because an archive of their classes is for jars of exactly these paths.
-        return java, jars.fetch((self.jar_directory or self.home / "jars").resolve(), jars.read_lock_file(self.release))
+        return java, jars.fetch(jar_directory.resolve(), jars.read_lock_file(self.release))
 
     def _launch(self, commands: dict[Node, list[str]], on_progress: Callable[[str], None]) -> None:
         owner_pid = ClusterRecord.read(self._record_path).owner_pid

@@ -59,8 +59,8 @@ def _candidates() -> list[Path]:
         pass
     else:
         candidates.append(Path(JAVA))
-    if home := os.environ.get("JAVA_HOME"):
-        candidates.append(Path(home) / "bin" / "java")
+    if java_home := os.environ.get("JAVA_HOME"):
+        candidates.append(Path(java_home) / "bin" / "java")
     return candidates + sorted(java for homes in SYSTEM_RUNTIMES for java in Path("/").glob(f"{homes}/bin/java"))
 
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 from xml.sax.saxutils import escape
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.node import java as runtimes
 from store_manager.hosting.node import releases, safe_settings
@@ -170,12 +171,12 @@ class Node:
     @property
     def process_path(self) -> Path:
         """The file that records its process."""
-        return self.directory / "process.json"
+        return machine_files.NODE_PROCESS.inside(self.directory).path
 
     @property
     def stop_mark_path(self) -> Path:
         """The file that exists while it is stopped on purpose."""
-        return self.directory / "stopped"
+        return machine_files.NODE_STOPPED.inside(self.directory).path
 
     @property
     def log_path(self) -> Path:
@@ -355,7 +356,7 @@ def initial_nodes(
         Node(
             number=number,
             network=network,
-            directory=directory / f"node{number}",
+            directory=machine_files.NODE.named(number).inside(directory).path,
             cluster_name=cluster_name,
             seeds=seeds,
             heap_mb=heap_mb,
@@ -368,7 +369,7 @@ def initial_nodes(
 
 def joining_node(initial: Node, number: int, token: int) -> Node:
     """Return a node that joins the cluster of an initial node later, with this token; it is no seed."""
-    directory = initial.directory.with_name(f"node{number}")
+    directory = initial.directory.with_name(machine_files.NODE.named(number).name)
     return replace(initial, number=number, directory=directory, initial_token=token, joining=True)
 
 

@@ -6,7 +6,6 @@ argument that only this process has.
 
 from __future__ import annotations
 
-import json
 import os
 import sys
 import time
@@ -15,6 +14,7 @@ from typing import TYPE_CHECKING
 
 import psutil
 
+from store_manager import machine_files
 from store_manager.hosting.node import parent_watch, run_as_group, scheduling
 
 if TYPE_CHECKING:
@@ -52,14 +52,14 @@ def spawn(command: list[str], output: Path, owner_pid: int | None, gid: int | No
 
 def record(process: psutil.Process, path: Path) -> None:
     """Write the process to a file, from which another command can find it."""
-    path.write_text(json.dumps({"pid": process.pid}), encoding="utf-8")
+    machine_files.NODE_PROCESS.at(path).write({"pid": process.pid})
 
 
 def find(path: Path, marker: str) -> psutil.Process | None:
     """Return the recorded process if it is still running with `marker` on its command line, else None."""
     # The start time would not identify it: the system computes that from the clock, which may be set meanwhile.
     try:
-        recorded = json.loads(path.read_text(encoding="utf-8"))
+        recorded = machine_files.NODE_PROCESS.at(path).read()
         process = psutil.Process(recorded["pid"])
         return process if marker in _command_line(process) and is_alive(process) else None
     except (OSError, ValueError, LookupError, TypeError, psutil.Error):

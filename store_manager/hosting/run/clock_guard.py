@@ -20,7 +20,7 @@ from uuid import uuid4
 
 import click
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.database import connections
 from store_manager.database.failures import DRIVER_ERRORS
 from store_manager.errors import NodeError
@@ -43,9 +43,6 @@ if TYPE_CHECKING:
 MAX_WAIT_S = 90
 """The store waits for a clock that is no further behind, because a copy of its data would take about as long."""
 
-_FORMER = "rewriting/former"
-"""While this folder exists, it has the shop's data, and the node's own folder has only a part of them."""
-
 
 class _ClockWentBack(Exception):
     """Ends a start, so that the next one rewrites the data."""
@@ -58,13 +55,13 @@ def watched(settings: Settings, *, is_member: bool = False) -> Iterator[clock_mo
     with ExitStack() as stack:
         with translate_file_errors(cluster.home):
             cluster.home.mkdir(parents=True, exist_ok=True)
-            lock = stack.enter_context((cluster.home / ".clock.lock").open("w"))
+            lock = stack.enter_context(machine_files.CLOCK_LOCK.inside(cluster.home).open())
         try:  # a rewrite stops the node, so only the lock keeps a second `run` away
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise AlreadyRunning(f"The store in {cluster.directory} is already running; nothing was changed.") from None
         clock_monitor.await_network_time()
-        watch = clock_monitor.Watch(settings, cluster.directory / "clock")
+        watch = clock_monitor.Watch(settings, machine_files.CLOCK.inside(cluster.directory))
         watch.is_new = watch.is_new and not is_member
         with watch.watching():
             yield watch
@@ -122,12 +119,12 @@ def _rewrite(cluster: LocalCluster, settings: Settings, latest_s: float) -> None
 
     The new node is made in the old one's place, because Cassandra's files may name each other by absolute paths.
     """
-    former = cluster.directory / _FORMER
+    former = _find_former_node(cluster)
     size = sum(one.stat().st_size for one in cluster.node(1).directory.glob("data/*/*/*.db"))
     if shutil.disk_usage(cluster.directory).free < 2 * size:
         raise DiskFull(f"The disk of {cluster.home} needs {2 * size // 10**6:,} MB to rewrite the data: make room.")
     former.parent.mkdir(mode=0o700)
-    path = former.with_name("rows.gz")
+    path = machine_files.REWRITTEN_ROWS.inside(former.parent).path
     with _opened(cluster, settings) as database, gzip.open(path, "wt", 1, "utf-8") as file:
         digest = timestamp_rewrite.save(database, file, latest_s)
     cluster.check_files(reads_all=True)  # a damaged index could have hidden rows
@@ -140,16 +137,22 @@ def _rewrite(cluster: LocalCluster, settings: Settings, latest_s: float) -> None
                 raise NodeError("The copy differs from the data, which stay as they were. Check the disk.")
     os.sync()
     if any(former.glob("data/*/*/snapshots/*")) or any(former.glob("replaced-*")):
-        kept = former.rename(cluster.directory / f"former-node-{uuid4().hex[:8]}")
+        kept = former.rename(machine_files.FORMER_NODE.named(uuid4().hex[:8]).inside(cluster.directory).path)
         click.echo(f"The former node has snapshots, so it stays in {kept}.", err=True)
     else:
-        former.rename(former.with_name("replaced"))
+        former.rename(machine_files.REPLACED_NODE.inside(former.parent).path)
     os.sync()
+
+
+def _find_former_node(cluster: LocalCluster) -> Path:
+    """Return the folder that has the shop's data during a rewrite. The node's own folder then has only a part."""
+    rewriting = machine_files.REWRITING.inside(cluster.directory).path
+    return machine_files.NODE_BEFORE_REWRITE.inside(rewriting).path
 
 
 def _tidy_up(cluster: LocalCluster) -> None:
     """Put the former node back if a rewrite has not finished, and delete what a rewrite has left."""
-    former, present = cluster.directory / _FORMER, cluster.node(1).directory
+    former, present = _find_former_node(cluster), cluster.node(1).directory
     if former.exists():
         shutil.rmtree(present, ignore_errors=True)
         former.rename(present)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import re
 import shutil
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system.version_switch import remove
 from store_manager.utils import clock_records
@@ -16,13 +16,15 @@ from store_manager.utils import clock_records
 if TYPE_CHECKING:
     from pathlib import Path
 
-DATED, OUTDATED = "copy-%Y%m%dT%H%M%SZ", "outdated-%Y%m%dT%H%M%SZ"
+TIME_IN_NAME = "%Y%m%dT%H%M%SZ"
 KEPT_FOR = timedelta(days=30)
+
+_ANY_OUTDATED_NODE = machine_files.OUTDATED_NODE.named("*Z")
 
 
 def find_trial() -> Path:
     """Return the folder for a copy that is not kept."""
-    return local_nodes.find_home().resolve() / "upgrade-trial"
+    return machine_files.TRIAL_HOME.inside(machine_files.HOME.path.resolve()).path
 
 
 def _copy() -> Path:
@@ -30,7 +32,7 @@ def _copy() -> Path:
     trial.mkdir(mode=0o700)
     for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
         # It follows links, so the copy shares no file.
-        shutil.copytree(cluster.directory, trial / cluster.name, ignore=shutil.ignore_patterns("outdated-*Z"))
+        shutil.copytree(cluster.directory, trial / cluster.name, ignore=shutil.ignore_patterns(_ANY_OUTDATED_NODE.name))
     return trial
 
 
@@ -44,8 +46,9 @@ def make_trial() -> Path:
             for file in log.parent.glob(f"{sstable}*"):
                 file.unlink()
         log.unlink()
-        trial.joinpath(*log.relative_to(trial).parts[:2], "inventory").unlink(missing_ok=True)  # it may list them
-    (trial / "jars").symlink_to(trial.with_name("jars"))
+        node_folder = trial.joinpath(*log.relative_to(trial).parts[:2])
+        machine_files.NODE_INVENTORY.inside(node_folder).delete()  # it may list them
+    machine_files.JARS.inside(trial).path.symlink_to(machine_files.JARS.inside(trial.parent).path)
     return trial
 
 
@@ -55,20 +58,21 @@ def make_dated() -> Path:
     os.sync()
     for older in _list_dated():
         remove(older.rename(copy / "older"))
-    return copy.rename(copy.with_name(clocks.system_time().strftime(DATED)))
+    return copy.rename(copy.with_name(_name_at(machine_files.DATED_COPY, clocks.system_time())))
 
 
 def set_aside(node_folder: Path) -> Path:
     """Move the data of a late node to a dated folder beside the node's own, and return that."""
-    return node_folder.rename(node_folder.with_name(clocks.system_time().strftime(OUTDATED)))
+    return node_folder.rename(node_folder.with_name(_name_at(machine_files.OUTDATED_NODE, clocks.system_time())))
 
 
 def remove_expired() -> None:
     """Delete old dated copies, because they keep erased customers. A suspected clock error keeps all."""
     oldest = clocks.system_time() - KEPT_FOR
-    for form, copies in ((DATED, _list_dated()), (OUTDATED, list(local_nodes.find_home().glob("store-1/outdated-*Z")))):
+    outdated = _ANY_OUTDATED_NODE.inside(machine_files.SHOP.named(1).path).list_matches()
+    for kind, copies in ((machine_files.DATED_COPY, _list_dated()), (machine_files.OUTDATED_NODE, outdated)):
         for copy in copies:
-            if copy.name < oldest.strftime(form) and not clock_records.find_suspected_error():
+            if copy.name < _name_at(kind, oldest) and not clock_records.find_suspected_error():
                 remove(copy)
 
 
@@ -79,4 +83,8 @@ def remove_dated() -> None:
 
 
 def _list_dated() -> list[Path]:
-    return list(local_nodes.find_home().glob("copy-????????T??????Z"))
+    return machine_files.DATED_COPY.named("????????T??????Z").list_matches()
+
+
+def _name_at(kind: machine_files.Folder, moment: datetime) -> str:
+    return kind.named(moment.strftime(TIME_IN_NAME)).name

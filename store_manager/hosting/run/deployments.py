@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import logs
+from store_manager import logs, machine_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import discovery, member_state
 from store_manager.hosting.network import presence
@@ -27,7 +27,6 @@ from store_manager.schema.errors import MigrationChanged, NodeAway
 from store_manager.services.indexes import legacy_search
 from store_manager.services.samples import first_start
 from store_manager.services.shop import regions
-from store_manager.services.system import alarms
 from store_manager.services.upkeep import currency_changes, finishing_upgrades
 from store_manager.settings import trials
 from store_manager.settings.replication import replication_warnings
@@ -171,7 +170,7 @@ class LocalNodes(Deployment):
         for other in local_nodes.list_shops():
             if other != self._nodes:
                 click.echo(
-                    f"Another shop, a {other}-node one, is in {local_nodes.find_home()}/store-{other}. "
+                    f"Another shop, a {other}-node one, is in {machine_files.SHOP.named(other).path}. "
                     "This one has its own data. To move that shop here, back it up, then use `store-manager run "
                     f"--nodes {self._nodes} --restore FILE --keep-keys`.",
                     err=True,
@@ -233,7 +232,7 @@ class SingleMachine(LocalNodes):
     def monitoring(self, settings: Settings) -> Iterator[Settings]:
         """Also watch the clock."""
         with clock_guard.watched(settings) as self._watch, ExitStack() as stack:
-            if settings.store_address and alarms.read_note(member_state.WAS_MEMBER) is not None:
+            if settings.store_address and machine_files.WAS_MEMBER.find() is not None:
                 raise DeploymentInvalid(
                     f"This machine has left {settings.store_address}, and has no data. Join it again, or run "
                     "`make setup`."

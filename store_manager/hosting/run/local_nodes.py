@@ -6,11 +6,11 @@ import os
 import signal
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import machine_files
 from store_manager.dao import table_copies as table_rows
 from store_manager.database import connections
 from store_manager.errors import NodeError, StoreError
@@ -20,7 +20,6 @@ from store_manager.hosting.node.clusters import DEFAULT_HEAP_MB, DEFAULT_NETWORK
 from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER, MAX_NODES
 from store_manager.hosting.node.supervisor import Supervisor
 from store_manager.maintenance.node_files.errors import damage_error
-from store_manager.services.system import alarms
 from store_manager.settings import Settings
 from store_manager.settings.replication import MIN_SAFE_REPLICATION_FACTOR
 from store_manager.utils.progress import console, showing_steps
@@ -28,32 +27,26 @@ from store_manager.utils.progress import console, showing_steps
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-_NO_SALES = "no-sales"
-"""The file that `run` leaves in a shop's folder if the shop has no order when it stops."""
-
 
 def are_used() -> bool:
     """Tell whether `run` starts nodes, because the environment names no cluster."""
     return not os.environ.get("CASSANDRA_HOSTS")
 
 
-def find_home() -> Path:
-    """Return the folder with the nodes' data."""
-    return Path(os.environ.get("LAB_HOME") or ".lab")
-
-
 def find_cluster(nodes: int, network: str | None = None) -> LocalCluster:
     """Return the cluster of this many nodes, which may not exist yet. Without a `network`, it keeps its addresses."""
-    home, name = find_home(), f"store-{nodes}"
-    cluster_file.mend(home / name, cluster_file.ClusterRecord(nodes, network or DEFAULT_NETWORK, DEFAULT_HEAP_MB))
+    home = machine_files.HOME.path
+    shop = machine_files.SHOP.named(nodes)
+    cluster_file.mend(shop.path, cluster_file.ClusterRecord(nodes, network or DEFAULT_NETWORK, DEFAULT_HEAP_MB))
     if not network:
-        network = LocalCluster.load(home, name).network if (home / name / "cluster.json").exists() else DEFAULT_NETWORK
+        is_recorded = machine_files.CLUSTER_RECORD.inside(shop.path).path.exists()
+        network = LocalCluster.load(home, shop.name).network if is_recorded else DEFAULT_NETWORK
     if nodes > 1:
         from store_manager.hosting.lab.clusters import Cluster  # noqa: PLC0415 - several nodes on one machine are an experiment
 
-        return Cluster(home, nodes, name=name, network=network, owned=True)
+        return Cluster(home, nodes, name=shop.name, network=network, owned=True)
     # The optimizing compiler slows a start, and pays off in a shop that stays.
-    return LocalCluster(home, nodes, name=name, network=network, owned=True, production_jit=(home / name).is_dir())
+    return LocalCluster(home, nodes, name=shop.name, network=network, owned=True, production_jit=shop.path.is_dir())
 
 
 def find_cluster_to_start(nodes: int) -> LocalCluster:
@@ -63,7 +56,7 @@ def find_cluster_to_start(nodes: int) -> LocalCluster:
 
 def list_shops() -> list[int]:
     """Return the numbers of nodes that have a folder."""
-    return [nodes for nodes in range(1, MAX_NODES + 1) if (find_home() / f"store-{nodes}").is_dir()]
+    return [nodes for nodes in range(1, MAX_NODES + 1) if machine_files.SHOP.named(nodes).path.is_dir()]
 
 
 def choose_nodes(given: int | None) -> int:
@@ -76,19 +69,20 @@ def choose_nodes(given: int | None) -> int:
 
 def may_have_sales(cluster: LocalCluster) -> bool:
     """Tell whether a stopped shop has sales, or may have some: after a crash, only its nodes would know."""
-    record, mark = cluster.directory / "cluster.json", cluster.directory / _NO_SALES
+    record = machine_files.CLUSTER_RECORD.inside(cluster.directory).path
+    mark = machine_files.NO_SALES.inside(cluster.directory).path
     # Every start writes the record, also one by `store-manager lab`.
     return record.exists() and not (mark.exists() and mark.stat().st_mtime_ns > record.stat().st_mtime_ns)
 
 
-def remember_shop(nodes: int, address: str | None) -> None:
-    """Note outside its folder that a managed installation has data, or forget that for None."""
-    alarms.write_note(f"store-{nodes}", address)
+def remember_shop(nodes: int, address: str) -> None:
+    """Note outside its folder that a managed installation has data."""
+    machine_files.SHOP_ADDRESS.named(nodes).write_or_log(address)
 
 
 def require_same_shop(settings: Settings, nodes: int) -> None:
     """Raise NodeError if an empty shop would replace a managed installation. Warn if its settings are lost."""
-    if (address := alarms.read_note(f"store-{nodes}")) is None:
+    if (address := machine_files.SHOP_ADDRESS.named(nodes).find()) is None:
         return
     data = find_cluster(nodes).nodes[0].directory / "data"
     if not any(data.glob("*/orders-*")):
@@ -123,7 +117,7 @@ def running(settings: Settings, nodes: int) -> Iterator[Settings]:
 def started(cluster: LocalCluster) -> Iterator[None]:
     """Start the nodes, and stop them when the block ends."""
     # Apart from `up`: its progress bar can't be inside another one.
-    jars.fetch(find_home() / "jars", jars.read_lock_file(cluster.release), console)
+    jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release), console)
     with showing_steps("Cassandra") as report:
         cluster.up(report)
     try:
@@ -186,4 +180,4 @@ def _note_if_unsold(cluster: LocalCluster, settings: Settings) -> None:
         keyspaces = database.cluster.metadata.keyspaces
         shops = [name for name, keyspace in keyspaces.items() if "orders" in keyspace.tables]
         if shops == [settings.cassandra_keyspace] and not table_rows.has_rows("orders"):
-            (cluster.directory / _NO_SALES).touch()
+            machine_files.NO_SALES.inside(cluster.directory).path.touch()

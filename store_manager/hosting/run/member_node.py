@@ -9,6 +9,7 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import (
@@ -157,7 +158,7 @@ def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
         raise AlreadyRunning(f"The node in {folder} is already running; nothing was changed.")
     if is_new:
         with suppress(OSError):
-            local.node(1).log_path.replace(folder.with_name("former-node.log"))
+            local.node(1).log_path.replace(machine_files.FORMER_NODE_LOG.inside(folder.parent).path)
         joined, tried = heartbeat.membership.node_serial, heartbeat.membership.tried_serial
         if roster.is_shared and joined is not None and tried in (None, joined) and folder.exists():
             with translate_file_errors(folder):
@@ -180,8 +181,8 @@ def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
         port=me.port,
         token=me.token,
         others=tuple(f"{address}:{one.port}" for address, one in others),
-        authority=member_state.path_of(member_state.AUTHORITY),
-        key=member_state.path_of(member_state.NODE_KEY),
+        authority=machine_files.AUTHORITY.path,
+        key=machine_files.NODE_KEY.path,
         is_new=is_new,
         gets_rows=is_new and roster.is_shared,
         replaces=roster.replaced if is_new else "",

@@ -1,4 +1,4 @@
-"""Deletes the shops of `store-manager run`, for `store-manager reset`."""
+"""Deletes the shops of `store-manager run`, for `store-manager reset`. `machine_files` marks what goes with them."""
 
 from __future__ import annotations
 
@@ -6,12 +6,11 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import machine_files
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.run import local_nodes
 from store_manager.hosting.system import version_switch
-from store_manager.maintenance.backups import generations
-from store_manager.services.system import alarms
-from store_manager.settings import trials
+from store_manager.machine_files import Reset
 
 if TYPE_CHECKING:
     from store_manager.hosting.node.clusters import LocalCluster
@@ -32,16 +31,19 @@ def remove(cluster: LocalCluster) -> None:
     cluster.destroy()
     if cluster.node_count == 1:
         if member_state.exists():
-            alarms.write_note(member_state.WAS_MEMBER, "")
+            machine_files.WAS_MEMBER.write_or_log("")
         member_state.forget()
-        alarms.write_note(generations.ANNOUNCED, None)
-    local_nodes.remember_shop(cluster.node_count, None)
+        machine_files.remove_marked(Reset.WITH_ONE_NODE_SHOP)
+    forget_shop(cluster.node_count)
+
+
+def forget_shop(nodes: int) -> None:
+    """Delete what the machine has noted outside the folder of a shop that is gone."""
+    machine_files.remove_marked(Reset.WITH_SHOP, nodes)
     forget_origin()
 
 
 def forget_origin() -> None:
     """Once no shop is left here, forget that it was a trial, was superseded, or had begun a generation."""
     if not local_nodes.list_shops():
-        trials.find_file().unlink(missing_ok=True)
-        member_state.path_of(member_state.SUPERSEDED).unlink(missing_ok=True)
-        alarms.write_note(generations.UNRECORDED, None)
+        machine_files.remove_marked(Reset.WITH_LAST_SHOP)

@@ -9,10 +9,11 @@ import time
 from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.database import connections
 from store_manager.hosting.system import background_tasks
 from store_manager.maintenance import clock_reset
-from store_manager.maintenance.audit import nightly, verdicts
+from store_manager.maintenance.audit import nightly
 from store_manager.maintenance.backups import marks
 from store_manager.services.system import alarms
 from store_manager.utils.clock_records import to_moment
@@ -57,10 +58,10 @@ def _audit_when_due(deployment: Deployment, settings: Settings, stopping: thread
         if not (is_wanted or deployment.is_auditor()):
             next_s = time.monotonic() + RETRY_S  # so no audit begins at the moment when another machine fails
         if repairs > tried or (is_due and time.monotonic() >= next_s):
-            attempts = alarms.read_note(verdicts.ATTEMPTS) or ""
-            if len(attempts) >= MAX_ATTEMPTS:
+            attempts = machine_files.AUDIT_ATTEMPTS.find() or 0
+            if attempts >= MAX_ATTEMPTS:
                 alarms.begin(settings, "AUDIT_UNFINISHED", "The store was stopped meanwhile, or its log has an error.")
-            alarms.write_note(verdicts.ATTEMPTS, f"{attempts}|")
+            machine_files.AUDIT_ATTEMPTS.write_or_log(attempts + 1)
             is_wanted = not _await_audit(settings, stopping, spans)
             next_s, tried = time.monotonic() + RETRY_S, repairs if is_wanted else 0
             if watch and not is_wanted:

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import machine_files
 from store_manager.database import connections
 from store_manager.errors import StoreError
-from store_manager.hosting.run import data_copies, local_nodes
+from store_manager.hosting.run import data_copies
 from store_manager.hosting.system import backup_identity
 from store_manager.maintenance.backups import disk_marker, generations, marks, saving
 from store_manager.maintenance.backups.dated_backups import Retention
@@ -71,7 +72,7 @@ def _needs_upgrade(deployment: Deployment, database: Database, settings: Setting
 
 
 def _save_here(database: Database, settings: Settings) -> str:
-    folder = local_nodes.find_home() / "before-upgrade"
+    folder = machine_files.BACKUPS_BEFORE_UPGRADE.path
     try:
         folder.mkdir(parents=True, exist_ok=True)
         target = Target.at(str(folder), settings, BEFORE_UPGRADES, is_recorded=False)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import machine_files
 from store_manager.database import connections
 from store_manager.hosting.high_availability import (
     heartbeat,
@@ -134,17 +135,17 @@ def join(typed: str, before: Settings, *, is_running: bool) -> None:
     if is_running and not systemd.is_active_for(Path.cwd()):
         raise click.ClickException("The store runs. Stop it with Ctrl-C in its terminal, then join again.")
     systemd.stop(Path.cwd())
-    joining.check(settings, local_nodes.find_home().resolve())
+    joining.check(settings, machine_files.HOME.path.resolve())
     if former or is_superseded:
         restore_step.set_aside(1)
     membership = joining.join(load(), own)
-    local_nodes.remember_shop(1, None)
+    machine_files.SHOP_ADDRESS.named(1).delete()
     disk_marker.expect_disk(load().backup_to)
     click.echo(f"This is now {membership.member} of {load().store_address}.")
 
 
 def _find_certificates() -> str:
-    return str(local_nodes.find_home() / "certificates")
+    return str(machine_files.CERTIFICATES.path)
 
 
 def start(*, autostart: bool) -> None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import readiness
+from store_manager import machine_files, readiness
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import member_state, peer_api
 from store_manager.hosting.network import presence
@@ -54,8 +54,10 @@ class Store:
 
     def is_up_to_date(self) -> bool:
         """Tell whether the store is ready, and has started since `.env` was last changed."""
-        record = local_nodes.find_cluster(self._nodes).directory / "cluster.json"  # every start writes it
-        is_older = local_nodes.are_used() and record.exists() and record.stat().st_mtime < Path(".env").stat().st_mtime
+        shop_folder = local_nodes.find_cluster(self._nodes).directory
+        record = machine_files.CLUSTER_RECORD.inside(shop_folder).path  # every start writes it
+        has_started = local_nodes.are_used() and record.exists()
+        is_older = has_started and record.stat().st_mtime < machine_files.ENV_FILE.path.stat().st_mtime
         return not is_older and presence.is_ready(load())
 
     def start(self) -> None:
@@ -85,9 +87,11 @@ class Store:
     def _start_unit(self) -> None:
         if not local_nodes.are_used():
             raise DeploymentInvalid("a unit would not know this terminal's CASSANDRA_HOSTS")
-        home = local_nodes.find_home().resolve()
+        home = machine_files.HOME.path.resolve()
         release = local_nodes.find_cluster(self._nodes).release
-        jars.fetch(home / "jars", jars.read_lock_file(release), console)  # here, where its progress shows
+        jars.fetch(
+            machine_files.JARS.inside(home).path, jars.read_lock_file(release), console
+        )  # here, where its progress shows
         systemd.install(systemd.describe(Path.cwd(), home, self._nodes), Path.cwd())
 
     def _start_child(self) -> None:

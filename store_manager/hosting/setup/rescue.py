@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from store_manager import machine_files
 from store_manager.dao import repairs as repair_rows
 from store_manager.database import connections
 from store_manager.errors import StoreError
@@ -43,9 +44,6 @@ if TYPE_CHECKING:
     from store_manager.hosting.high_availability.member_state import Membership
     from store_manager.settings import Settings
 
-KEY_FILE = "rescue.key"
-"""It is in LAB_HOME, beside the unencrypted data. With it, a shop without a restore sheet can open the file."""
-
 _INCOMPLETE = "This machine does not have all of the shop's data. Rescue another one, or follow the restore sheet."
 _TIME = "%Y-%m-%d %H:%M:%S UTC"
 
@@ -60,7 +58,8 @@ class Advice(NamedTuple):
 def rescue(address: str) -> None:
     """Back up a copy of this machine's data into a new file, and say what to restore."""
     settings, membership = saving.with_long_timeouts(load()), _require_survivor()
-    file, key_file = _require_new_file(address, settings), local_nodes.find_home().resolve() / KEY_FILE
+    file = _require_new_file(address, settings)
+    key_file = machine_files.RESCUE_KEY.inside(machine_files.HOME.path.resolve()).path
     _require_lost_partners(membership)
     with _paused(), _running_copy(settings) as own, closing(connections.connect(own)) as database:
         if not has_rows_from_before_growth(membership):
@@ -117,7 +116,7 @@ def _require_new_file(address: str, settings: Settings) -> Path:
     file = Path(address).expanduser().resolve()
     if storages.is_remote(address) or address.endswith("/"):
         raise click.ClickException("Name a file, such as ~/shop.backup, and no folder or bucket.")
-    for folder in filter(None, (settings.backup_to, str(local_nodes.find_home()))):
+    for folder in filter(None, (settings.backup_to, str(machine_files.HOME.path))):
         if file.is_relative_to(Path(folder).expanduser().resolve()):
             raise click.ClickException(f"The store manages the files in {folder}. Name a file in another folder.")
     try:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.errors import StoreError
 from store_manager.hosting.high_availability import discovery, member_alarms, member_state
 from store_manager.hosting.node.errors import MachineAlone
@@ -85,7 +85,7 @@ def beginning_generation(found: Found, settings: Settings) -> Iterator[None]:
 
     def begin() -> None:
         generations.begin(settings.cassandra_keyspace, names, [found.began_at, found.superseded_at])
-        member_state.path_of(member_state.SUPERSEDED).unlink(missing_ok=True)
+        machine_files.SUPERSEDED.delete()
 
     try:
         yield
@@ -115,7 +115,7 @@ def confirm_replacement(questions: Questions, found: Found, nodes: int, *, is_ru
     if cluster.directory.exists():
         is_unsold = not local_nodes.may_have_sales(cluster)
         click.echo(f"{cluster.directory} has a shop already, {'without' if is_unsold else 'which may have'} sales.")
-        if is_damaged := cluster.is_damaged() or alarms.read_note(DataDamaged.code) is not None:
+        if is_damaged := cluster.is_damaged() or alarms.is_open(DataDamaged.code):
             click.echo("Its data are damaged.")
         if member_state.exists():
             click.echo(
@@ -125,7 +125,7 @@ def confirm_replacement(questions: Questions, found: Found, nodes: int, *, is_ru
                 "If the other two are lost, `store-manager machines rescue FILE` first saves this machine's data "
                 "for this restore."
             )
-        is_lost = is_damaged or trials.is_here() or alarms.read_note(MachineAlone.code) is not None
+        is_lost = is_damaged or trials.is_here() or alarms.is_open(MachineAlone.code)
         if not questions.confirm("Set it aside, and restore the backup in its place?", default=is_unsold or is_lost):
             raise click.ClickException("Nothing was restored, because the shop here was not set aside.")
     systemd.stop(Path.cwd())
@@ -134,10 +134,11 @@ def confirm_replacement(questions: Questions, found: Found, nodes: int, *, is_ru
 def set_aside(nodes: int) -> None:
     """Rename the folder of the stopped shop here, if there is one."""
     if local_nodes.are_used() and (folder := local_nodes.find_cluster(nodes).directory).exists():
-        kept = folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
+        aside = machine_files.SET_ASIDE_SHOP.named(nodes, f"{clocks.system_time():%Y%m%dT%H%M%S.%f}")
+        kept = folder.rename(folder.with_name(aside.name))
         click.echo(f"The former shop's data are now in {kept}.")
     if local_nodes.are_used() and nodes == 1:
         member_state.forget()
     removal.forget_origin()
     for code in (marks.ALARM, *alarms.OUTAGES, *member_alarms.ALARMS):
-        alarms.write_note(code, None)
+        alarms.discard(code)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
+from store_manager import machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import interfaces, owner_links, ports
@@ -47,10 +47,10 @@ def restore(
     """Mark this folder as a trial before it gets any row, restore the backup, and return the owner's link."""
     for former_trial in removal.list_clusters(nodes) if trials.is_here() else ():
         removal.remove(former_trial)
-    private_files.write(trials.find_file(), f"{found.backup}\n")
+    private_files.write(machine_files.RESTORE_TRIAL, f"{found.backup}\n")
     values = {name: value for name, value in (found.shop.values if found.shop else {}).items() if name in CARRIED}
     values |= {"HTTP_HOST": interfaces.LOOPBACK, "HTTP_PORT": str(ports.choose(load(), interfaces.LOOPBACK))}
-    env_edits.update(Path(".env"), values)
+    env_edits.update(machine_files.ENV_FILE.path, values)
     deployment = deployments.choose(nodes)
     with deployment.running_nodes(load()) as connected:
         startup.restore_shop(deployment, connected, found.backup, confirm, skip, keep_keys=keep_keys)

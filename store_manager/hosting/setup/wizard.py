@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from store_manager import logs
+from store_manager import logs, machine_files
 from store_manager.hosting.high_availability import member_state
 from store_manager.hosting.network import (
     host_names,
@@ -24,7 +24,6 @@ from store_manager.hosting.node import parent_watch
 from store_manager.hosting.run import deployments, local_nodes, startup
 from store_manager.hosting.setup import backup_step, invitations, launcher, restore_step, restore_trial
 from store_manager.hosting.system import env_edits, restore_sheet, systemd
-from store_manager.services.system import alarms
 from store_manager.settings import Settings, format_value, load, trials
 from store_manager.settings.declarations import is_loopback
 from store_manager.settings.env_files import EnvFile
@@ -32,7 +31,7 @@ from store_manager.settings.names import NAMES
 from store_manager.settings.printers import parse_printers
 from store_manager.utils.prompts import Questions
 
-ENV = Path(".env")
+ENV = machine_files.ENV_FILE.path
 
 
 def setup(
@@ -174,7 +173,7 @@ def _choose_network(before: Settings, *, is_running: bool) -> dict[str, str]:
 
 def _choose_certificates(before: Settings) -> dict[str, str]:
     is_open = not before.store_address and before.store_certificates == Settings().store_certificates
-    return {"STORE_CERTIFICATES": str(local_nodes.find_home() / "certificates")} if is_open else {}
+    return {"STORE_CERTIFICATES": str(machine_files.CERTIFICATES.path)} if is_open else {}
 
 
 def _keep_name(before: Settings, name: str | None, fixed: str | None) -> dict[str, str]:
@@ -239,7 +238,7 @@ def _save(before: Settings, values: dict[str, str]) -> Settings:
     shop_certificates.renew(settings)
     if env_edits.update(ENV, values) and member_state.exists():
         click.echo("Copy the changed lines of .env to the shop's other machines, and restart them one at a time.")
-    alarms.write_note(member_state.WAS_MEMBER, None)
+    machine_files.WAS_MEMBER.delete()
     click.echo(f"The store's address is {settings.store_url}/")
     if is_new and settings.store_address == before.store_address:
         click.echo("The shop's root certificate was missing. Each device has to install the new one.")

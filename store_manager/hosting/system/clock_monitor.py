@@ -10,7 +10,7 @@ import time
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.network import shop_certificates
@@ -20,7 +20,6 @@ from store_manager.utils.clock_records import ClockRecord, read_clocks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
-    from pathlib import Path
 
     from store_manager.settings import Settings
 
@@ -49,9 +48,11 @@ def await_network_time() -> None:
 class Watch:
     """While it `is_armed`, it stops the store if the clock goes back. `peak_s` is the latest time that it has seen."""
 
-    def __init__(self, settings: Settings, path: Path) -> None:
-        self._settings, self._path, self._lock = settings, path, threading.RLock()
-        saved = ClockRecord.read(path)
+    def __init__(self, settings: Settings, file: machine_files.PrivateFile[ClockRecord]) -> None:
+        self._settings = settings
+        self._file = file
+        self._lock = threading.RLock()
+        saved = file.find()
         self.is_new, self.is_armed, self.has_stopped_store, self.peak_s = saved is None, False, False, 0.0
         self.record = saved or ClockRecord(*read_clocks())
 
@@ -64,7 +65,7 @@ class Watch:
         stopping = threading.Event()
         thread = threading.Thread(target=self._watch, args=(stopping,), name="clock", daemon=True)
         thread.start()
-        os.environ[clock_records.VARIABLE] = str(self._path)
+        os.environ[clock_records.VARIABLE] = str(self._file.path)
         try:
             yield
         finally:
@@ -79,9 +80,9 @@ class Watch:
         """Yield the record, then save it if the shop exists. A full disk has its own alarm."""
         with self._lock:
             yield self.record
-            if self._path.parent.exists() and not self.is_new:
+            if self._file.path.parent.exists() and not self.is_new:
                 with suppress(DeploymentInvalid):
-                    private_files.write(self._path, self.record.encode())
+                    private_files.write(self._file, self.record)
 
     def measure_lag_s(self) -> float:
         """Read the clock, and return how far it is behind the latest write."""

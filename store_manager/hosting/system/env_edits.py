@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import SettingError
 from store_manager.hosting import private_files
 from store_manager.settings import SETTINGS
@@ -37,7 +38,7 @@ def update(path: Path, values: Mapping[str, str]) -> bool:
     for name, value in changed.items():
         text = _assign(text, name, value)
     if changed or (path.exists() and path.stat().st_mode & 0o777 != PRIVATE):
-        private_files.write(path, text)
+        private_files.write(machine_files.ENV_FILE.at(path), text)
     return bool(changed)
 
 

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import os
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import StoreError
 from store_manager.maintenance.cluster import management, repairs, statuses
 from store_manager.maintenance.cluster.management import Endpoint
-from store_manager.settings.loading import CONNECTION_FILE, find_machines_folder
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -47,17 +46,17 @@ def connect(
 
 def is_one_of_three() -> bool:
     """Tell whether the commands reach the cluster as a machine of `machines invite`."""
-    return not os.environ.get("CASSANDRA_HOSTS") and (find_machines_folder() / CONNECTION_FILE).exists()
+    return not os.environ.get("CASSANDRA_HOSTS") and machine_files.CONNECTION.path.exists()
 
 
 def _find_lab_hosts(addresses: list[str]) -> list[str]:
     """Return the management interfaces of these nodes if `run` or the lab has started them: each has its own port."""
-    home = Path(os.environ.get("LAB_HOME") or ".lab")
-    for record in sorted(home.glob("*/cluster.json")):
+    any_record = machine_files.CLUSTER.named(f"*/{machine_files.CLUSTER_RECORD.name}")
+    for record in sorted(any_record.list_matches()):
         with suppress(ModuleNotFoundError, StoreError):
             from store_manager.hosting.node.clusters import LocalCluster  # noqa: PLC0415 - it needs the extra `lab`
 
-            lab = LocalCluster.load(home, record.parent.name)
+            lab = LocalCluster.load(machine_files.HOME.path, record.parent.name)
             hosts = {node.address: host for node, host in zip(lab.nodes, lab.management_hosts, strict=True)}
             if hosts.keys() >= set(addresses) and any(map(lab.process, lab.nodes)):
                 return [hosts[address] for address in addresses]

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager import __version__, clocks
+from store_manager import __version__, clocks, machine_files
 from store_manager.hosting import private_files
 from store_manager.hosting.network import host_names
 from store_manager.maintenance.backups import encryption, storages
@@ -18,7 +18,7 @@ from store_manager.maintenance.backups.errors import BackupInvalid
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
-PATH = Path("restore-sheet.txt")
+PATH = machine_files.RESTORE_SHEET.path
 
 BUCKET_QUESTIONS = {
     "BACKUP_S3_ENDPOINT": "The storage's URL",
@@ -73,7 +73,7 @@ def quote_arguments(*arguments: str) -> str:
 def provide_key() -> tuple[str, str]:
     """Return a secret key and its public key. That of a sheet that is still here stays, because backups need it."""
     with suppress(FileNotFoundError, BackupInvalid):
-        identity = encryption.parse_secret_keys(PATH.read_bytes())[0]
+        identity = encryption.parse_secret_keys(machine_files.RESTORE_SHEET.read_bytes())[0]
         return str(identity), str(identity.to_public())
     return encryption.create_key()
 
@@ -99,7 +99,7 @@ def write(settings: Settings, secret_key: str) -> None:
         arguments=quote_arguments("--restore", settings.backup_to),
         answers="".join(f"\n   {label}:\n   {answer}\n" for label, answer in answers.items()),
     )
-    private_files.write(PATH, text)
+    private_files.write(machine_files.RESTORE_SHEET, text)
 
 
 def _find_source() -> str:

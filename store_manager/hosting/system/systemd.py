@@ -9,6 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from store_manager import machine_files
 from store_manager.hosting.errors import DeploymentInvalid
 
 UNITS = Path("/etc/systemd/system")
@@ -82,7 +83,7 @@ def describe(folder: Path, home: Path, nodes: int) -> str:
     is_plain = not set(program) & set("'\"\\$")
     start = _quote(program) if is_plain else f"/usr/bin/env {_quote(program.replace('$', '$$'))}"
     chosen = {name: os.environ[name] for name in ("LAB_NETWORK", "LAB_CASSANDRA") if os.environ.get(name)}
-    environment = {"LAB_HOME": home, **chosen, NO_LINK: 1}
+    environment = {machine_files.HOME_VARIABLE: home, **chosen, NO_LINK: 1}
     return FIRST_LINE + _UNIT.format(
         mounts=f"{_quote(str(folder))} {_quote(str(home))}",
         user=(home if home.exists() else folder).stat().st_uid,

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from store_manager import logs, readiness
+from store_manager import logs, machine_files, readiness
 from store_manager.database import connections
 from store_manager.errors import DatabaseUnavailable
 from store_manager.hosting.high_availability import member_state
@@ -150,7 +150,7 @@ def _require_shop_in_checkout() -> None:
         if (CHECKOUT / "Makefile").exists():
             step = "put the new ZIP's files in place of the old ones, but keep .env and .lab. Run `make install`"
         raise click.ClickException(
-            f"Only a git clone can upgrade itself. Stop the store, and copy {local_nodes.find_home()} to a new folder. "
+            f"Only a git clone can upgrade itself. Stop the store, and copy {machine_files.HOME.path} to a new folder. "
             f"Then {step}, and start the store. See {MANUAL}."
         )
     if Path.cwd() != CHECKOUT or CHECKOUT.stat().st_uid != os.geteuid():
@@ -159,11 +159,11 @@ def _require_shop_in_checkout() -> None:
         return
     if not local_nodes.are_used() or not local_nodes.list_shops():
         raise click.ClickException(
-            f"The shop's data are not in {local_nodes.find_home()}. Set LAB_HOME, or see {MANUAL}."
+            f"The shop's data are not in {machine_files.HOME.path}. Set LAB_HOME, or see {MANUAL}."
         )
     if version_switch.is_store_running() and not _has_running_node():
         raise click.ClickException(
-            f"The store runs, but no node in {local_nodes.find_home()} does. Stop the store, or set its LAB_HOME."
+            f"The store runs, but no node in {machine_files.HOME.path} does. Stop the store, or set its LAB_HOME."
         )
 
 
@@ -199,7 +199,7 @@ def _require_room(copies: int = 1) -> int:
     # The running node deletes files meanwhile, which `du` reports as an error.
     sizes = subprocess.run(["du", "-skLc", os.devnull, *shops], capture_output=True, check=False).stdout  # noqa: S603, S607
     size_bytes = 1024 * int(sizes.splitlines()[-1].split()[0])
-    for folder, needed_bytes in ((local_nodes.find_home(), copies * size_bytes + SPARE_BYTES), (CHECKOUT, SPARE_BYTES)):
+    for folder, needed_bytes in ((machine_files.HOME.path, copies * size_bytes + SPARE_BYTES), (CHECKOUT, SPARE_BYTES)):
         if shutil.disk_usage(folder).free < needed_bytes:
             raise click.ClickException(f"The upgrade needs {needed_bytes // 2**20:,} MB free in {folder}. Make room.")
     return size_bytes
@@ -252,10 +252,10 @@ def _try_on_copy(version: Path, timeout_s: float) -> set[str] | None:
     """Return the findings of a version on a fresh copy of the data, or None if it does not work."""
     trial = data_copies.make_trial()
     with socket.create_server(("127.0.0.1", 0)) as free:  # on the usual port, an import would write into the copy
-        environment = os.environ | {"LAB_HOME": str(trial), "LAB_CQL_PORT": str(free.getsockname()[1])}
+        environment = os.environ | {machine_files.HOME_VARIABLE: str(trial), "LAB_CQL_PORT": str(free.getsockname()[1])}
     if subprocess.call(_step_of(version, "check"), env=environment, close_fds=False, timeout=timeout_s):  # noqa: S603
         return None
-    return set((trial / "findings").read_text(encoding="utf-8").splitlines())
+    return set(machine_files.TRIAL_FINDINGS.inside(trial).read())
 
 
 def _clean_up() -> None:

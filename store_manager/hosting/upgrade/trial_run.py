@@ -20,7 +20,7 @@ from uuid import uuid4
 import obstore.store  # noqa: F401 - a start imports it late
 import requests
 
-from store_manager import logs, readiness
+from store_manager import logs, machine_files, readiness
 from store_manager.database import connections
 from store_manager.errors import StoreError
 from store_manager.hosting.network import first_page_server, mdns, shop_certificates  # noqa: F401 - a start imports them late
@@ -44,7 +44,7 @@ PATHS = ("/readyz", "/counter", "/office", "/products", "/orders")
 def download() -> None:
     """Fetch the jars of this version. Those of the present version stay."""
     for cluster in map(local_nodes.find_cluster, local_nodes.list_shops()):
-        jars.fetch(local_nodes.find_home() / "jars", jars.read_lock_file(cluster.release))
+        jars.fetch(machine_files.JARS.path, jars.read_lock_file(cluster.release))
 
 
 def check() -> None:
@@ -71,7 +71,7 @@ def check() -> None:
                         findings.add(f"{event.code} {event.where}")
                 key = keys.create(uuid4().hex, OWNER).secret
             _serve_briefly(own, key)
-    (local_nodes.find_home() / "findings").write_text("\n".join(findings), encoding="utf-8")
+    machine_files.TRIAL_FINDINGS.write(list(findings))
 
 
 def _serve_briefly(settings: Settings, key: str) -> None:

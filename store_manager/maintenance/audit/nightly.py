@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import sys
 import time
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.maintenance.audit import runs
@@ -15,7 +15,6 @@ from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.models.intents import Scope
 from store_manager.services.shop import regions, shop
-from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
     from store_manager.settings import Settings
@@ -32,15 +31,13 @@ BUSY_FOR = timedelta(minutes=1)
 TURN_S, REST_PER_WORK, MAX_REST_S = 0.2, 4, 30
 """While the tills are busy, the audit works in short turns, and rests after each."""
 
-_DUE = "audit-due"
-
 
 def is_due() -> bool:
     """Tell whether the time of the next audit has come, or is so far away that a wrong clock has set it."""
-    try:
-        left = datetime.fromisoformat(alarms.read_note(_DUE) or "") - clocks.now()
-    except ValueError:
+    due_at = machine_files.AUDIT_DUE.find()
+    if due_at is None:
         return True
+    left = due_at - clocks.now()
     return not timedelta(0) < left < timedelta(days=MAX_DAYS + 1)
 
 
@@ -58,7 +55,7 @@ def run(settings: Settings) -> None:
     shop.read()
     timezone, days = regions.timezone_of(settings), min(1 + work_s // WORK_PER_DAY_S, MAX_DAYS)
     midnight, _ = clocks.bounds_of_day(clocks.day_of(clocks.now(), timezone) + timedelta(days), timezone)
-    alarms.write_note(_DUE, (midnight + QUIET_TIME).isoformat())
+    machine_files.AUDIT_DUE.write_or_log(midnight + QUIET_TIME)
 
 
 def _audit(settings: Settings, *, repair: bool) -> tuple[Verdict, float]:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import StoreError
 from store_manager.maintenance.backups import dated_backups, storages
 from store_manager.maintenance.backups.errors import BackupDiskMissing
@@ -18,14 +19,11 @@ if TYPE_CHECKING:
 MARK = ".store-manager"
 """The file that every backup disk gets. It is the same on all, so an owner can swap them."""
 
-_FOLDER, _MOUNT_POINT = "backup-folder", "backup-mount-point"
-"""The notes of the folder that was marked last, and of where its disk was mounted."""
-
 
 def accept(folder: storages.Folder, warn: Callable[[str], object]) -> None:
     """Accept a folder as the storage of the backups, on the disk that it is on now."""
     _mark(folder)
-    alarms.write_note("BACKUP_DAMAGED", None)
+    alarms.discard("BACKUP_DAMAGED")
     if folder.path.stat().st_dev == Path.cwd().stat().st_dev:
         warn(f"Warning: {folder} is on the store's own disk, so its backups would be lost with it.")
 
@@ -33,7 +31,7 @@ def accept(folder: storages.Folder, warn: Callable[[str], object]) -> None:
 def expect_disk(address: str) -> None:
     """Take a folder as in use by another machine. Here, it gets backups only while that disk is mounted on it."""
     if address and not storages.is_remote(address):
-        alarms.write_note(_FOLDER, str(Path(address)))
+        machine_files.BACKUP_FOLDER.write_or_log(str(Path(address)))
 
 
 def is_at_hand(storage: storages.Storage) -> bool:
@@ -52,17 +50,19 @@ def _is_bare(names: list[str]) -> bool:
 def _mark(folder: storages.Folder) -> None:
     if MARK not in folder.list_names():
         folder.put(MARK, io.BytesIO(b"Store Manager backs up into this folder.\n"))
-    alarms.write_note(_FOLDER, str(folder))
-    alarms.write_note(_MOUNT_POINT, str(_find_mount_point(folder)))
+    machine_files.BACKUP_FOLDER.write_or_log(str(folder))
+    machine_files.BACKUP_MOUNT_POINT.write_or_log(str(_find_mount_point(folder)))
 
 
 def require_disk(folder: storages.Folder) -> None:
     """Raise `BackupDiskMissing` if a folder in use has lost its disk. A new folder, or one of 1.2.0, gets its mark."""
-    names, is_known = folder.list_names(), alarms.read_note(_FOLDER) == str(folder)
+    names = folder.list_names()
+    is_known = machine_files.BACKUP_FOLDER.find() == str(folder)
     last_file, _ = backup_records.find_file_and_failure()
     was_used = is_known or (last_file and Path(last_file).parent == folder.path)
+    former_mount_point = Path(machine_files.BACKUP_MOUNT_POINT.find() or "/")
     # The mount point itself may have backups, which version 1.2.0 wrote while the disk was missing.
-    is_unmounted = is_known and _find_mount_point(folder) in Path(alarms.read_note(_MOUNT_POINT) or "/").parents
+    is_unmounted = is_known and _find_mount_point(folder) in former_mount_point.parents
     if is_unmounted or (was_used and _is_bare(names)):
         raise BackupDiskMissing(
             f"The disk of {folder} is missing: connect and mount it. If you have replaced it, run "

@@ -13,25 +13,18 @@ from datetime import datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import dated_backups
 from store_manager.maintenance.backups.dated_backups import generation_of, position_of
 from store_manager.maintenance.backups.errors import StorageFailed
-from store_manager.services.system import alarms, backup_records
-from store_manager.utils import durable_files
+from store_manager.services.system import backup_records
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
 ENTRY = "generation"
 """The name of the metadata entry."""
-
-UNRECORDED = "new-generation"
-"""The note with a generation that has begun. Its parent is not known yet, so it has a fork for every generation."""
-
-ANNOUNCED = "restored-at"
-"""The note with the time that this machine announces. A restore by version 1.3.0 has left one, too."""
 
 
 @dataclass(frozen=True)
@@ -74,10 +67,10 @@ class Generation:
 def begin(keyspace: str, names: list[str], after: Iterable[str] = ()) -> None:
     """Begin a generation above those among a storage's files, and `after` these times. Raises `StorageFailed`."""
     newest = Generation().find_newer(names, keyspace)
-    generation_id = _choose_id(newest, alarms.read_note(ANNOUNCED) or "", *after)
+    generation_id = _choose_id(newest, machine_files.RESTORED_AT.find() or "", *after)
     backups = dated_backups.select([*names, *find_unrecorded().forks], keyspace)
     last = {generation_of(name): name for name in reversed(backups)}
-    _write_note(UNRECORDED, str(Generation(generation_id, tuple(last.values()))))
+    _write_note(machine_files.NEW_GENERATION, str(Generation(generation_id, tuple(last.values()))))
     announce(generation_id)
 
 
@@ -93,13 +86,13 @@ def _choose_id(*earlier: str) -> str:
 
 def announce(began_at: str) -> None:
     """Let this machine announce the time of a generation, unless it has a later one. Raises `StorageFailed`."""
-    if (text := datetime.fromisoformat(began_at).isoformat()) > (alarms.read_note(ANNOUNCED) or ""):
-        _write_note(ANNOUNCED, text)
+    if (text := datetime.fromisoformat(began_at).isoformat()) > (machine_files.RESTORED_AT.find() or ""):
+        _write_note(machine_files.RESTORED_AT, text)
 
 
 def find_unrecorded() -> Generation:
     """Return the generation that has begun on this machine and is not recorded yet, or else the first."""
-    return Generation.parse(alarms.read_note(UNRECORDED) or "")
+    return Generation.parse(machine_files.NEW_GENERATION.find() or "")
 
 
 def read() -> Generation:
@@ -120,14 +113,12 @@ def record(keyspace: str) -> Generation:
         present = Generation(begun.id if begun.id > present.id else _choose_id(present.id), (*present.forks, fork))
         metadata_rows.record(ENTRY, str(present))
     announce(present.id)
-    alarms.write_note(UNRECORDED, None)
+    machine_files.NEW_GENERATION.delete()
     return present
 
 
-def _write_note(name: str, text: str) -> None:
-    path = alarms.path_of(name)
+def _write_note(note: machine_files.Note[str], text: str) -> None:
     try:
-        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        durable_files.write(path, text, 0o644)
+        note.write(text)
     except OSError as error:
-        raise StorageFailed(f"{path} can't be written: {error.strerror}") from error
+        raise StorageFailed(f"{note.path} can't be written: {error.strerror}") from error

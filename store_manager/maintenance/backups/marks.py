@@ -6,6 +6,7 @@ import io
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from store_manager import machine_files
 from store_manager.errors import StoreError
 from store_manager.maintenance.backups import dated_backups, storages
 from store_manager.maintenance.backups.generations import Generation
@@ -56,7 +57,9 @@ def update_alarm(settings: Settings, names: list[str], generation: Generation) -
 def mark_kept(settings: Settings) -> None:
     """Mark the backups in BACKUP_TO that are kept for good. After a failure, the schedule's next check does it."""
     with suppress(StoreError):
-        if settings.store_address and settings.backup_to and (kept := kept_backups.list_names(kept_backups.FOR_GOOD)):
+        if not (settings.store_address and settings.backup_to):
+            return
+        if kept := kept_backups.list_names(machine_files.BACKUPS_KEPT_FOR_GOOD):
             storage = storages.open_storage(settings.backup_to, settings)
             names = storage.list_names()
             for name in kept.intersection(names) - list_kept(names):

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import os
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.dao import backup_chains as backup_chain_rows
 from store_manager.maintenance.backups import (
     chains,
@@ -47,8 +46,6 @@ TIMEOUT_S = 10.0
 
 DAMAGE_SHOWN = timedelta(days=3)
 """How long a disk stays suspect after it has damaged a backup."""
-
-_NEWEST_DIGEST, _DAMAGE_FOUND = "backup-newest-digest", "backup-damage-found"
 
 
 @dataclass(frozen=True)
@@ -103,7 +100,8 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
             saved = _save(database, target, generation, existing, base, on_progress)
     saved = replace(saved or _save(database, target, generation, existing, None, on_progress), damage=damage)
     if target.watcher:
-        alarms.write_note(_NEWEST_DIGEST, f"{saved.address}\n{target.storage.read_digest(Path(saved.address).name)}")
+        digest = target.storage.read_digest(Path(saved.address).name)
+        machine_files.NEWEST_BACKUP_DIGEST.write_or_log(f"{saved.address}\n{digest}")
         _update_alarms(target.watcher, saved)
     return saved
 
@@ -114,7 +112,7 @@ def _find_damage(database: Database, target: Target, existing: list[str]) -> str
         return ""
     newest = target.storage.address_of(existing[0])
     # A chain's record is found by the end of its last file, so only this note shows damage there.
-    noted, _, digest = (alarms.read_note(_NEWEST_DIGEST) or "").partition("\n")
+    noted, _, digest = (machine_files.NEWEST_BACKUP_DIGEST.find() or "").partition("\n")
     if noted == newest and digest != target.storage.read_digest(existing[0]):
         return f"{newest} is damaged"
     last = chains.find_last(database, target, existing)
@@ -123,18 +121,20 @@ def _find_damage(database: Database, target: Target, existing: list[str]) -> str
 
 
 def _update_alarms(settings: Settings, saved: Saved) -> None:
-    kept_backups.write(kept_backups.NEWEST, [saved.address])
+    kept_backups.write(machine_files.NEWEST_BACKUP, [saved.address])
     marks.mark_kept(settings)
     alarms.end(settings, "BACKUP_DISK_MISSING", "BACKUP_FAILED")
     if saved.damage:
         alarms.begin(settings, "BACKUP_DAMAGED", saved.damage)
-        alarms.write_note(_DAMAGE_FOUND, clocks.now().isoformat())
-    elif (
-        not (clocks.now() - DAMAGE_SHOWN).isoformat()
-        < (alarms.read_note(_DAMAGE_FOUND) or "")
-        < clocks.now().isoformat()
-    ):
+        machine_files.BACKUP_DAMAGE_FOUND.write_or_log(clocks.now())
+    elif not _was_damage_found_lately():
         alarms.end(settings, "BACKUP_DAMAGED")
+
+
+def _was_damage_found_lately() -> bool:
+    """Tell whether the disk is still suspect. A time in the future comes from a wrong clock, and does not count."""
+    found_at = machine_files.BACKUP_DAMAGE_FOUND.find()
+    return found_at is not None and clocks.now() - DAMAGE_SHOWN < found_at < clocks.now()
 
 
 def _save(
@@ -196,8 +196,8 @@ def _recall_last(storage: storages.Storage) -> list[str]:
 
 def _require_sound_files(database: Database) -> None:
     """Raise DataDamaged if the node of `run` has a damaged index, with which it may have left out rows."""
-    home = Path(os.environ.get("LAB_HOME") or ".lab")
-    Inventory(home / str(database.cluster.metadata.cluster_name) / "node1").check_indexes()
+    cluster_folder = machine_files.CLUSTER.named(database.cluster.metadata.cluster_name).path
+    Inventory(machine_files.NODE.named(1).inside(cluster_folder).path).check_indexes()
 
 
 def _list_existing(target: Target, keyspace: str, generation: Generation) -> list[str]:

@@ -8,7 +8,6 @@ seconds old, and the commit log tells what Cassandra has deleted since. Where th
 from __future__ import annotations
 
 import errno
-import json
 import math
 import shutil
 from contextlib import suppress
@@ -16,10 +15,10 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 from zlib import crc32
 
+from store_manager import machine_files
 from store_manager.maintenance.node_files import commit_logs, sstables
 from store_manager.maintenance.node_files.errors import damage_error
 from store_manager.maintenance.node_files.sstables import DATA, INDEX, REBUILT, STATISTICS
-from store_manager.utils import durable_files
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -54,14 +53,16 @@ class Inventory:
 
     def __init__(self, directory: Path, is_interrupted: Callable[[], bool] = bool) -> None:
         self._directory, self._is_interrupted = directory, is_interrupted
-        self._path, self.findings_path = directory / "inventory", directory / "damaged"
+        self._file = machine_files.NODE_INVENTORY.inside(directory)
+        self._findings = machine_files.DAMAGED_FILES.inside(directory)
+        self.findings_path = self._findings.path
 
     def check_before_start(self) -> None:
         """Check a stopped node, and mend what needs no backup."""
         listing = self._check(MAX_BYTES_BEFORE_START, is_stopped=True)
         listing.segments = commit_logs.list_segments(self._directory)
         self._write(listing)
-        self.findings_path.unlink(missing_ok=True)
+        self._findings.delete()
         shutil.rmtree(self._directory / "saved_caches", ignore_errors=True)  # a damaged cache can fail the start
 
     def update(self, *, reads_all: bool = False) -> None:
@@ -69,11 +70,11 @@ class Inventory:
         had_findings = self.findings_path.exists()
         self._write(self._check(math.inf, only_changes=not reads_all))
         if had_findings:
-            self.findings_path.unlink(missing_ok=True)
+            self._findings.delete()
 
     def check_indexes(self) -> None:
         """Read what a running node reads without a checksum, if it has an inventory. Any process may call this."""
-        if self._path.exists():
+        if self._file.path.exists():
             self._check(math.inf, unread=DATA)
 
     def _check(
@@ -84,7 +85,7 @@ class Inventory:
         present, busy = sstables.list_all(self._directory)
         suspects = ""
         with suppress(FileNotFoundError):
-            suspects, max_bytes, only_changes = self.findings_path.read_text("latin-1"), math.inf, False
+            suspects, max_bytes, only_changes = "\n".join(self._findings.read()), math.inf, False
         has_newer_log = bool(segments.keys() - old.segments.keys())
         listed = {
             name: old.parts.get(name, {}) for name in {*present, *old.parts} if name not in busy or name in suspects
@@ -104,26 +105,20 @@ class Inventory:
             faults = faults or commit_logs.mend(self._directory)
         if faults:
             with suppress(OSError):
-                durable_files.write(self.findings_path, "".join(f"{name}\n" for name in sorted(faults)))
+                self._findings.write(faults)
             first = self._directory / min(faults)
             raise damage_error(f"{first} {'has changed' if first.exists() else 'is missing'}")
         is_settled = (present, segments) == (set(old.parts), old.segments)
         return _Listing({sstable: listed[sstable] for sstable in present - deleted}, segments, is_settled)
 
     def _write(self, listing: _Listing) -> None:
-        text = json.dumps(vars(listing), sort_keys=True)
-        text = f"{crc32(text.encode())} {text}"
-        with suppress(OSError):
-            if self._path.read_text("latin-1") == text:
-                return
-        durable_files.write(self._path, text)
+        if not self._file.has_content(vars(listing)):
+            self._file.write(vars(listing))
 
     def _read(self) -> _Listing:
         """Return the inventory. It starts again if it is missing or damaged, which harms no data."""
         with suppress(OSError, ValueError):
-            checksum, _, text = self._path.read_bytes().partition(b" ")
-            if int(checksum) == crc32(text):
-                return _Listing(**json.loads(text))
+            return _Listing(**self._file.read())
         return _Listing()
 
     def _compare(self, chosen: dict[str, _Parts], max_bytes: float, unread: str, *, is_stopped: bool) -> list[str]:

@@ -10,13 +10,14 @@ database, and a full disk loses only its detail. Only a managed installation has
 from __future__ import annotations
 
 import json
-import os
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import structlog
+
+from store_manager import machine_files
 
 if TYPE_CHECKING:
     from store_manager.settings import Settings
@@ -26,9 +27,6 @@ OUTAGES = (
     *("MACHINE_ALONE", "MACHINE_STOPPED"),
 )
 """The alarms that say why the database does not run. No key can be checked then, so every caller learns their code."""
-
-_UNWRITTEN = "LAB_ALARM_"
-"""A failing disk may turn read-only. An outage is then kept in a variable with this prefix, which children inherit."""
 
 log = structlog.get_logger(__name__)
 
@@ -61,25 +59,39 @@ def list_codes() -> list[str]:
 def begin(settings: Settings, code: str, detail: str = "") -> None:
     """Open an alarm, or renew the detail of an open one."""
     message = Alarm(code).message
-    if settings.store_address:
-        if read_note(code) is None:
-            log.error("alarm", code=code, message=message, detail=detail)
-        write_note(code, detail)
-        if code in OUTAGES and read_note(code) is None:
-            os.environ[_UNWRITTEN + code] = detail.replace("\0", "")
+    if not settings.store_address:
+        return
+    if not is_open(code):
+        log.error("alarm", code=code, message=message, detail=detail)
+    note = machine_files.ALARM.named(code)
+    note.write_or_log(detail)
+    if code in OUTAGES and not is_open(code):  # the disk has not taken it
+        note.put_into_environment(detail)
 
 
 def end(settings: Settings, *codes: str) -> None:
     """End those of these alarms that are open."""
-    for code in codes if settings.store_address else ():
-        os.environ.pop(_UNWRITTEN + code, None)
-        write_note(code, None)
+    if not settings.store_address:
+        return
+    for code in codes:
+        machine_files.ALARM.named(code).take_from_environment()
+        discard(code)
+
+
+def discard(code: str) -> None:
+    """Delete the file of an alarm, even if the settings are not those of a managed installation."""
+    machine_files.ALARM.named(code).delete()
+
+
+def is_open(code: str) -> bool:
+    """Tell whether an alarm is open on this machine."""
+    return _find_detail(code) is not None
 
 
 def list_open(settings: Settings) -> list[Alarm]:
     """Return the open alarms, the most urgent first."""
     codes = list_codes() if settings.store_address else ()
-    return [Alarm(code, detail) for code in codes if (detail := read_note(code)) is not None]
+    return [Alarm(code, detail) for code in codes if (detail := _find_detail(code)) is not None]
 
 
 def find_outage(settings: Settings) -> Alarm | None:
@@ -87,29 +99,5 @@ def find_outage(settings: Settings) -> Alarm | None:
     return next((alarm for alarm in list_open(settings) if alarm.code in OUTAGES), None)
 
 
-def path_of(name: str) -> Path:
-    """Return the file of an alarm, or of another note that the machine keeps about its checks."""
-    return Path(os.environ.get("LAB_HOME") or ".lab") / "alarms" / name
-
-
-def read_note(name: str) -> str | None:
-    """Return the text of a note, or None if it can't be read."""
-    try:
-        return path_of(name).read_text(encoding="utf-8", errors="replace")
-    except OSError:
-        return os.environ.get(_UNWRITTEN + name)
-
-
-def write_note(name: str, text: str | None) -> None:
-    """Write a note, or delete it for None. A failure is only logged, because a failing disk must not stop its alarm."""
-    if read_note(name) == text:
-        return
-    path = path_of(name)
-    try:
-        if text is None:
-            path.unlink(missing_ok=True)
-        else:
-            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-            path.write_text(text, encoding="utf-8", errors="replace")
-    except OSError as error:
-        log.warning("alarm_note_not_written", path=str(path), reason=error.strerror)
+def _find_detail(code: str) -> str | None:
+    return machine_files.ALARM.named(code).find()

@@ -10,13 +10,11 @@
 
 from __future__ import annotations
 
-import json
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from typing import TYPE_CHECKING
 
-from store_manager.settings.loading import find_machines_folder
-from store_manager.utils import durable_files
+from store_manager import machine_files
 
 if TYPE_CHECKING:
     from store_manager.settings import Settings
@@ -28,8 +26,6 @@ COPYING = "copying"
 
 FULL_COUNT = 3
 """The number of machines in a shop that has grown."""
-
-_FILE = "state.json"
 
 
 @dataclass(frozen=True)
@@ -84,12 +80,12 @@ class Machines:
 def save(state: Machines) -> None:
     """Replace the file. On a full disk, the former one stays."""
     with suppress(OSError):
-        durable_files.write(find_machines_folder() / _FILE, json.dumps(asdict(state)))
+        machine_files.MACHINE_STATES.write(asdict(state))
 
 
 def find(settings: Settings) -> Machines | None:
     """Return the machines, or None for a store that `setup` did not prepare."""
     with suppress(OSError, ValueError):
-        values = json.loads((find_machines_folder() / _FILE).read_bytes())
+        values = machine_files.MACHINE_STATES.read()
         return Machines(**values | {"members": [Machine(**one) for one in values["members"]]})
     return Machines() if settings.store_address else None

@@ -11,7 +11,7 @@ from uuid import uuid4
 
 import structlog
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.models.mails import Mail
 from store_manager.services.mail import messages, outbox, sending, smtp
 from store_manager.services.shop import shop
@@ -33,7 +33,7 @@ log = structlog.get_logger(__name__)
 
 def note_language() -> None:
     """Keep the shop's language for a time without a database."""
-    alarms.write_note("language", shop.remembered().language)
+    machine_files.LANGUAGE.write_or_log(shop.remembered().language)
 
 
 @contextmanager
@@ -58,7 +58,7 @@ class Mailer:
 
     def __init__(self, settings: Settings) -> None:
         self._settings, self._retry_s = settings, time.monotonic()
-        mailed = [code for code in alarms.list_codes() if alarms.read_note(f"{code}.mailed") is not None]
+        mailed = [code for code in alarms.list_codes() if machine_files.ALARM_MAILED.named(code).find() is not None]
         self._last_open_s = dict.fromkeys(mailed, time.monotonic())
 
     def send_new(self) -> None:
@@ -69,7 +69,7 @@ class Mailer:
         for code, open_s in list(self._last_open_s.items()):
             if time.monotonic() - open_s > CALM_S:
                 del self._last_open_s[code]
-                alarms.write_note(f"{code}.mailed", None)
+                machine_files.ALARM_MAILED.named(code).delete()
 
     def _send(self, alarm: alarms.Alarm) -> bool:
         if time.monotonic() < self._retry_s:
@@ -82,12 +82,12 @@ class Mailer:
             is_refused = error.is_final or isinstance(error, smtp.AccountRefused)
             self._retry_s = time.monotonic() + (sending.ACCOUNT_PAUSE.total_seconds() if is_refused else RETRY_S)
             return False
-        alarms.write_note(f"{alarm.code}.mailed", "")
+        machine_files.ALARM_MAILED.named(alarm.code).write_or_log("")
         return True
 
 
 def _compose(settings: Settings, alarm: alarms.Alarm) -> Mail:
-    language = "fr" if alarms.read_note("language") == "fr" else "en"
+    language = "fr" if machine_files.LANGUAGE.find() == "fr" else "en"
     texts = alarms.read_texts(language)
     paragraphs = [texts[alarm.code], texts["only_mail"].format(url=f"{settings.store_url}/office")]
     paragraphs += [texts["for_technician"], f"{alarm.code} {alarm.detail}"]

@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.dao import metadata as metadata_rows
 from store_manager.database import connections
 from store_manager.hosting.run import scheduled_backups
@@ -17,11 +17,11 @@ from store_manager.maintenance.audit.verdicts import Verdict
 from store_manager.maintenance.backups import dated_backups, fetching, generations, marks, saving
 from store_manager.maintenance.backups.errors import BackupInvalid
 from store_manager.maintenance.backups.schedules import Schedule
-from store_manager.services.system import alarms, kept_backups
+from store_manager.services.system import alarms
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 
-KEPT = kept_backups.NEWEST, kept_backups.BEFORE_AUDIT, kept_backups.BEFORE_PASSED_AUDIT, kept_backups.FOR_GOOD
+KEPT = "backup-newest", "backup-audited", "backup-sound", "backups-kept"
 
 
 def forget(*entries):
@@ -130,7 +130,7 @@ def test_every_machine_keeps_what_the_audit_of_one_protects_even_after_a_restore
         verdict = Verdict(replace(shop.settings, backup_to=""))  # that machine lacks the disk
         verdict.faults.update(faults)
         verdict.conclude()
-        shutil.rmtree(alarms.path_of(""))
+        shutil.rmtree(machine_files.NOTES.path)
 
     sound = shop.save(keep=1)
     audit()

@@ -9,6 +9,7 @@ from uuid import uuid4
 import pytest
 import zeroconf
 
+from store_manager import machine_files
 from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, SchemaBehind
 from store_manager.hosting.network import mdns
@@ -65,7 +66,7 @@ def test_an_alarm_is_mailed_once_also_if_the_store_restarts_or_the_fault_flicker
 
 def test_a_refused_mail_is_sent_later_in_the_shops_language(shop, inbox, clock):
     mailer = alarm_mails.Mailer(replace(shop, **inbox.settings, smtp_alarms_to="lea@example.ca"))
-    alarms.write_note("language", "fr")
+    machine_files.LANGUAGE.write("fr")
     alarms.begin(shop, "BACKUP_DISK_MISSING")
     inbox.refusals["lea@example.ca"] = "451 Later"
     mailer.send_new()

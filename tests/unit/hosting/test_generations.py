@@ -10,7 +10,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.cli import main
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import discovery, member_state
@@ -60,7 +60,7 @@ def test_a_restore_begins_a_generation_above_all_in_the_storage(restore, backups
     done = restore("--backup-to", backups, *QUIET, source=tmp_path / "copy") if is_copy else restore(*QUIET)
     assert done.exit_code == 0, done.output
     assert generations.find_unrecorded().id > FUTURE
-    assert alarms.read_note(generations.ANNOUNCED) > "2090"
+    assert machine_files.RESTORED_AT.find() > "2090"
 
 
 def test_an_unreachable_storage_and_a_failed_audit_do_not_prevent_the_generation(restore, backups, monkeypatch):
@@ -148,7 +148,7 @@ def hear():
 
 
 def test_a_single_machine_stops_only_for_a_later_restore_that_its_root_has_signed(hear):
-    alarms.write_note("restored-at", "2026-06-01T00:00:00")  # as version 1.3.0 left it
+    machine_files.RESTORED_AT.write("2026-06-01T00:00:00")  # as version 1.3.0 left it
     assert not any(map(hear, ("", "2026-01-01T00:00:00", "2026-06-01T00:00:00")))
     with pytest.raises(discovery.InvalidSignature):
         hear("2090-01-01T00:00:00", shop="other.local")
@@ -161,9 +161,9 @@ def test_a_single_machine_stops_only_for_a_later_restore_that_its_root_has_signe
 def test_a_superseded_machine_resumes_above_the_restore_that_stopped_it(hear):
     assert "Nothing was changed" in type_command("machines", "resume", "--yes").output
     assert hear("2090-01-01T00:00:00")
-    alarms.write_note("DATA_DAMAGED", "")
+    machine_files.ALARM.named("DATA_DAMAGED").write("")
     assert "no sound data" in type_command("machines", "resume", "--yes").output
-    alarms.write_note("DATA_DAMAGED", None)
+    alarms.discard("DATA_DAMAGED")
     assert type_command("machines", "resume", typed="n\n").exit_code == 1
     assert type_command("machines", "resume", "--yes").exit_code == 0
     assert (hear("2090-01-01T00:00:00"), member_state.describe_supersession()) == (False, None)

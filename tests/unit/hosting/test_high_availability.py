@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from hypothesis import given
 from hypothesis import strategies as st
 
-from store_manager import clocks
+from store_manager import clocks, machine_files
 from store_manager.cli import main
 from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability import join_client, join_server, member_alarms, member_state, peer_api
@@ -26,7 +26,6 @@ from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import mdns
 from store_manager.hosting.node.networked_node import Contacts, Ring
 from store_manager.hosting.run import data_copies
-from store_manager.services.system import alarms
 from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, READY, STREAMING, SURVIVORS, WAITING
 from store_manager.settings import load
 from store_manager.settings.names import NAMES
@@ -238,7 +237,7 @@ def test_clocks_raise_an_alarm_while_any_two_are_over_five_seconds_apart(monkeyp
         view = view_of(1, {1: SELLING, 2: SELLING | {"skew_s": skew_s}, 3: SELLING | {"skew_s": -skew_s}})
         membership = member_state.Membership("id1", THREE, "")
         member_alarms.Reporter(SimpleNamespace(settings=load(), view=lambda: view, membership=membership)).report()
-        return alarms.read_note("CLOCKS_DIFFER")
+        return machine_files.ALARM.named("CLOCKS_DIFFER").find()
 
     assert report(3) == "The clock of machine 2 is 6 s ahead of that of machine 3."
     assert report(2.5) is None

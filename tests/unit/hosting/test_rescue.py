@@ -10,6 +10,7 @@ from unittest.mock import Mock
 import pytest
 from click.testing import CliRunner
 
+from store_manager import machine_files
 from store_manager.cli import main
 from store_manager.dao import repairs as repair_rows
 from store_manager.hosting.high_availability import member_state, peer_api
@@ -77,8 +78,8 @@ def test_a_machine_that_is_no_survivor_is_refused(changes, reason):
 @pytest.mark.parametrize("is_member", [True, False])
 def test_a_superseded_machine_is_refused(is_member):
     if not is_member:
-        member_state.path_of(member_state.MEMBERSHIP).unlink()
-    member_state.path_of(member_state.SUPERSEDED).touch()
+        machine_files.MEMBERSHIP.path.unlink()
+    machine_files.SUPERSEDED.path.touch()
     assert "restored on another machine" in fail_to_rescue()
 
 

@@ -9,6 +9,7 @@ import threading
 import pytest
 from click.testing import CliRunner
 
+from store_manager import machine_files
 from store_manager.cli import main, reset
 from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
@@ -118,8 +119,8 @@ def test_make_reset_asks_on_a_terminal_unless_the_last_run_saw_no_sale(
     ClusterRecord(1, "127.0.64", 512).write(shop / "cluster.json")
     os.utime(shop / "cluster.json", (2, 2))
     if marked_s:
-        (shop / local_nodes._NO_SALES).touch()
-        os.utime(shop / local_nodes._NO_SALES, (marked_s, marked_s))
+        (shop / machine_files.NO_SALES.name).touch()
+        os.utime(shop / machine_files.NO_SALES.name, (marked_s, marked_s))
     monkeypatch.setenv("LAB_NETWORK", "127.0.65")  # not the addresses that the shop has
     monkeypatch.setattr(reset, "_is_on_terminal", lambda: is_on_terminal)
     done = CliRunner().invoke(main, ["reset", "--ask-if-sold"], input="n\n")
