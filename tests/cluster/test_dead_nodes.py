@@ -241,7 +241,7 @@ def test_orders_are_cancelled_and_their_movements_drained_while_a_node_is_away(
 def move_by_nothing(product_id: UUID) -> int:
     """Make a new version, with which old movements may leave; return how many have left."""
     with deadline(20):
-        balances.adjust(product_id, {"delta": 0, "reason": "FOUND"})
+        balances.adjust(product_id, balances.Adjustment(delta=0, reason="FOUND"))
     return balances.get(product_id).drained
 
 

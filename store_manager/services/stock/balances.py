@@ -1,14 +1,20 @@
 """Stocks: count, adjust, revalue, read. Every change goes through the stock's group commit (`group_commit`).
 
 The caller has checked the `location`. A stock that is returned names its product and location in `place`.
+
+A count, an adjustment and a revaluation take the same steps:
+
+1. If an earlier call with the same idempotency key has made the change, return its outcome (`_find_first_outcome`).
+2. Check the request and the product (`_change_on_hand`).
+3. Commit the operation, and add it to the list of changes (`_run_operation`).
 """
 
 from __future__ import annotations
 
 from concurrent.futures import wait
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
@@ -64,6 +70,7 @@ from store_manager.services.system import upgrades
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
     from datetime import datetime
+    from decimal import Decimal
 
     from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -75,10 +82,51 @@ GROUP_COMMITS = GroupCommits()
 MOVEMENTS_TOGETHER = 100
 """How many movements are read together when one is looked for."""
 
-ADDING_REASONS, REMOVING_REASONS = (
-    (MovementReason.FOUND, MovementReason.RECEIVED, MovementReason.RETURNED),
-    (MovementReason.DAMAGED, MovementReason.LOST),
-)
+ADDING_REASONS = (MovementReason.FOUND, MovementReason.RECEIVED, MovementReason.RETURNED)
+REMOVING_REASONS = (MovementReason.DAMAGED, MovementReason.LOST)
+
+
+@dataclass(frozen=True)
+class Adjustment:
+    """A request to add `delta` units to a stock, or to remove some if `delta` is negative."""
+
+    delta: int
+    reason: str
+    """A `MovementReason`."""
+    note: str | None = None
+    unit_cost: Decimal | None = None
+    """What the added units cost, for as many units as the product's price."""
+    allow_short: bool = False
+    """Whether it may remove units that open orders have reserved."""
+    for_sale: bool = False
+    """Whether a sale needs these found units. The next delivery then settles them."""
+
+
+@dataclass(frozen=True)
+class Revaluation:
+    """A request to value the units on hand at another cost, which is for as many units as the product's price."""
+
+    unit_cost: Decimal
+    note: str | None = None
+
+
+class UnitsChange(NamedTuple):
+    """The units on hand before and after a count or an adjustment, and how many that were sold ahead it has ended."""
+
+    before: int
+    after: int
+    settled: int = 0
+
+
+class FirstCount(NamedTuple):
+    """The rows of a new stock, and what the list of changes says of it."""
+
+    head: Stock
+    change: stock_rows.StockChange
+    listed: Change
+
+
+# Reading a stock
 
 
 def find(product_id: UUID, location: str = MAIN, *, serial: bool = False) -> Stock | None:
@@ -106,12 +154,19 @@ def get_shown(product_id: UUID, location: str = MAIN) -> Stock:
     Nobody can change such a stock, so only the first version needs a read of the product.
     """
     stock = get(product_id, location=location)
-    row = product_rows.find(product_id) if stock.version == 1 and location == MAIN else None
-    if row is not None and (
-        row.state == ResourceState.REFUSED or (row.state == ResourceState.DRAFT and not PRODUCTS.has_claims(row))
-    ):
+    may_be_of_import = stock.version == 1 and location == MAIN
+    if may_be_of_import and _was_not_created(product_rows.find(product_id)):
         raise _not_found_error(product_id, location)
     return stock
+
+
+def _was_not_created(product: Product | None) -> bool:
+    """Tell whether a row is of a product that was refused, or of a draft that has not claimed its unique values."""
+    if product is None:
+        return False
+    if product.state == ResourceState.DRAFT:
+        return not PRODUCTS.has_claims(product)
+    return bool(product.state == ResourceState.REFUSED)
 
 
 def _not_found_error(product_id: UUID, location: str) -> StockNotFound:
@@ -127,6 +182,9 @@ def _at(location: str) -> str:
 def path_of(place: StockPlace) -> str:
     """Return where the API shows a stock."""
     return f"/stocks/{place.product_id}" + ("" if place.location == MAIN else f"?location={place.location}")
+
+
+# Counting, adjusting and revaluing
 
 
 def count(
@@ -147,43 +205,124 @@ def count(
     if key is not None:
         key.recall(lambda former_id: claim_rows.find(KEY, str(former_id)) is not None)
         _bind_key(key, product_id)
-    first = _find_first_outcome(place, key)
-    if first is None:
-        done = _change_on_hand(place, _build_operation(Action.COUNT, quantity, version, key, allow_short=allow_short))
+    first_outcome = _find_first_outcome(place, key)
+    if first_outcome is None:
+        operation = Operation(
+            Action.COUNT, uuid4(), quantity, max_short=max_short_of(allow_short=allow_short), expected_version=version
+        )
+        done = _change_on_hand(place, _with_key(operation, key))
         if done is not None:
-            movement, decision = done
-            return build_head(place, decision.after, movement.created_at), movement.sequence == 1
-        first = _require_first_outcome(place, key)
-    return get(product_id, location), first.done_version == 1
+            return build_head(place, done.decision.after, done.movement.created_at), done.movement.sequence == 1
+        first_outcome = _require_first_outcome(place, key)
+    return get(product_id, location), first_outcome.done_version == 1
 
 
-def _build_operation(
-    action: Action, quantity: int, version: int | None, key: IdempotencyKey | None, *, allow_short: bool = False
-) -> Operation:
-    operation_id, digest = (key.resource_id, key.digest) if key else (uuid4(), None)
-    max_short = ANY_SHORTAGE if allow_short else 0
-    return Operation(action, operation_id, quantity, max_short=max_short, expected_version=version, digest=digest)
+def adjust(
+    product_id: UUID,
+    adjustment: Adjustment,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    location: str = MAIN,
+) -> StockMovement | LedgerMovement:
+    """Add units to those on hand, or remove some, if the stock still has this version; return the movement.
+
+    Raises `ReferenceInvalid`, `RequestInvalid`, `StockShort` if too few units are available, `StockFull`,
+    `VersionStale`; with an idempotency key also `KeyReused`.
+    """
+    if adjustment.for_sale and adjustment.reason != MovementReason.FOUND:
+        raise field_error("for_sale", "needs the reason FOUND")
+    operation = Operation(
+        Action.ADJUST,
+        uuid4(),
+        adjustment.delta,
+        max_short=max_short_of(allow_short=adjustment.allow_short),
+        finds=Finds.SOLD_AHEAD if adjustment.for_sale else None,
+        reason=adjustment.reason,
+        note=adjustment.note,
+        expected_version=version,
+        unit_cost=adjustment.unit_cost,
+    )
+    return _move_once(StockPlace(product_id, location), operation, key)
 
 
-def _change_on_hand(place: StockPlace, operation: Operation) -> tuple[StockMovement, Decision] | None:
-    """Count or adjust a stock; return the movement and its decision, None if the operation was done before."""
+def revalue(
+    product_id: UUID,
+    revaluation: Revaluation,
+    version: int | None = None,
+    key: IdempotencyKey | None = None,
+    location: str = MAIN,
+) -> StockMovement | LedgerMovement:
+    """Value the units on hand at another cost; return the movement. Raises as `adjust` does, and `StockNotFound`."""
+    get(product_id, location)
+    operation = Operation(
+        Action.REVALUE, uuid4(), note=revaluation.note, expected_version=version, unit_cost=revaluation.unit_cost
+    )
+    return _move_once(StockPlace(product_id, location), operation, key)
+
+
+def max_short_of(*, allow_short: bool) -> int:
+    """Return how many units a count or an adjustment may remove beyond those that are available."""
+    return ANY_SHORTAGE if allow_short else 0
+
+
+def _move_once(place: StockPlace, operation: Operation, key: IdempotencyKey | None) -> StockMovement | LedgerMovement:
+    """Do an operation unless its idempotency key was used; return the movement, which names the product by its id."""
+    if key is not None:
+        key.recall(lambda former_id: bool(stock_rows.find_operations(place.stock_id, [former_id])))
+    first_outcome = _find_first_outcome(place, key)
+    if first_outcome is None:
+        done = _change_on_hand(place, _with_key(operation, key))
+        if done is not None:
+            return done.movement.replace(product_id=place.product_id)
+        first_outcome = _require_first_outcome(place, key)
+    movement = stock_rows.find_movement(place.stock_id, first_outcome.done_version)
+    if movement is None:
+        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
+    return movement.replace(product_id=place.product_id)
+
+
+def _with_key(operation: Operation, key: IdempotencyKey | None) -> Operation:
+    """Give an operation the id and the digest of an idempotency key, so that it is done only once."""
+    return operation if key is None else replace(operation, operation_id=key.resource_id, digest=key.digest)
+
+
+class _DoneChange(NamedTuple):
+    """The movement that an operation has just made, and the decision behind it."""
+
+    movement: StockMovement
+    decision: Decision
+
+
+def _change_on_hand(place: StockPlace, operation: Operation) -> _DoneChange | None:
+    """Check and do a count, an adjustment or a revaluation. Return None if the operation was done before.
+
+    The product must be on sale and tracked, unless the operation only clears its leftovers.
+    """
     require_valid(operation)
     product = product_rows.find(place.product_id)
     if product is None or not _clears_leftovers(product, place, operation):
         product = _require_on_sale(place.product_id, product)
         require_tracked(product)
     completed = _run_operation(product, place, replace(operation, made_by=callers.caller_name()))
-    return None if completed.movement is None else (completed.movement, completed.decision)
+    return None if completed.movement is None else _DoneChange(completed.movement, completed.decision)
 
 
 def _clears_leftovers(product: Product, place: StockPlace, operation: Operation) -> bool:
-    """Tell whether an operation removes or revalues units that are left of a retired or untracked product."""
-    if product.state != ResourceState.RETIRED and not (is_on_sale(product) and not product.tracked):
+    """Tell whether an operation removes or revalues units that are left of a retired or untracked product.
+
+    With 5 units left, a count of 5 or fewer does, and so do an adjustment by -2 and a revaluation. A count of 6 and an
+    adjustment by +1 do not. Without units left, no operation does.
+    """
+    is_retired = product.state == ResourceState.RETIRED
+    is_untracked = is_on_sale(product) and not product.tracked
+    if not (is_retired or is_untracked):
         return False
     stock = stock_rows.find(place.stock_id)
     if stock is None or not stock.on_hand:
         return False
-    return operation.quantity <= (stock.on_hand if operation.action is Action.COUNT else 0)
+    if operation.action is Action.COUNT:
+        return bool(operation.quantity <= stock.on_hand)
+    return operation.quantity <= 0
 
 
 def require_valid(operation: Operation) -> None:
@@ -208,6 +347,25 @@ def _require_valid_cost(operation: Operation) -> None:
     upgrades.TO_1_1.require_finished("A unit cost of stock")
 
 
+def require_tracked(product: Product) -> None:
+    """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
+    if product.tracked:
+        return
+    problem = FieldError("product_id", packs.explain_missing_stock(product))
+    base = product_rows.find(product.pack_of) if product.pack_of else None
+    if base is not None:
+        advice = f"Its stock is that of {base.sku}, with {product.pack_units} units for each pack."
+        raise ReferenceInvalid(f"{product.sku} is a pack. {advice}", [problem])
+    raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
+
+
+def _require_on_sale(product_id: UUID, product: Product | None) -> Product:
+    if product is None or not is_on_sale(product):
+        problem = FieldError("product_id", f"no such product, or it is retired: {product_id}")
+        raise ReferenceInvalid(f"There is no product {product_id}.", [problem])
+    return product
+
+
 def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
     """Bind an idempotency key to its product. Raises `KeyReused` if it is bound to another request.
 
@@ -219,7 +377,8 @@ def _bind_key(key: IdempotencyKey, product_id: UUID) -> None:
     if is_bound:
         return
     claim = claim_rows.find(KEY, str(key.resource_id))
-    key.require_same_request(key.digest if claim is not None and claim.claim_id == claim_id else None)
+    is_same_request = claim is not None and claim.claim_id == claim_id
+    key.require_same_request(key.digest if is_same_request else None)
 
 
 def _find_first_outcome(place: StockPlace, key: IdempotencyKey | None) -> StockOperation | None:
@@ -241,66 +400,7 @@ def _require_first_outcome(place: StockPlace, key: IdempotencyKey | None) -> Sto
     return first
 
 
-def adjust(
-    product_id: UUID,
-    values: dict[str, Any],
-    version: int | None = None,
-    key: IdempotencyKey | None = None,
-    location: str = MAIN,
-) -> StockMovement | LedgerMovement:
-    """Add `delta` units to those on hand for a `reason` if the stock still has this version; return the movement.
-
-    Added units may have a `unit_cost`. Raises `ReferenceInvalid`, `RequestInvalid`, `StockShort` if too few units are
-    available, `StockFull`, `VersionStale`; with an idempotency key also `KeyReused`.
-    """
-    operation = _build_operation(
-        Action.ADJUST, values["delta"], version, key, allow_short=bool(values.get("allow_short"))
-    )
-    operation = replace(operation, reason=values["reason"])
-    if values.get("for_sale"):
-        if operation.reason != MovementReason.FOUND:
-            raise field_error("for_sale", "needs the reason FOUND")
-        operation = replace(operation, finds=Finds.SOLD_AHEAD)
-    return _move_once(StockPlace(product_id, location), operation, values, key)
-
-
-def revalue(
-    product_id: UUID,
-    values: dict[str, Any],
-    version: int | None = None,
-    key: IdempotencyKey | None = None,
-    location: str = MAIN,
-) -> StockMovement | LedgerMovement:
-    """Value the units on hand at a `unit_cost`; return the movement. Raises as `adjust` does, and `StockNotFound`."""
-    get(product_id, location)
-    return _move_once(StockPlace(product_id, location), _build_operation(Action.REVALUE, 0, version, key), values, key)
-
-
-def _move_once(
-    place: StockPlace, operation: Operation, values: dict[str, Any], key: IdempotencyKey | None
-) -> StockMovement | LedgerMovement:
-    """Do an operation unless its key was used; return the movement, with the id of the product in place of its key."""
-    if key is not None:
-        key.recall(lambda former_id: bool(stock_rows.find_operations(place.stock_id, [former_id])))
-        operation = replace(operation, operation_id=key.resource_id, digest=key.digest)
-    first = _find_first_outcome(place, key)
-    if first is None:
-        done = _change_on_hand(place, replace(operation, note=values.get("note"), unit_cost=values.get("unit_cost")))
-        if done is not None:
-            return done[0].replace(product_id=place.product_id)
-        first = _require_first_outcome(place, key)
-    movement = stock_rows.find_movement(place.stock_id, first.done_version)
-    if movement is None:
-        raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
-    return movement.replace(product_id=place.product_id)
-
-
-class UnitsChange(NamedTuple):
-    """The units on hand before and after a count or an adjustment, and how many that were sold ahead it has ended."""
-
-    before: int
-    after: int
-    settled: int = 0
+# Changing stocks for the lines of a batch
 
 
 def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -> UnitsChange:
@@ -311,7 +411,7 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     place = StockPlace(product_id, location)
     done = _change_on_hand(place, operation)
     if done is not None:
-        return _units_change_of(done[1])
+        return _units_change_of(done.decision)
     since = clocks.now() - timedelta(seconds=DONE_TTL_S)
     changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:
@@ -320,16 +420,11 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
 
 
 def _units_change_of(decision: Decision) -> UnitsChange:
-    settled = -sum(one.sold_ahead.units for one in (decision, decision.already_sold) if one)
-    return UnitsChange(decision.after.on_hand - decision.delta, decision.last.on_hand, settled)
-
-
-class FirstCount(NamedTuple):
-    """The rows of a new stock, and what the list of changes says of it."""
-
-    head: Stock
-    change: stock_rows.StockChange
-    listed: Change
+    """Return what a decision changes. Its second version, if it has one, takes off the units that were sold ahead."""
+    settled = -decision.sold_ahead.units
+    if decision.already_sold is not None:
+        settled -= decision.already_sold.sold_ahead.units
+    return UnitsChange(before=decision.after.on_hand - decision.delta, after=decision.last.on_hand, settled=settled)
 
 
 def build_first_count(product: Product, operation: Operation) -> FirstCount:
@@ -338,24 +433,48 @@ def build_first_count(product: Product, operation: Operation) -> FirstCount:
     Nothing is written, and the same arguments give the same rows. The units come at the product's cost, so call it only
     once the upgrade is finished.
     """
-    place, at = StockPlace(product.product_id, MAIN), product.created_at
+    place = StockPlace(product.product_id, MAIN)
     decision = decide(Balance(), replace(operation, made_by=product.updated_by, product=product), None)
-    change = build_change(place.stock_id, decision, at, {})
+    change = build_change(place.stock_id, decision, product.created_at, {})
     change.movement.batch_id = operation.operation_id
     listed = _describe(place, product.sku, change.movement, operation.quantity)
-    return FirstCount(build_head(place, decision.after, at), change, listed)
+    return FirstCount(build_head(place, decision.after, product.created_at), change, listed)
 
 
 def preview_changes(operations: list[tuple[UUID, Operation]], location: str = MAIN) -> list[UnitsChange | StoreError]:
     """Return what each of these operations on a product's stock would change now, one after the other, or its error."""
     heads = find_many((product_id for product_id, _ in operations), location)
-    balances = {key: Balance.of(head) for key, head in heads.items()}
+    balances = {product_id: Balance.of(head) for product_id, head in heads.items()}
     expected: list[UnitsChange | StoreError] = []
     for product_id, operation in operations:
         decision = decide(balances.get(product_id, Balance()), operation, None)
         balances[product_id] = decision.last
         expected.append(_refusal_error(product_id, decision) if decision.refusal else _units_change_of(decision))
     return expected
+
+
+def prepare_count(
+    product: Product, place: StockPlace, head: Stock | None, operation: Operation
+) -> change_plans.PreparedChange[UnitsChange | None] | None:
+    """Prepare the count of a tracked product on sale from a plain read. Return None if `change_units` must decide."""
+    operation = replace(operation, made_by=callers.caller_name(), place=place, product=product)
+    commit = GROUP_COMMITS.prepare_unqueued(place, head, operation)
+    if commit is None:
+        return None
+    movement = commit.completed[0].movement
+    if movement is None:
+        return None
+    decision = commit.completed[0].decision
+
+    def write() -> UnitsChange | None:
+        outcomes.locate(path_of(place))
+        return _units_change_of(decision) if commit.write() else None
+
+    listed = _describe(place, product.sku, movement, decision.after.on_hand)
+    return change_plans.PreparedChange(_store_plan(product, place, operation), listed, write, commit.tidy_up)
+
+
+# Reading movements
 
 
 def find_units_change(
@@ -365,19 +484,22 @@ def find_units_change(
 
     It reads the movements since then: they stay, when the record of the operation has long expired. Raises
     `OutcomeUnknown` if it was done, but its movement can't be read.
+
+    For example, a delivery of 10 came into an empty stock of which 3 were sold ahead. It made a movement of +10, and a
+    settling movement of -3. The result is 0 before, 7 after and 3 settled, whatever has moved since.
     """
     place = StockPlace(product_id, location)
     is_recorded = bool(stock_rows.find_operations(place.stock_id, [operation_id]))
     stock = stock_rows.find(place.stock_id, serial=True)
-    on_hand = stock.on_hand if stock else 0
-    already_sold = 0
+    on_hand_after = stock.on_hand if stock else 0
+    settled_by_next = 0  # the next movement is the newer one, which the loop has just seen
     for movement in read_back(stock, since=since - clocks.USUAL_SKEW):
+        on_hand_before = on_hand_after - movement.delta
         if movement.movement_id == operation_id:
-            return UnitsChange(
-                on_hand - movement.delta, on_hand + already_sold, -already_sold - sold_ahead_of(movement).units
-            )
-        already_sold = movement.delta if movement.reason in SETTLING else 0
-        on_hand -= movement.delta
+            settled = settled_by_next - sold_ahead_of(movement).units
+            return UnitsChange(before=on_hand_before, after=on_hand_after - settled_by_next, settled=settled)
+        settled_by_next = -movement.delta if movement.reason in SETTLING else 0
+        on_hand_after = on_hand_before
     if is_recorded:
         raise OutcomeUnknown("The stock was changed, but its movement can't be read.", location=path_of(place))
     return None
@@ -387,50 +509,44 @@ def find_last_movement(
     place: StockPlace, operation_id: UUID, *, since: datetime | None = None
 ) -> StockMovement | LedgerMovement | None:
     """Return the last movement that an operation has made; None if it made none since a time (naive UTC)."""
-    movements = read_back(stock_rows.find(place.stock_id, serial=True), since=since)
-    return next((one for one in movements if one.operation_id == operation_id and one.reason not in SETTLING), None)
+    stock = stock_rows.find(place.stock_id, serial=True)
+    for movement in read_back(stock, since=since):
+        if movement.operation_id == operation_id and movement.reason not in SETTLING:
+            return movement
+    return None
 
 
 def read_back(stock: Stock | None, *, since: datetime | None) -> Iterator[StockMovement | LedgerMovement]:
     """Yield the movements of a stock since a time (naive UTC), newest first, and perhaps some older ones."""
-    before = stock.version + 1 if stock else 0
-    while stock and (movements := stock_rows.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER)):
+    if stock is None:
+        return
+    before = stock.version + 1
+    while movements := stock_rows.list_movements(stock, before=before, limit=MOVEMENTS_TOGETHER):
         yield from movements
         if since is not None and movements[-1].created_at < since:
             return
         before = movements[-1].sequence
 
 
-def require_tracked(product: Product) -> None:
-    """Raise `ReferenceInvalid` for a product that has no stock to count or adjust."""
-    if not product.tracked:
-        problem = FieldError("product_id", packs.explain_missing_stock(product))
-        if product.pack_of and (base := product_rows.find(product.pack_of)):
-            advice = f"Its stock is that of {base.sku}, with {product.pack_units} units for each pack."
-            raise ReferenceInvalid(f"{product.sku} is a pack. {advice}", [problem])
-        raise ReferenceInvalid(f"The stock of {product.sku} is not tracked.", [problem])
-
-
-def _require_on_sale(product_id: UUID, product: Product | None) -> Product:
-    if product is None or not is_on_sale(product):
-        problem = FieldError("product_id", f"no such product, or it is retired: {product_id}")
-        raise ReferenceInvalid(f"There is no product {product_id}.", [problem])
-    return product
+# Committing operations
 
 
 def locate(operations: Mapping[UUID, Operation], location: str) -> Mapping[UUID, Operation]:
     """Return these operations, which are keyed by product, for the stocks at a location."""
     if location == MAIN:
         return operations
-    return {key: replace(operation, place=StockPlace(key, location)) for key, operation in operations.items()}
+    return {
+        product_id: replace(operation, place=StockPlace(product_id, location))
+        for product_id, operation in operations.items()
+    }
 
 
 def run_together(operations: Mapping[UUID, Operation]) -> dict[UUID, CompletedOperation]:
     """Do one operation on a stock of each of these products, in parallel. Raises an unknown outcome first."""
-    futures = {
-        key: GROUP_COMMITS.submit(operation.place.stock_id if operation.place else stock_id_of(key), operation)
-        for key, operation in operations.items()
-    }
+    futures = {}
+    for product_id, operation in operations.items():
+        stock_id = operation.place.stock_id if operation.place else stock_id_of(product_id)
+        futures[product_id] = GROUP_COMMITS.submit(stock_id, operation)
     wait(futures.values(), timeout=context.remaining_s())
     completed: dict[UUID, CompletedOperation] = {}
     errors: list[StoreError] = []
@@ -457,62 +573,12 @@ def _run_operation(product: Product, place: StockPlace, operation: Operation) ->
     outcomes.locate(path_of(place))
     plan_id = _store_plan(product, place, operation)
     completed = await_completion(GROUP_COMMITS.submit(place.stock_id, replace(operation, place=place, product=product)))
-    movement, on_hand = completed.movement, completed.decision.after.on_hand
-    change_plans.try_to_finish(plan_id, _describe(place, product.sku, movement, on_hand) if movement else None)
+    on_hand = completed.decision.after.on_hand
+    listed = _describe(place, product.sku, completed.movement, on_hand) if completed.movement else None
+    change_plans.try_to_finish(plan_id, listed)
     if completed.decision.refusal is not None:
         raise _refusal_error(place.product_id, completed.decision)
     return completed
-
-
-def prepare_count(
-    product: Product, place: StockPlace, head: Stock | None, operation: Operation
-) -> change_plans.PreparedChange[UnitsChange | None] | None:
-    """Prepare the count of a tracked product on sale from a plain read. Return None if `change_units` must decide."""
-    operation = replace(operation, made_by=callers.caller_name(), place=place, product=product)
-    commit = GROUP_COMMITS.prepare_unqueued(place, head, operation)
-    if commit is None or (movement := commit.completed[0].movement) is None:
-        return None
-    decision = commit.completed[0].decision
-
-    def write() -> UnitsChange | None:
-        outcomes.locate(path_of(place))
-        return _units_change_of(decision) if commit.write() else None
-
-    listed = _describe(place, product.sku, movement, decision.after.on_hand)
-    return change_plans.PreparedChange(_store_plan(product, place, operation), listed, write, commit.tidy_up)
-
-
-def _store_plan(product: Product, place: StockPlace, operation: Operation) -> UUID | None:
-    planned = change_log.describe(STOCK, place.product_id, clocks.now(), CHANGED, label=product.sku)
-    return change_plans.store(planned, location=place.location, movement_id=operation.operation_id)
-
-
-def find_change(place: StockPlace, movement_id: UUID, planned: Change) -> Change | None:
-    """Return what the list of changes says of a planned movement, or None if the stock does not have it."""
-    units = find_units_change(place.product_id, movement_id, place.location, since=planned.at)
-    movement = find_last_movement(place, movement_id) if units else None
-    return _describe(place, planned.label, movement, units.before + movement.delta) if units and movement else None
-
-
-def _describe(place: StockPlace, sku: str, movement: StockMovement | LedgerMovement, on_hand: int) -> Change:
-    """Return what the list of changes says of a movement that left this many units on hand. It names no value."""
-    is_revalued = movement.reason == Action.REVALUE
-    return Change(
-        kind=STOCK,
-        key=place.product_id,
-        position=listing_rows.position_of(movement.movement_id, movement.created_at),
-        action=movement.reason,
-        made_by=movement.created_by,
-        label=sku,
-        details=f"value{_at(place.location)}"
-        if is_revalued
-        else f"quantity{_at(place.location)}: {on_hand - movement.delta} -> {on_hand}",
-    )
-
-
-def location_of(change: Change) -> str:
-    """Return the location of a listed change of a stock, which only its `details` name."""
-    return (change.details or "").partition(":")[0].partition(" at ")[2] or MAIN
 
 
 def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
@@ -530,3 +596,47 @@ def _refusal_error(product_id: UUID, decision: Decision) -> StoreError:
             return StockShort(f"Only {balance.on_hand} units are on hand.", **details)
         case _:
             return StockShort(f"Only {balance.available} units are available.", **details)
+
+
+# The list of changes
+
+
+def _store_plan(product: Product, place: StockPlace, operation: Operation) -> UUID | None:
+    """Note that a movement is about to be made, so that recovery can list it after a crash."""
+    planned = change_log.describe(STOCK, place.product_id, clocks.now(), CHANGED, label=product.sku)
+    return change_plans.store(planned, location=place.location, movement_id=operation.operation_id)
+
+
+def find_change(place: StockPlace, movement_id: UUID, planned: Change) -> Change | None:
+    """Return what the list of changes says of a planned movement, or None if the stock does not have it."""
+    units = find_units_change(place.product_id, movement_id, place.location, since=planned.at)
+    if units is None:
+        return None
+    movement = find_last_movement(place, movement_id)
+    if movement is None:
+        return None
+    return _describe(place, planned.label, movement, units.before + movement.delta)
+
+
+def _describe(place: StockPlace, sku: str, movement: StockMovement | LedgerMovement, on_hand: int) -> Change:
+    """Return what the list of changes says of a movement that left this many units on hand. It names no value."""
+    if movement.reason == Action.REVALUE:
+        details = f"value{_at(place.location)}"
+    else:
+        details = f"quantity{_at(place.location)}: {on_hand - movement.delta} -> {on_hand}"
+    return Change(
+        kind=STOCK,
+        key=place.product_id,
+        position=listing_rows.position_of(movement.movement_id, movement.created_at),
+        action=movement.reason,
+        made_by=movement.created_by,
+        label=sku,
+        details=details,
+    )
+
+
+def location_of(change: Change) -> str:
+    """Return the location of a listed change of a stock. Only its `details` name it: "quantity at north: 3 -> 5"."""
+    subject, _, _ = (change.details or "").partition(":")
+    _, _, location = subject.partition(" at ")
+    return location or MAIN

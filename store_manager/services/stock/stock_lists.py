@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import listings as listing_rows
@@ -42,6 +42,20 @@ if TYPE_CHECKING:
 VERSION = re.compile(r"[1-9]\d{0,17}")
 
 UNIT_COST_STEP = Decimal("0.0001")
+
+
+@dataclass(frozen=True)
+class NamedProducts:
+    """The filters that limit a list to some products. At most one of them may be given."""
+
+    sku: str | None = None
+    skus: list[str] | None = None
+    ids: list[UUID] | None = None
+
+    @property
+    def is_given(self) -> bool:
+        """Whether any product is named."""
+        return bool(self.sku or self.skus or self.ids)
 
 
 @dataclass(frozen=True)
@@ -116,22 +130,27 @@ def _count_packs(found: list[Product], location: str) -> dict[UUID, Stock]:
     return derived
 
 
-def find_page(*, limit: int, cursor: str | None, location: str = MAIN, **named: Any) -> Page[Stock]:
+def find_page(
+    *, limit: int, cursor: str | None, location: str = MAIN, named: NamedProducts | None = None
+) -> Page[Stock]:
     """Return a page of the stocks of products on sale that were ever counted, newest product first.
 
     With `sku`, `skus` or `ids`, return only the stocks of these products, which may be packs.
     """
-    if any(named.values()):
-        lines = overview(limit=limit, cursor=cursor, location=location, **named).items
+    if named is not None and named.is_given:
+        lines = overview(limit=limit, cursor=cursor, location=location, named=named).items
         return Page([line.in_packs or line.stock for line in lines if line.counted or line.in_packs], None)
     page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda line: line.counted)
     return Page([line.stock for line in page.items], page.next)
 
 
-def overview(*, limit: int, cursor: str | None, location: str = MAIN, **named: Any) -> Page[StockLine]:
+def overview(
+    *, limit: int, cursor: str | None, location: str = MAIN, named: NamedProducts | None = None
+) -> Page[StockLine]:
     """Return a page of the products on sale, each with its stock, newest first; or those of `sku`, `skus` or `ids`."""
-    if any(named.values()):
-        keys = [one.product_id for one in catalogue.find_page(limit=limit, cursor=cursor, **named).items]
+    if named is not None and named.is_given:
+        products = catalogue.find_page(limit=limit, cursor=cursor, sku=named.sku, skus=named.skus, ids=named.ids).items
+        keys = [product.product_id for product in products]
         lines = _read_lines(location, keys)
         page = Page([lines[key] for key in keys if key in lines], None)
     else:

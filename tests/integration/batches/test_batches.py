@@ -92,7 +92,7 @@ def test_a_batch_is_found_by_its_reference_and_taken_back_once() -> None:
 def test_a_recount_is_taken_back_by_its_difference_so_that_later_sales_stay() -> None:
     mouse = shops.new_product(5)
     batch = runs.run("counts", [{"sku": mouse.sku, "quantity": 8}])
-    balances.adjust(mouse.product_id, {"delta": -2, "reason": "LOST"})
+    balances.adjust(mouse.product_id, balances.Adjustment(delta=-2, reason="LOST"))
     assert outcomes_of(batch) == ["changed"]
     runs.undo(batch.head.batch_id)
     assert units_of(mouse) == [3]

@@ -153,7 +153,7 @@ def test_a_late_copy_undoes_no_change_no_drain_and_no_retirement(sent):
     balances.GROUP_COMMITS._archiver.copied.value[product_id] = stock_rows.copy_to_ledger(
         head, stock_rows.list_unarchived(head, limit=1)
     )
-    balances.adjust(product_id, {"delta": -2, "reason": "LOST"})
+    balances.adjust(product_id, balances.Adjustment(delta=-2, reason="LOST"))
     draft_rows.run_batch(sent[0])
     product, head = products.get(product_id), balances.get(product_id)
     assert (product.description, product.price, head.on_hand, head.drained) == (None, 3, 5, 1)
@@ -241,7 +241,7 @@ def test_a_line_with_the_values_of_its_preview_is_refused_only_if_they_have_chan
     }
     lines, key = [{"sku": sku, **values} for sku in skus], {"Idempotency-Key": shops.new_key()}
     seen = client.post("/batches/products?preview=true", json={"lines": lines}).json["lines"]
-    balances.adjust(known[0].product_id, {"delta": -1, "reason": "LOST"})
+    balances.adjust(known[0].product_id, balances.Adjustment(delta=-1, reason="LOST"))
     products.change(known[1].product_id, {"cost": Decimal("2.50")}, None)
     shops.new_product(sku=skus[3])
     expecting = [line | {"expected": one["from"]} for line, one in zip(lines, seen, strict=True)]

@@ -214,8 +214,8 @@ def use_everything(monkeypatch: pytest.MonkeyPatch) -> None:
     mouse, keys = shops.new_product(9, category="peripherals"), shops.new_product(9)
     for end in concurrent_buyers.ENDS:
         end(place((mouse.product_id, 1), (keys.product_id, 1), (mouse.product_id, 1)).head.order_id)
-        balances.adjust(mouse.product_id, {"delta": 2, "reason": "RECEIVED"})
-        balances.adjust(keys.product_id, {"delta": 1, "reason": "RECEIVED"})
+        balances.adjust(mouse.product_id, balances.Adjustment(delta=2, reason="RECEIVED"))
+        balances.adjust(keys.product_id, balances.Adjustment(delta=1, reason="RECEIVED"))
     with pytest.raises(StockShort):
         place((mouse.product_id, 1), (keys.product_id, 1_000))
     key = IdempotencyKey(uuid4(), "digest", timedelta(seconds=30))

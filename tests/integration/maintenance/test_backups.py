@@ -99,7 +99,7 @@ class Shop:
         return code
 
     def deliver(self, units):
-        balances.adjust(self.product, {"delta": units, "reason": "RECEIVED"})
+        balances.adjust(self.product, balances.Adjustment(delta=units, reason="RECEIVED"))
 
     def state(self):
         """Return the units on hand, those reserved, the cash, and the last receipt number."""
@@ -160,7 +160,7 @@ def sales_between_all_tables(shop):
 def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
     goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
     yield "orders"
-    balances.adjust(goods, {"delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")})
+    balances.adjust(goods, balances.Adjustment(delta=10, reason="RECEIVED", unit_cost=Decimal("3.00")))
     sold = sales.sell(Basket([Item(goods, 3)], "CAD"), [CASH], shop.till).head.order_id
     fulfilments.return_items(sold, [ReturnedItem(goods, 1)], till=shop.till)
     paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
@@ -477,15 +477,15 @@ def stocks_keep_their_location_and_value(_shop):
     product_id = shops.new_product().product_id
     for location, unit_cost in (("main", "2.00"), ("north", "3.3333")):
         balances.adjust(
-            product_id, {"delta": 3, "reason": "RECEIVED", "unit_cost": Decimal(unit_cost)}, location=location
+            product_id, balances.Adjustment(delta=3, reason="RECEIVED", unit_cost=Decimal(unit_cost)), location=location
         )
     unvalued = shops.new_product(5).product_id
     for delta, reason in ((-3, "LOST"), (1, "FOUND")):
-        balances.adjust(unvalued, {"delta": delta, "reason": reason})
+        balances.adjust(unvalued, balances.Adjustment(delta=delta, reason=reason))
     yield RESTORED
     assert balances.get(unvalued).missing == (2, None)
     assert next(balances.read_back(balances.get(unvalued), since=None)).flows == {"turned_up": (1, None)}
-    lost = balances.adjust(product_id, {"delta": -1, "reason": "LOST"}, location="north")
+    lost = balances.adjust(product_id, balances.Adjustment(delta=-1, reason="LOST"), location="north")
     north = balances.get(product_id, "north")
     assert (north.place, str(north.value), str(lost.value_delta)) == ((product_id, "north"), "6.67", "-3.33")
     assert balances.get(product_id).value == 6

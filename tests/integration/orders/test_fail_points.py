@@ -198,6 +198,6 @@ def adjust_and_drain(product_id: UUID) -> None:
             planted.setattr(ledger_archive, name, value)
         # Each further shard that a random id chooses costs a write, and the test counts them.
         planted.setattr(intent_rows.INTENTS, "shards", 1)
-        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+        balances.adjust(product_id, balances.Adjustment(delta=1, reason="FOUND"))
         balances.GROUP_COMMITS._archiver._pool.shutdown()  # which waits for the copies
-        balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+        balances.adjust(product_id, balances.Adjustment(delta=1, reason="FOUND"))

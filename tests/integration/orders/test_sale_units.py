@@ -81,7 +81,7 @@ def new_product(units=100):
 
 def deliver(product_id, units, unit_cost, location=MAIN):
     balances.adjust(
-        product_id, {"delta": units, "reason": "RECEIVED", "unit_cost": Decimal(unit_cost)}, location=location
+        product_id, balances.Adjustment(delta=units, reason="RECEIVED", unit_cost=Decimal(unit_cost)), location=location
     )
 
 
@@ -94,7 +94,7 @@ def drain(monkeypatch, product_id):
         quick.setattr("store_manager.services.stock.ledger_archive.MIN_VERSIONS_BETWEEN", 0)
         while balances.get(product_id).drained < last:
             for delta in (1, -1):
-                balances.adjust(product_id, {"delta": delta, "reason": "CORRECTION"})
+                balances.adjust(product_id, balances.Adjustment(delta=delta, reason="CORRECTION"))
 
 
 def of_sales(product_id):

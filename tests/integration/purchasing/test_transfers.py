@@ -118,7 +118,11 @@ def test_a_refused_request_writes_nothing(api):
 def test_a_sale_between_the_check_and_the_dispatch_makes_the_line_short(api, before):
     product = new_goods(5, cost="1.00")
     moving = transfer(api, item(product, 4))
-    before(consignment_rows, "add_step", lambda: balances.adjust(UUID(product), {"delta": -3, "reason": "LOST"}))
+    before(
+        consignment_rows,
+        "add_step",
+        lambda: balances.adjust(UUID(product), balances.Adjustment(delta=-3, reason="LOST")),
+    )
     sent = moving.post("dispatch")
     assert pick(sent["items"][0], "quantity sent in_transit_value") == (4, 2, "2.00")
     assert pick(sent["steps"][0]["items"][0], "requested quantity") == (4, 2)

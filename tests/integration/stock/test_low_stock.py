@@ -61,7 +61,7 @@ def test_a_product_is_listed_below_each_bound_and_only_there() -> None:
     assert lists_of(plenty) == {"1000"}
     sell(plenty, 800)
     assert lists_of(plenty) == {"own", "1000"}
-    balances.adjust(plenty.product_id, {"delta": -190, "reason": "LOST"})
+    balances.adjust(plenty.product_id, balances.Adjustment(delta=-190, reason="LOST"))
     assert lists_of(plenty) == {"own", "10", "100", "1000"}
     products.retire(plenty.product_id, None)
     assert lists_of(plenty) == set()
@@ -139,7 +139,7 @@ def test_goods_by_weight_are_low_below_ten_times_the_quantity_that_their_price_i
     ids = {product.product_id for product in (cheese, tea, ribbon)}
     assert not ids & find_low()
     for product in (cheese, tea):
-        balances.adjust(product.product_id, {"delta": -1, "reason": "LOST"})
+        balances.adjust(product.product_id, balances.Adjustment(delta=-1, reason="LOST"))
     products.change(ribbon.product_id, {"low_stock_at": None}, None)
     assert ids <= find_low()
 

@@ -86,12 +86,12 @@ def test_a_stock_needs_a_tracked_product_on_sale() -> None:
         with pytest.raises(ReferenceInvalid, match=cause):
             balances.count(product_id, 0, None)
         with pytest.raises(ReferenceInvalid, match=cause):
-            balances.adjust(product_id, {"delta": 5, "reason": "FOUND"})
+            balances.adjust(product_id, balances.Adjustment(delta=5, reason="FOUND"))
 
 
 def test_an_adjustment_answers_its_movement() -> None:
     product = shops.new_product(5)
-    movement = balances.adjust(product.product_id, {"delta": -2, "reason": "DAMAGED", "note": "fell"})
+    movement = balances.adjust(product.product_id, balances.Adjustment(delta=-2, reason="DAMAGED", note="fell"))
     assert (movement.delta, movement.reason, movement.note, movement.sequence) == (-2, "DAMAGED", "fell", 2)
     [read] = stock_lists.find_movements(product.product_id, limit=1, cursor=None).items
     assert (read.movement_id, read.delta, read.note) == (movement.movement_id, -2, "fell")
@@ -102,7 +102,7 @@ def test_an_adjustment_below_what_is_available_is_refused() -> None:
     product = shops.new_product(5)
     reservations.reserve(uuid4(), {product.product_id: 4})
     with pytest.raises(StockShort):
-        balances.adjust(product.product_id, {"delta": -2, "reason": "LOST"})
+        balances.adjust(product.product_id, balances.Adjustment(delta=-2, reason="LOST"))
 
 
 def test_a_recount_below_what_is_reserved_is_refused_and_says_how_much_is() -> None:
@@ -142,7 +142,7 @@ def test_many_at_once_leave_a_ledger_that_adds_up_version_by_version() -> None:
 
     def act(number: int) -> None:
         if number % 10 == 9:
-            balances.adjust(product_id, {"delta": 1, "reason": "FOUND"})
+            balances.adjust(product_id, balances.Adjustment(delta=1, reason="FOUND"))
         reservations.reserve(order_ids[number], {product_id: 1})
         if number % 3 == 0:
             reservations.release(order_ids[number], [product_id])
@@ -169,7 +169,7 @@ def test_an_operation_happens_once_however_often_it_is_asked_for(before: Any) ->
     count_key, loss_key = (IdempotencyKey(uuid4(), "digest", timedelta(0)) for _ in range(2))
     stock, is_first_count = overtaken(balances.count, 9, None, count_key)
     assert (stock.on_hand, is_first_count) == (9, False)
-    assert overtaken(balances.adjust, {"delta": -2, "reason": "LOST"}, None, loss_key).delta == -2
+    assert overtaken(balances.adjust, balances.Adjustment(delta=-2, reason="LOST"), None, loss_key).delta == -2
     line_of_batch = Operation(Action.ADJUST, uuid4(), 3, reason="FOUND", digest="digest")
     assert overtaken(balances.change_units, line_of_batch) == balances.UnitsChange(before=7, after=10)
     assert balances.get(product.product_id).on_hand == 9 - 2 + 3
@@ -197,7 +197,7 @@ def test_a_lost_race_costs_no_serial_read_and_the_next_batch_does_not_lose(monke
     key = uuid4()
     for action in (Action.RESERVE, Action.FULFIL):
         writers.prefetch_heads([product_id])
-        balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})  # by another process
+        balances.adjust(product_id, balances.Adjustment(delta=1, reason="RECEIVED"))  # by another process
         assert group_commit.await_completion(writers.submit(product_id, Operation(action, key, 1))).decision.changes
     assert spies["commit"].call_count == 2 + 3
     assert not any(call.kwargs.get("serial") for spy in spies.values() for call in spy.call_args_list)
@@ -263,7 +263,7 @@ def test_an_answer_that_was_lost_is_found_again(monkeypatch: pytest.MonkeyPatch)
         return is_applied
 
     monkeypatch.setattr(stock_rows, "run_batch", lose_the_first_answer)
-    assert balances.adjust(product.product_id, {"delta": 3, "reason": "FOUND"}).sequence == 2
+    assert balances.adjust(product.product_id, balances.Adjustment(delta=3, reason="FOUND")).sequence == 2
     assert len(sent) == 2
     assert balances.get(product.product_id).on_hand == 8
     assert sums(product.product_id) == (8, 0)

@@ -294,7 +294,7 @@ def work_between_attempts(till, product_id):
     till.request("DELETE", before_the_hand_over)
     yield
     for _ in range(reservations.MAX_MOVEMENTS_SINCE_SALE):
-        balances.revalue(product_id, {"unit_cost": Decimal(4)})
+        balances.revalue(product_id, balances.Revaluation(unit_cost=Decimal(4)))
     yield
 
 

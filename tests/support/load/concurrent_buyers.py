@@ -100,8 +100,8 @@ def audit_while_many_buy(audits: int) -> list[Finding]:
             products.change(hot.product_id, {"category": next(names)}, None)
             products.retire(shops.new_product(3, category="short").product_id, None)
             erasures.erase(someone.user_id, None)
-            balances.adjust(spare.product_id, {"delta": 20, "reason": "RECEIVED"})
-            balances.adjust(hot.product_id, {"delta": 20, "reason": "RECEIVED"})
+            balances.adjust(spare.product_id, balances.Adjustment(delta=20, reason="RECEIVED"))
+            balances.adjust(hot.product_id, balances.Adjustment(delta=20, reason="RECEIVED"))
             done[number] += 1
 
     def watch(_: int) -> None:

@@ -56,7 +56,7 @@ def drain(monkeypatch: pytest.MonkeyPatch, product_id: UUID) -> None:
         quick.setattr(ledger_archive, "PAUSE_S", 0.0)
         end_s = time.monotonic() + PATIENCE_S
         while not balances.get(product_id).drained and time.monotonic() < end_s:
-            balances.adjust(product_id, {"delta": 1, "reason": "RECEIVED"})
+            balances.adjust(product_id, balances.Adjustment(delta=1, reason="RECEIVED"))
 
 
 def at_once(times: int, act: Callable[[int], T], *, patience_s: float = PATIENCE_S) -> list[T | StoreError]:
