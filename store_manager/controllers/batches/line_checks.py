@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from store_manager.controllers.batches.batches import (
+from store_manager.controllers.batches.batch_inputs import (
     ADJUSTMENT_BATCH,
     BALANCE_BATCH,
     COUNT_BATCH,

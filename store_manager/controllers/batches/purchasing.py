@@ -4,19 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from store_manager.controllers.batches.batches import (
-    BATCH_ANSWERS,
-    EXPECTED_FIELD,
-    PREVIEW_QUERY,
-    PRODUCT_NAMES,
-    input_of,
-    ns,
-    run_batch,
-)
+from store_manager.controllers.batches.batch_inputs import EXPECTED_FIELD, PREVIEW_QUERY, PRODUCT_NAMES, input_of
+from store_manager.controllers.batches.batches import BATCH_ANSWERS, ns, run_batch
 from store_manager.controllers.catalogue.product_fields import DETAILS as PRODUCT_DETAILS
 from store_manager.controllers.purchasing import consignment_fields as shared
 from store_manager.controllers.shop.location_fields import LocationField
-from store_manager.errors import FieldError, RequestInvalid, UpgradeUnfinished
+from store_manager.errors import UpgradeUnfinished
 from store_manager.http.contexts import store
 from store_manager.http.fields import CostField, FlagField, TextField, UnitCostField, WholeField
 from store_manager.http.operations import StoreResource, endpoint
@@ -26,7 +19,7 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.batches import ARRIVALS, PURCHASES, SUPPLIERS
 from store_manager.models.consignments import STATUSES
 from store_manager.services.access.roles import MANAGER
-from store_manager.services.batches.supplier_lines import DETAILS, OFFER, is_offer
+from store_manager.services.batches.supplier_lines import DETAILS, OFFER, SupplierLine, require_one_subject
 
 if TYPE_CHECKING:
     from flask import Response
@@ -134,15 +127,7 @@ class SupplierBatches(StoreResource):
         A line that names a product is an offer: the product gets this `supplier`, with its code, cost and pack size.
         Any other line creates the supplier, or changes its details.
         """
-        errors = [
-            FieldError(f"lines[{number}].{name}", "needs a line without a product" if offers else "needs a product")
-            for number, line in enumerate(body["lines"])
-            for offers in [is_offer(line)]
-            for name in (DETAILS if offers else OFFER)
-            if name in line
-        ]
-        if errors:
-            raise RequestInvalid("A line is either about a supplier or about one of its products.", errors)
+        require_one_subject([SupplierLine.of(line) for line in body["lines"]])
         return run_batch(SUPPLIERS, body, query, key)
 
 

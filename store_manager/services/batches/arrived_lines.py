@@ -7,6 +7,7 @@ the former cost again.
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import cache
 from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -18,19 +19,19 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.stocks import MovementReason, StockPlace
 from store_manager.money import round_to_step
-from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.batches.purchase_lines import COST_STEP
 from store_manager.services.batches.resources import changed_since_error
 from store_manager.services.catalogue import products
 from store_manager.services.purchasing import cost_corrections, purchases, settling
 from store_manager.services.stock import balances, cost_adjustments
-from store_manager.services.stock.flows import UNDO_NOTE, undo_id_of
+from store_manager.services.stock.flows import undo_id_of
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
     from datetime import datetime
     from decimal import Decimal
 
@@ -44,6 +45,28 @@ ARRIVED_AS = "arrived_as"
 
 MAX_MOVEMENTS = 5_000
 """How many of a stock's latest movements are searched for deliveries."""
+
+
+@dataclass(frozen=True)
+class Billing:
+    """What a line of a batch of adjustments says its units cost, and whether they have arrived already."""
+
+    delta: int
+    unit_cost: Decimal | None
+    arrived_as: UUID | None
+    """The movement by which the units came. Without it, the line is a plain adjustment."""
+    value: Decimal | None
+    """What all the units of that movement cost."""
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> Billing:
+        """Read the checked values of a line."""
+        return cls(values["delta"], values.get("unit_cost"), values.get(ARRIVED_AS), values.get("value"))
+
+    def require_arrival_for_value(self, line_number: int) -> None:
+        """Raise `RequestInvalid` if a plain adjustment has a `value`."""
+        if self.value is not None and self.arrived_as is None:
+            raise field_error(f"lines[{line_number}].value", f"needs `{ARRIVED_AS}`")
 
 
 class Receipt(NamedTuple):
@@ -86,8 +109,9 @@ class Receipts:
 
     def find(self, line: Line) -> Receipt:
         """Return the delivery that a line names. Raises `Conflict`."""
-        wanted = str((line.after or line.given)[ARRIVED_AS])
-        found = next((one for one in self.list_at(_place_of(line)) if str(one.movement.movement_id) == wanted), None)
+        wanted = line.after[ARRIVED_AS] if line.after else str(Billing.of(line.given).arrived_as)
+        receipts = self.list_at(_place_of(line))
+        found = next((receipt for receipt in receipts if str(receipt.movement.movement_id) == wanted), None)
         if found is None:
             raise Conflict("This is no delivery of the product, or it was undone, or it is too long ago.")
         return found
@@ -117,7 +141,7 @@ class ArrivedKind(Kind):
                     _plan(line, product, receipts.find(line))
             except (Conflict, RequestInvalid) as error:
                 line.note_error(error)
-        refuse_repeated(lines, lambda line: [line.given[ARRIVED_AS]])
+        refuse_repeated(lines, lambda line: [Billing.of(line.given).arrived_as])
 
     def preview(self, lines: list[Line]) -> None:
         """Tell which costs differ."""
@@ -138,7 +162,7 @@ class ArrivedKind(Kind):
 
     def undo_together(self, batch: Batch, lines: list[Line]) -> None:
         """Give the arrivals of orders their former costs."""
-        for line in _correct_arrivals(lines, _note_of_undo(batch), is_undo=True):
+        for line in _correct_arrivals(lines, batch.describe_undo(), is_undo=True):
             line.taken_back, line.problem = LineOutcome.CHANGED, None
 
     def undo(self, batch: Batch, line: Line) -> str:
@@ -149,16 +173,12 @@ class ArrivedKind(Kind):
         present = _describe(line, receipt, products.get(line.planned_id))
         if not (_is_same(present, before) or _is_same(present, line.after or {})):
             raise changed_since_error()
-        _correct(line, receipt, before, _note_of_undo(batch))
+        _correct(line, receipt, before, batch.describe_undo())
         return _outcome_of(line)
 
 
 def _place_of(line: Line) -> StockPlace:
     return StockPlace(line.planned_id, line.location)
-
-
-def _note_of_undo(batch: Batch) -> str:
-    return fit_note(f"{UNDO_NOTE}{batch.describe() or batch.head.batch_id}")
 
 
 def _correct_arrivals(lines: list[Line], note: str | None, *, is_undo: bool = False) -> Iterator[Line]:
@@ -192,12 +212,15 @@ def _describe(line: Line, receipt: Receipt, product: Product) -> dict[str, Any]:
 
 
 def _plan(line: Line, product: Product, receipt: Receipt) -> None:
-    value = line.given.get("value")
-    if value is None or line.given.get("unit_cost") is not None or line.given["delta"] != receipt.units:
+    """Note what a delivery has cost, and what it costs by its line. The line must bill all of its units by a value."""
+    billing = Billing.of(line.given)
+    value = billing.value
+    if value is None or billing.unit_cost is not None or billing.delta != receipt.units:
         needs = f"needs a `value` in place of `unit_cost`, and the {receipt.units} units that arrived as `delta`"
         raise field_error(ARRIVED_AS, needs)
     cost_adjustments.require_within_bound(product.product_id, receipt.movement.created_at)
-    line.before, line.after = _describe(line, receipt, product), {ARRIVED_AS: str(receipt.movement.movement_id)}
+    line.before = _describe(line, receipt, product)
+    line.after = {ARRIVED_AS: str(receipt.movement.movement_id)}
     if receipt.order and receipt.item:
         line.after["cost"] = _find_unit_cost(receipt.order, receipt.item, receipt.units, value)
     else:

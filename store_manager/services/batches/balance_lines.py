@@ -6,9 +6,10 @@ A code is a secret. It stays in `Line.given`, which is never recorded; the recor
 from __future__ import annotations
 
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import date
-from typing import TYPE_CHECKING, Any
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from store_manager.errors import Conflict, FieldError, RequestInvalid, VersionStale
 from store_manager.models.batches import BALANCES, LineOutcome
@@ -21,7 +22,7 @@ from store_manager.services.money.opening_balances import Opening
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
 
     from store_manager.services.batches.lines import Line
 
@@ -31,6 +32,47 @@ OPEN_INVOICES = "open_invoices"
 """The parts of a line's debt. A line that has them needs no `debt`."""
 MAX_OPEN_INVOICES = 500
 _KIND_OF = {CREDIT: methods.STORE_CREDIT, POINTS: methods.POINTS, DEBT: methods.ACCOUNT}
+
+
+class GivenInvoice(NamedTuple):
+    """A part of a customer's debt."""
+
+    amount: Decimal
+    due_on: date | None
+    number: str | None
+
+
+@dataclass(frozen=True)
+class CustomerBalances:
+    """What a customer has or owes in the former program. A balance that the line leaves out is None."""
+
+    store_credit: Decimal | None
+    points: int | None
+    debt: Decimal | None
+    open_invoices: tuple[GivenInvoice, ...]
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> CustomerBalances:
+        """Read the checked values of a line."""
+        invoices = tuple(
+            GivenInvoice(invoice["amount"], invoice.get("due_on"), invoice.get("number"))
+            for invoice in values.get(OPEN_INVOICES) or ()
+        )
+        return cls(values.get(CREDIT), values.get(POINTS), values.get(DEBT), invoices)
+
+    @property
+    def by_field(self) -> dict[str, Decimal | int]:
+        """The balances that are given, by the names in `OF_CUSTOMERS`."""
+        balances = {CREDIT: self.store_credit, POINTS: self.points, DEBT: self.debt}
+        return {field: balance for field, balance in balances.items() if balance is not None}
+
+
+def with_default_debt(values: dict[str, Any]) -> dict[str, Any]:
+    """Return the values of a customer's line. If it has open invoices and no debt, the debt is their sum."""
+    balances = CustomerBalances.of(values)
+    if balances.debt is not None or not balances.open_invoices:
+        return values
+    return values | {DEBT: sum(invoice.amount for invoice in balances.open_invoices)}
 
 
 def has_balances(batch: Batch) -> bool:
@@ -49,6 +91,10 @@ def _explained(amount_field: str) -> Iterator[None]:
         raise RequestInvalid(f"The {cause.param} {cause.message}.", [FieldError(param, cause.message)]) from error
 
 
+def _read_gift_card(values: Mapping[str, Any]) -> Opening:
+    return Opening(amount=values["balance"], code=values["code"])
+
+
 class GiftCardKind(Kind):
     """Gift cards with their codes and balances. A line whose balance came in before has an empty `before`."""
 
@@ -56,7 +102,7 @@ class GiftCardKind(Kind):
         """Find which balances are new, and which codes collide."""
         upgrades.TO_1_1.require_finished("An opening balance")
         for line in lines:
-            opening = Opening(line.given["balance"], line.given["code"])
+            opening = _read_gift_card(line.given)
             line.after = {"card_id": str(opening.card_id), "balance": opening.amount}
             try:
                 with _explained("balance"):
@@ -72,7 +118,7 @@ class GiftCardKind(Kind):
 
     def do(self, batch: Batch, line: Line) -> str:
         """Bring in a new card."""
-        opening = Opening(line.given["balance"], line.given["code"])
+        opening = _read_gift_card(line.given)
         with _explained("balance"):
             is_new = line.before is None and opening_balances.bring_in(opening, batch.operation_id_of(line))
         return LineOutcome.CREATED if is_new else LineOutcome.UNCHANGED
@@ -96,7 +142,8 @@ class WithBalance(Kind):
         """Compare each customer with the store, and find whose balance is new."""
         self._customers.plan(lines)
         for line in lines:
-            if line.problem is None and line.given.get(self._field) is not None:
+            balance = CustomerBalances.of(line.given).by_field.get(self._field)
+            if line.problem is None and balance is not None:
                 try:
                     with _explained(self._field):
                         is_new = opening_balances.is_new(self._opening_of(line))
@@ -105,7 +152,7 @@ class WithBalance(Kind):
                     continue
                 if is_new:
                     line.before = None if line.before is None else line.before | {self._field: None}
-                    line.after = (line.after or {}) | {self._field: line.given[self._field]}
+                    line.after = (line.after or {}) | {self._field: balance}
 
     def preview(self, lines: list[Line]) -> None:
         """Tell what each line would do. A new balance counts as a change of its customer."""
@@ -125,20 +172,26 @@ class WithBalance(Kind):
         if self._field not in (line.after or {}):
             return self._customers.undo(batch, line)
         kind = KINDS[_KIND_OF[self._field]]
-        card_id, what = kind.model.id_for(line.planned_id), kind.noun
+        card_id = kind.model.id_for(line.planned_id)
         if not opening_balances.undo(card_id, batch.operation_id_of(line)):
-            raise Conflict(f"This customer has used the {what} since; it stays, and so does the customer.")
+            raise Conflict(f"This customer has used the {kind.noun} since; it stays, and so does the customer.")
         try:
             self._customers.undo(batch, self._without_balance(line))
         except (Conflict, VersionStale) as error:
-            raise Conflict(f"Only the {what} was taken off. {error.message}") from error
+            raise Conflict(f"Only the {kind.noun} was taken off. {error.message}") from error
         return LineOutcome.CHANGED
 
     def _opening_of(self, line: Line) -> Opening:
-        given = line.given[self._field]
-        amount = given * minor_unit(line.currency) if self._field == POINTS else given
-        parts = (line.given.get(OPEN_INVOICES) or ()) if self._field == DEBT else ()
-        invoices = tuple(OpenInvoice(**one) for one in sorted(parts, key=lambda one: one.get("due_on") or date.max))
+        """Return this balance of a line. A point is kept as the smallest coin, and only a debt has invoices."""
+        balances = CustomerBalances.of(line.given)
+        amount = Decimal(balances.by_field[self._field])
+        if self._field == POINTS:
+            amount *= minor_unit(line.currency)
+        given_invoices = balances.open_invoices if self._field == DEBT else ()
+        invoices = tuple(
+            OpenInvoice(number=invoice.number, due_on=invoice.due_on, amount=invoice.amount)
+            for invoice in sorted(given_invoices, key=lambda invoice: invoice.due_on or date.max)
+        )
         return Opening(amount, user_id=line.planned_id, kind=_KIND_OF[self._field], invoices=invoices)
 
     def _without_balance(self, line: Line) -> Line:

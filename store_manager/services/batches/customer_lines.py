@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, VersionStale
@@ -18,7 +18,8 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterator
+    from collections.abc import Hashable, Iterator, Mapping
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.users import User
@@ -30,14 +31,53 @@ CREDIT_LIMIT, DUE_DAYS = TERMS = "credit_limit", "due_days"
 """The values of a customer's line that belong to the account."""
 
 
-def _compare_terms(line: Line) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the terms that a line's account has, and the given ones that differ. A limit covers at least the debt."""
-    account = accounts.find(line.planned_id) or CustomerAccount.empty_for(line.planned_id)
-    present = {CREDIT_LIMIT: account.limit, DUE_DAYS: account.due_days}
-    given = {name: line.given[name] for name in TERMS if line.given.get(name) is not None}
-    if CREDIT_LIMIT in given:
-        given[CREDIT_LIMIT] = max(given[CREDIT_LIMIT], account.debt)
-    return present, {name: value for name, value in given.items() if value != present[name]}
+@dataclass(frozen=True)
+class AccountTerms:
+    """What a customer's line says of the account. A term that is None stays as it is."""
+
+    credit_limit: Decimal | None
+    due_days: int | None
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> AccountTerms:
+        """Read the checked values of a line."""
+        return cls(values.get(CREDIT_LIMIT), values.get(DUE_DAYS))
+
+    @property
+    def is_given(self) -> bool:
+        """Whether the line has any term."""
+        return self.credit_limit is not None or self.due_days is not None
+
+
+def _find_account(line: Line) -> CustomerAccount:
+    return accounts.find(line.planned_id) or CustomerAccount.empty_for(line.planned_id)
+
+
+def _find_new_terms(line: Line, account: CustomerAccount) -> AccountTerms:
+    """Return those of a line's terms that differ from the account's. A limit covers at least the debt."""
+    given = AccountTerms.of(line.given)
+    credit_limit = None if given.credit_limit is None else max(given.credit_limit, account.debt)
+    return AccountTerms(
+        credit_limit=None if credit_limit == account.limit else credit_limit,
+        due_days=None if given.due_days == account.due_days else given.due_days,
+    )
+
+
+def _plan_terms(line: Line) -> None:
+    """Add the terms that a line changes to its `after`, and the account's present ones to its `before`."""
+    account = _find_account(line)
+    new_terms = _find_new_terms(line, account)
+    before: dict[str, object] = {}
+    after: dict[str, object] = {}
+    if new_terms.credit_limit is not None:
+        before[CREDIT_LIMIT] = account.limit
+        after[CREDIT_LIMIT] = new_terms.credit_limit
+    if new_terms.due_days is not None:
+        before[DUE_DAYS] = account.due_days
+        after[DUE_DAYS] = new_terms.due_days
+    line.after = (line.after or {}) | after
+    if line.before is not None:
+        line.before |= before
 
 
 def _without_terms(values: dict[str, Any] | None) -> dict[str, Any] | None:
@@ -82,14 +122,12 @@ class CustomerKind(ResourceKind["User"]):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its customer, and with the terms of the account."""
         super().plan(lines)
-        for line in lines:
-            if line.problem is None and any(line.given.get(name) is not None for name in TERMS):
-                upgrades.TO_1_2.require_finished("A customer account")
-                locations.require_everywhere()
-                present, changed = _compare_terms(line)
-                line.after = (line.after or {}) | changed
-                if line.before is not None:
-                    line.before |= {name: present[name] for name in changed}
+        with_terms = [line for line in lines if line.problem is None and AccountTerms.of(line.given).is_given]
+        if with_terms:
+            upgrades.TO_1_2.require_finished("A customer account")
+            locations.require_everywhere()
+        for line in with_terms:
+            _plan_terms(line)
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change a customer, and then set the terms of the account."""
@@ -98,9 +136,11 @@ class CustomerKind(ResourceKind["User"]):
         outcome = self._do_customer(
             batch, replace(line, before=_without_terms(line.before), after=_without_terms(line.after))
         )
-        present, changed = _compare_terms(line)
-        if changed:
-            accounts.set_terms(line.planned_id, (present | changed)[CREDIT_LIMIT], changed.get(DUE_DAYS))
+        account = _find_account(line)
+        new_terms = _find_new_terms(line, account)
+        if new_terms.is_given:
+            credit_limit = account.limit if new_terms.credit_limit is None else new_terms.credit_limit
+            accounts.set_terms(line.planned_id, credit_limit, new_terms.due_days)
         return LineOutcome.CHANGED if outcome == LineOutcome.UNCHANGED else outcome
 
     def _do_customer(self, batch: Batch, line: Line) -> str:

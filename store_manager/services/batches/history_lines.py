@@ -2,17 +2,28 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import Conflict, RequestInvalid
 from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Batch, Kind, refuse_repeated
 from store_manager.services.orders import imported_sales
-from store_manager.services.orders.imported_sales import PastSale
+from store_manager.services.orders.imported_sales import PastItem, PastSale
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from store_manager.services.batches.lines import Line
+
+
+def read_sale(values: Mapping[str, Any]) -> PastSale:
+    """Read the checked values of a line."""
+    items = tuple(
+        PastItem(item["sku"], item["quantity"], item["price"], name=item.get("name"), total=item.get("total"))
+        for item in values["items"]
+    )
+    return PastSale(values["number"], values["sold_at"], items, location=values.get("location"))
 
 
 class HistoryKind(Kind):
@@ -24,13 +35,14 @@ class HistoryKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each sale with the one that is stored under its number."""
-        sales = [PastSale(**line.given) for line in lines]
+        sales = [read_sale(line.given) for line in lines]
         if any(sale.location for sale in sales):  # an older server would not find such a sale, and import it again
             upgrades.TO_1_2.require_finished("A past sale with a location")
         found = imported_sales.find_products(sales)
         for line, sale in zip(lines, sales, strict=True):
             order_id, stored = imported_sales.find(sale)
-            line.before, line.after = {} if stored else None, {"order_id": str(order_id), "number": sale.number}
+            line.before = {} if stored else None
+            line.after = {"order_id": str(order_id), "number": sale.number}
             if stored and not sale.is_stored_as(stored):
                 line.note_error(Conflict(f"Sale {sale.number} was imported before, with another time or other items."))
             try:
@@ -48,7 +60,7 @@ class HistoryKind(Kind):
         """Store a new sale."""
         if line.before is not None:
             return LineOutcome.UNCHANGED
-        is_new = imported_sales.add(line.planned_id, PastSale(**line.given), batch.currency)
+        is_new = imported_sales.add(line.planned_id, read_sale(line.given), batch.currency)
         return LineOutcome.CREATED if is_new or line.was_tried else LineOutcome.UNCHANGED
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds

@@ -6,16 +6,17 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid5
 
 from store_manager.errors import FieldError, ReferenceInvalid, RequestInvalid
 from store_manager.services.batches import waves
 from store_manager.services.catalogue import products
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
+from store_manager.services.stock.flows import UNDO_NOTE
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Iterable
+    from collections.abc import Callable, Hashable, Iterable, Mapping
 
     from store_manager.models.batches import BatchLine
     from store_manager.models.products import Product
@@ -24,8 +25,22 @@ if TYPE_CHECKING:
 MAX_NOTE = 500
 """How many characters the note of a movement has."""
 
-NAMES = ("product_id", "sku", "barcode")
-"""By which of its fields a line can name its product."""
+
+class ProductName(NamedTuple):
+    """How a line or an item names its product: by any of these, or by several that agree."""
+
+    product_id: UUID | None = None
+    sku: str | None = None
+    barcode: str | None = None
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> ProductName:
+        """Read the checked values of a line or an item."""
+        return cls(values.get("product_id"), values.get("sku"), values.get("barcode"))
+
+    def list_given(self) -> list[tuple[str, UUID | str]]:
+        """Return each field that is given, with its value."""
+        return [(field_name, value) for field_name, value in self._asdict().items() if value is not None]
 
 
 @dataclass(frozen=True)
@@ -47,6 +62,10 @@ class Batch:
     def describe(self) -> str | None:
         """Return the reference and the note, for the movements of the batch."""
         return fit_note(": ".join(text for text in (self.head.reference, self.head.note) if text)) or None
+
+    def describe_undo(self) -> str:
+        """Return the note for the movements that undo the batch."""
+        return fit_note(f"{UNDO_NOTE}{self.describe() or self.head.batch_id}")
 
     def key_of(self, line: Line) -> IdempotencyKey:
         """Return the key under which a line creates its row. It needs no lease: the batch has one."""
@@ -144,22 +163,34 @@ class RoutedKind(Kind):
         return self._kind_of(line).undo(batch, line)
 
 
+def find_named(names: Iterable[ProductName]) -> list[list[Product]]:
+    """Return for each name the products on sale that it names. They are several if its fields contradict each other."""
+    return products.find_named([name._asdict() for name in names])
+
+
 def find_products(lines: list[Line]) -> list[Product | None]:
     """Return the product of each line, or None and note the problem."""
-    found = products.find_named([line.given for line in lines])
-    for line, of_line in zip(lines, found, strict=True):
-        name = next((name for name in NAMES if line.given.get(name) is not None), None)
-        if name is None:
-            problem = FieldError("sku", f"is required, unless there is a {' or '.join(NAMES[::2])}")
-            line.note_error(RequestInvalid("The line names no product.", [problem]))
-        elif not of_line:
-            problem = FieldError(name, f"no such product, or it is retired: {line.given[name]}")
-            line.note_error(ReferenceInvalid(f"There is no product {line.given[name]}.", [problem]))
-        elif len(of_line) > 1:
-            skus = " and ".join(product.sku for product in of_line)
-            problem = FieldError(name, f"names another product than the rest of the line: {skus}")
-            line.note_error(ReferenceInvalid(f"The line names several products: {skus}.", [problem]))
+    names = [ProductName.of(line.given) for line in lines]
+    found = find_named(names)
+    for line, name, of_line in zip(lines, names, found, strict=True):
+        if len(of_line) != 1:
+            line.note_error(_unclear_product_error(name, of_line))
     return [of_line[0] if len(of_line) == 1 else None for of_line in found]
+
+
+def _unclear_product_error(name: ProductName, found: list[Product]) -> RequestInvalid | ReferenceInvalid:
+    """Return the error for a line that names no product, an unknown one, or several."""
+    given = name.list_given()
+    if not given:
+        problem = FieldError("sku", "is required, unless there is a product_id or barcode")
+        return RequestInvalid("The line names no product.", [problem])
+    field_name, value = given[0]
+    if not found:
+        problem = FieldError(field_name, f"no such product, or it is retired: {value}")
+        return ReferenceInvalid(f"There is no product {value}.", [problem])
+    skus = " and ".join(product.sku for product in found)
+    problem = FieldError(field_name, f"names another product than the rest of the line: {skus}")
+    return ReferenceInvalid(f"The line names several products: {skus}.", [problem])
 
 
 def refuse_repeated(lines: Iterable[Line], things_of: Callable[[Line], Iterable[Hashable]]) -> None:

@@ -32,8 +32,10 @@ class Problem(NamedTuple):
 class Line:
     """A line of a batch and what became of it.
 
-    `given` are its values, by the names of the API; a batch that is looked up has none. `before` and `after` are the
-    fields that it changes; what was created has no `before`. `outcome` is one of `store_manager.models.batches`;
+    `given` are its values, by the names of the API; a batch that is looked up has none. Each kind reads them into a
+    frozen value, such as `stock_lines.Count`. Only the values for a Model's columns pass through by name.
+
+    `before` and `after` are the fields that it changes; what was created has no `before`. `outcome` is a `LineOutcome`;
     `taken_back` is the outcome of reversing it, None until somebody tries. `was_tried` says that an earlier call may
     have done what this one is to do. If the line `was_previewed`, `expected` is the `before` of that preview.
     """
@@ -55,6 +57,8 @@ class Line:
     expected: dict[str, Any] | None = None
     product: Product | None = field(default=None, compare=False, repr=False)
     """The product on sale, if this call has planned the line."""
+    item_products: list[Product] = field(default_factory=list, compare=False, repr=False)
+    """Of a purchase order or an arrival: the product of each item, once this call has found them."""
     prepared: dict[str, PreparedChange[Any]] = field(default_factory=dict, compare=False, repr=False)
     """What the line tries first (`waves`): its counts by location, and its `VALUES`. Copies share this."""
 

@@ -20,6 +20,7 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.services.batches import steps, stock_lines
+from store_manager.services.batches.product_stocks import OTHER_STOCKS, GivenStock
 from store_manager.services.catalogue import copies, low_stock, rules
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.indexes import change_log
@@ -80,7 +81,8 @@ def create_all(batch: Batch, lines: list[Line]) -> list[Line]:
 def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
     """Do steps 1 and 2. Return None if the product is past them, or was begun by a conditional write."""
     values = dict(line.after or {})
-    units = {line.location: values.pop("quantity", None), **values.pop(stock_lines.OTHER_STOCKS, {})}.get(MAIN)
+    units_by_location = {line.location: values.pop("quantity", None), **values.pop(OTHER_STOCKS, {})}
+    units = units_by_location.get(MAIN)
     values = rules.complete(values, is_new=True) | {"currency": batch.currency}
     made = {
         "at": batch.head.created_at,
@@ -96,7 +98,8 @@ def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
             shop.require_known(values)
         elif stored.change_id != draft.change_id:
             return None
-    count = None if units is None else stock_lines.build_first_count(batch, line, draft, units)
+    counted_at = GivenStock.of(line.given).counted_at
+    count = None if units is None else stock_lines.build_first_count(batch, line, draft, counted_at, units)
     # Also if the draft was found, because it may be on only one replica.
     draft = draft_rows.write(draft, None if count is None else (count.head, count.change))
     if not (line.was_tried and PRODUCTS.has_claims(draft)):

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.batches import LineOutcome
@@ -16,6 +17,9 @@ from store_manager.services.catalogue.products import PRODUCTS, prepare_change
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from decimal import Decimal
+
     from store_manager.services.batches.lines import Line
 
 MAX_PRICE = exposure_of(Product.column("price")).limits["maximum"]
@@ -59,18 +63,37 @@ class ProductValuesKind(Kind):
         return resources.restore_values(PRODUCTS, line)
 
 
+@dataclass(frozen=True)
+class _GivenPrices:
+    """The new price of a product. A line of `runs.reprice` also has those that locations have of their own."""
+
+    price: Decimal
+    by_location: Mapping[str, Decimal]
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> _GivenPrices:
+        return cls(values["price"], values.get("prices", {}))
+
+    @property
+    def by_column(self) -> dict[str, object]:
+        """The values for the product."""
+        return {"price": self.price, "prices": self.by_location} if self.by_location else {"price": self.price}
+
+
 class PriceKind(ProductValuesKind):
     """New prices."""
 
     def compare(self, line: Line, product: Product) -> None:
         """Note whether the prices differ. Raises `OperationNotAllowed`."""
         locations.require_everywhere()
-        resources.compare_values(PRODUCTS, line, product, ["price", "prices"])
-        end_open_price(line, product)
+        prices = _GivenPrices.of(line.given)
+        resources.compare_values(PRODUCTS, line, product, prices.by_column)
+        end_open_price(line, product, prices.price)
 
     def check(self, line: Line) -> None:
         """Refuse a price that is too high: a percentage can lead there."""
-        if max([line.given["price"], *line.given.get("prices", {}).values()]) > MAX_PRICE:
+        prices = _GivenPrices.of(line.given)
+        if max([prices.price, *prices.by_location.values()]) > MAX_PRICE:
             problem = FieldError("price", f"must be at most {MAX_PRICE}")
             line.note_error(RequestInvalid(f"A price can be at most {MAX_PRICE}.", [problem]))
 
@@ -81,9 +104,9 @@ def prepare_values(line: Line) -> None:
         line.prepared[VALUES] = change
 
 
-def end_open_price(line: Line, product: Product) -> None:
+def end_open_price(line: Line, product: Product, new_price: Decimal | None) -> None:
     """Let a line that gives a first price end the open price, because the till would ignore the price otherwise."""
     is_unpriced = product.open_price and not product.price and not product.scale_code
-    if is_unpriced and line.given.get("price") and "open_price" not in line.given:
+    if is_unpriced and new_price:
         line.before = {**(line.before or {}), "open_price": True}
         line.after = {**(line.after or {}), "open_price": False}

@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from contextlib import suppress
-from datetime import timedelta
+from dataclasses import dataclass
+from datetime import date, timedelta
 from decimal import Decimal
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any
@@ -30,7 +31,7 @@ from store_manager.errors import (
     VersionStale,
     field_error,
 )
-from store_manager.models.batches import MAX_LINES, LineOutcome
+from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import (
     PURCHASE_ORDER,
     UNDONE,
@@ -40,27 +41,69 @@ from store_manager.models.consignments import (
 )
 from store_manager.models.orders import number_of
 from store_manager.money import ZERO, round_to_step
+from store_manager.services.batches import purchase_items
 from store_manager.services.batches.kinds import Batch, Kind, fit_note, refuse_repeated
 from store_manager.services.batches.resources import refuse_changed_since_preview
-from store_manager.services.catalogue import products, suppliers
+from store_manager.services.catalogue import suppliers
 from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import purchases, queries, settling
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.purchasing.steps import Item, count_line_units
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations
-from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from store_manager.models.consignments import Consignment, Step
-    from store_manager.models.products import Product
     from store_manager.services.batches.lines import Line
+    from store_manager.services.batches.purchase_items import GivenItem
 
 COST_STEP = Decimal("0.0001")
+
+_STATUSES_IN_ORDER = (ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, ConsignmentStatus.CLOSED)
+
+
+@dataclass(frozen=True)
+class GivenPurchase:
+    """A purchase order of another program. `purchase_items` reads its items."""
+
+    number: str
+    supplier: str
+    """The supplier's name."""
+    status: str | None
+    note: str | None
+    expected_on: date | None
+    freight: Decimal | None
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> GivenPurchase:
+        """Read the checked values of a line."""
+        return cls(
+            number=values["number"],
+            supplier=values["supplier"],
+            status=values.get("status"),
+            note=values.get("note"),
+            expected_on=values.get("expected_on"),
+            freight=values.get("freight"),
+        )
+
+
+@dataclass(frozen=True)
+class GivenArrival:
+    """A delivery against the purchase order with this `number`. `purchase_items` reads its items."""
+
+    number: str
+    freight: Decimal | None
+    allow_more: bool
+    """Whether more units may arrive than were ordered."""
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> GivenArrival:
+        """Read the checked values of a line."""
+        return cls(values["number"], values.get("freight"), allow_more=bool(values.get("allow_more")))
 
 
 def find_order(number: str) -> Consignment | None:
@@ -97,9 +140,8 @@ class _OrderKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Send the units of a line back with their own value. Close the order if the line has created it."""
-        if (
-            found := consignment_rows.find(line.planned_id, serial=True)
-        ) is None or found.head.status == ConsignmentStatus.VOID:
+        found = consignment_rows.find(line.planned_id, serial=True)
+        if found is None or found.head.status == ConsignmentStatus.VOID:
             return LineOutcome.UNCHANGED
         mark, is_new = _mark_of(batch, line), line.before is None
         undo_mark = f"{mark} {WITHDRAWN if is_new else UNDONE}"
@@ -132,128 +174,168 @@ class PurchaseKind(_OrderKind):
     def plan(self, lines: list[Line]) -> None:
         """Find the suppliers and the products, and compare each order with the one that has its number."""
         upgrades.TO_1_1.require_finished("A purchase order")
-        _find_products(lines)
-        stored = _find_imported(line.given["number"] for line in lines)
-        known = suppliers.find_named(line.given["supplier"] for line in lines)
-        for line in lines:
-            name = line.given["supplier"]
-            order_id, order = stored[line.given["number"]]
-            supplier = known.get(name)
-            if line.problem is None and order is None and (supplier is None or supplier.retired_at):
-                problem = FieldError("supplier", "names no supplier, or a retired one")
-                advice = "Give the supplier's name, not its number. If it is new, add or import it first."
-                line.note_error(ReferenceInvalid(f"There is no supplier {name}. {advice}", [problem]))
-            if line.problem is None:
-                try:
-                    _plan_order(line, order_id, order)
-                except (Conflict, RequestInvalid) as error:
-                    line.note_error(error)
+        purchase_items.find_products(lines)
+        given_orders = [GivenPurchase.of(line.given) for line in lines]
+        stored = _find_imported(given.number for given in given_orders)
+        known = suppliers.find_named(given.supplier for given in given_orders)
+        for line, given in zip(lines, given_orders, strict=True):
+            if line.problem is not None:
+                continue
+            order_id, order = stored[given.number]
+            supplier = known.get(given.supplier)
+            if order is None and (supplier is None or supplier.retired_at):
+                line.note_error(_unknown_supplier_error(given.supplier))
+                continue
+            try:
+                _plan_order(line, order_id, order)
+            except (Conflict, RequestInvalid) as error:
+                line.note_error(error)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create the order, and take it through the steps that it lacks."""
         if _outcome_of(line) == LineOutcome.UNCHANGED:
             return LineOutcome.UNCHANGED
-        given, mark = _complete(line), _mark_of(batch, line)
+        purchase_items.find_products_again(line)
+        given = GivenPurchase.of(line.given)
+        items = purchase_items.list_items(line)
+        wanted_status = _status_of(given, items)
+        mark = _mark_of(batch, line)
 
         def step(order: Consignment) -> Consignment | None:
-            key, version = _key_with(mark), order.head.version
-            if order.head.status == ConsignmentStatus.DRAFT and _status_of(given) != ConsignmentStatus.DRAFT:
-                return purchases.dispatch(line.planned_id, version, key)
-            arrived = _count_arrived(order)
-            if arrivals := split_arrivals(_list_missing(given["items"], order)):
-                freight = None if arrived else given.get("freight")
+            key = _key_with(mark)
+            if order.head.status == ConsignmentStatus.DRAFT and wanted_status != ConsignmentStatus.DRAFT:
+                return purchases.dispatch(line.planned_id, order.head.version, key)
+            if arrivals := split_arrivals(_list_missing(items, order)):
+                freight = None if _count_arrived(order) else given.freight
                 return _receive(batch, order, arrivals[0], key, freight)
-            if order.head.status == ConsignmentStatus.SENT and _status_of(given) == ConsignmentStatus.CLOSED:
-                return purchases.close(line.planned_id, version, key)
+            if order.head.status == ConsignmentStatus.SENT and wanted_status == ConsignmentStatus.CLOSED:
+                return purchases.close(line.planned_id, order.head.version, key)
             return None
 
-        supplier = suppliers.find_named([given["supplier"]]).get(given["supplier"])
+        supplier = suppliers.find_named([given.supplier]).get(given.supplier)
         order = purchases.create(
-            supplier.supplier_id if supplier else suppliers.id_of(given["supplier"]),
+            supplier.supplier_id if supplier else suppliers.id_of(given.supplier),
             line.location,
-            _list_ordered(given["items"]),
+            _list_ordered(items),
             batch.currency,
             key=IdempotencyKey(line.planned_id, _digest_of(line), timedelta(0)),
-            note=fit_note(": ".join(filter(None, (given["number"], given.get("note"))))),
-            expected_on=given.get("expected_on"),
+            note=fit_note(": ".join(filter(None, (given.number, given.note)))),
+            expected_on=given.expected_on,
         )
         _advance(order, step)
         return _outcome_of(line)
 
 
+def _unknown_supplier_error(name: str) -> ReferenceInvalid:
+    problem = FieldError("supplier", "names no supplier, or a retired one")
+    advice = "Give the supplier's name, not its number. If it is new, add or import it first."
+    return ReferenceInvalid(f"There is no supplier {name}. {advice}", [problem])
+
+
 def _plan_order(line: Line, order_id: UUID, order: Consignment | None) -> None:
-    given, status = line.given, _status_of(line.given)
-    arrived = _count_arrived(order) if order else Counter()
-    missing = sum((item.quantity or 0) + item.free for item in _list_missing(given["items"], order))
-    if any(item.get("free", 0) > item.get("received", 0) for item in given["items"]):
-        raise field_error("free", "must be at most `received`")
-    if any(item.get("free") for item in given["items"]):
-        upgrades.TO_1_2.require_finished("An arrival of free goods")
-    if missing and status == ConsignmentStatus.DRAFT:
+    """Note the status and the received units that a line gives its order, which is None if it is new.
+
+    A stored order never goes back: it keeps a later status, and any units that the line does not have.
+    """
+    given = GivenPurchase.of(line.given)
+    items = purchase_items.list_items(line)
+    status = _status_of(given, items)
+    missing_units = sum((item.quantity or 0) + item.free for item in _list_missing(items, order))
+    _require_valid_free_units(items)
+    if missing_units and status == ConsignmentStatus.DRAFT:
         raise field_error("status", "can't be DRAFT if goods were received")
-    if given.get("freight") and not any(item.get("received") for item in given["items"]):
+    if given.freight and not _has_received(items):
         raise field_error("freight", "needs received goods")
     if order is None:
-        if lacking := [item["sku"] for item in given["items"] if not item["has_cost"]]:
-            problem = FieldError("unit_cost", f"is required, because {lacking[0]} has no cost")
-            message = f"{lacking[0]} has no cost. Give the product a cost, or add the cost to this order."
-            raise RequestInvalid(message, [problem])
-    elif not order.head.step_key.endswith(_digest_of(line)):
-        raise Conflict(f"Order {given['number']} was imported before, with another supplier, location or items.")
-    elif missing and _was_closed(order):
-        raise ConsignmentStateConflict(f"Order {given['number']} is closed. Receive the rest as its delivery.")
-    else:
-        line.before = {"status": order.head.status, "received": arrived.total()}
-        status = max(
-            status,
-            order.head.status,
-            key=(ConsignmentStatus.DRAFT, ConsignmentStatus.SENT, ConsignmentStatus.CLOSED).index,
-        )
-    line.after = _describe(order_id, status, arrived.total() + missing)
+        _require_costs(items)
+        line.after = _describe(order_id, status, missing_units)
+        return
+    if not order.head.step_key.endswith(_digest_of(line)):
+        raise Conflict(f"Order {given.number} was imported before, with another supplier, location or items.")
+    if missing_units and _was_closed(order):
+        raise ConsignmentStateConflict(f"Order {given.number} is closed. Receive the rest as its delivery.")
+    arrived_units = _count_arrived(order).total()
+    later_status = max(status, order.head.status, key=_STATUSES_IN_ORDER.index)
+    line.before = {"status": order.head.status, "received": arrived_units}
+    line.after = _describe(order_id, later_status, arrived_units + missing_units)
 
 
-def _status_of(given: dict[str, Any]) -> str:
-    """Return the status that a line asks for. The last ordered unit closes an order."""
-    received, ordered = Counter[UUID](), Counter[UUID]()
-    for item in given["items"]:
-        received[item["product_id"]] += (item.get("received") or 0) - item.get("free", 0)
-        ordered[item["product_id"]] += item["quantity"]
-    status: str = given.get("status") or (
-        ConsignmentStatus.SENT if any(item.get("received") for item in given["items"]) else ConsignmentStatus.DRAFT
-    )
-    return ConsignmentStatus.CLOSED if status == ConsignmentStatus.SENT and received >= ordered else status
+def _require_valid_free_units(items: Sequence[GivenItem]) -> None:
+    if any(item.free > item.received for item in items):
+        raise field_error("free", "must be at most `received`")
+    if any(item.free for item in items):
+        upgrades.TO_1_2.require_finished("An arrival of free goods")
 
 
-def _list_ordered(items: Sequence[dict[str, Any]]) -> list[Item]:
+def _require_costs(items: Sequence[GivenItem]) -> None:
+    for item in items:
+        if not item.has_cost:
+            sku = item.product.sku
+            problem = FieldError("unit_cost", f"is required, because {sku} has no cost")
+            raise RequestInvalid(
+                f"{sku} has no cost. Give the product a cost, or add the cost to this order.", [problem]
+            )
+
+
+def _has_received(items: Sequence[GivenItem]) -> bool:
+    return any(item.received for item in items)
+
+
+def _status_of(given: GivenPurchase, items: Sequence[GivenItem]) -> str:
+    """Return the status that a line asks for: by default DRAFT, or SENT if goods were received.
+
+    The last ordered unit closes a sent order. Free units do not count towards that.
+    """
+    paid = Counter[UUID]()
+    ordered = Counter[UUID]()
+    for item in items:
+        paid[item.product_id] += item.received - item.free
+        ordered[item.product_id] += item.quantity
+    default_status = ConsignmentStatus.SENT if _has_received(items) else ConsignmentStatus.DRAFT
+    status = given.status or default_status
+    return ConsignmentStatus.CLOSED if status == ConsignmentStatus.SENT and paid >= ordered else status
+
+
+def _list_ordered(items: Sequence[GivenItem]) -> list[Item]:
     """Return an item for each product. One that was ordered at several costs gets their average."""
-    by_product: dict[UUID, list[dict[str, Any]]] = {}
+    by_product: dict[UUID, list[GivenItem]] = {}
     for item in items:
-        by_product.setdefault(item["product_id"], []).append(item)
-    ordered = []
-    for product_id, same in by_product.items():
-        units, priced = sum(one["quantity"] for one in same), [one for one in same if "unit_cost" in one]
-        total, weight = (
-            sum(one["unit_cost"] * one["quantity"] for one in priced),
-            sum(one["quantity"] for one in priced),
-        )
-        ordered.append(Item(product_id, units, unit_cost=round_to_step(total / weight, COST_STEP) if priced else None))
-    return ordered
+        by_product.setdefault(item.product_id, []).append(item)
+    return [
+        Item(product_id, sum(item.quantity for item in of_product), unit_cost=_average_cost_of(of_product))
+        for product_id, of_product in by_product.items()
+    ]
 
 
-def _list_missing(items: Sequence[dict[str, Any]], order: Consignment | None) -> list[Item]:
-    """Return the received units of these items that the order does not have yet."""
-    left, missing = _count_arrived(order) if order else Counter[UUID](), []
-    left_free = Counter({key: line.free for key, line in order.lines.items()} if order else {})
+def _average_cost_of(items: Sequence[GivenItem]) -> Decimal | None:
+    """Return the average cost of the units whose items give one: 1 unit at 2.00 and 3 at 4.00 come to 3.5000."""
+    priced = [(item.unit_cost, item.quantity) for item in items if item.unit_cost is not None]
+    if not priced:
+        return None
+    total = sum((unit_cost * quantity for unit_cost, quantity in priced), Decimal(0))
+    units = sum(quantity for _, quantity in priced)
+    return round_to_step(total / units, COST_STEP)
+
+
+def _list_missing(items: Sequence[GivenItem], order: Consignment | None) -> list[Item]:
+    """Return the received units of these items that the order does not have yet.
+
+    The order's units are matched with the items in their order. If it has 6 units of a product, and two items have
+    received 4 and 5, then 3 units of the second item are missing.
+    """
+    unmatched = _count_arrived(order) if order else Counter[UUID]()
+    unmatched_free = Counter({product_id: line.free for product_id, line in order.lines.items()} if order else {})
+    missing = []
     for item in items:
-        product_id, received = item["product_id"], item.get("received") or 0
-        booked = min(left[product_id], received)
-        left[product_id] -= booked
-        booked_free = min(left_free[product_id], item.get("free", 0))
-        left_free[product_id] -= booked_free
-        if received > booked:
-            free = min(item.get("free", 0) - booked_free, received - booked)
-            missing.append(Item(product_id, received - booked - free, unit_cost=item.get("unit_cost"), free=free))
+        booked = min(unmatched[item.product_id], item.received)
+        unmatched[item.product_id] -= booked
+        booked_free = min(unmatched_free[item.product_id], item.free)
+        unmatched_free[item.product_id] -= booked_free
+        missing_units = item.received - booked
+        if missing_units > 0:
+            free = min(item.free - booked_free, missing_units)
+            missing.append(Item(item.product_id, missing_units - free, unit_cost=item.unit_cost, free=free))
     return missing
 
 
@@ -268,8 +350,11 @@ def split_arrivals(items: Iterable[Item]) -> list[list[Item]]:
 
 
 def _digest_of(line: Line) -> str:
-    items = sorted(f"{one.product_id} {one.quantity} {one.unit_cost}" for one in _list_ordered(line.given["items"]))
-    return sha256(f"{suppliers.id_of(line.given['supplier'])} {line.location} {items}".encode()).hexdigest()
+    """Return what tells a line's order from another one with the same number. The order stores it."""
+    supplier_id = suppliers.id_of(GivenPurchase.of(line.given).supplier)
+    ordered = _list_ordered(purchase_items.list_items(line))
+    items = sorted(f"{item.product_id} {item.quantity} {item.unit_cost}" for item in ordered)
+    return sha256(f"{supplier_id} {line.location} {items}".encode()).hexdigest()
 
 
 class ArrivalKind(_OrderKind):
@@ -281,7 +366,7 @@ class ArrivalKind(_OrderKind):
 
     def plan(self, lines: list[Line]) -> None:
         """Find the orders and the products."""
-        _find_products(lines)
+        purchase_items.find_products(lines)
         for line in lines:
             try:
                 if line.problem is None:
@@ -293,33 +378,39 @@ class ArrivalKind(_OrderKind):
 
     def do(self, batch: Batch, line: Line) -> str:
         """Book the arrivals that this line has not booked yet."""
-        given, mark = _complete(line), _mark_of(batch, line)
-        items = _list_delivered(given)
+        purchase_items.find_products_again(line)
+        given = GivenArrival.of(line.given)
+        mark = _mark_of(batch, line)
+        items = _list_delivered(purchase_items.list_items(line))
         arrivals = split_arrivals(items)
 
         def step(order: Consignment) -> Consignment | None:
             done = len(_steps_with(order, mark))
             if not done:
-                _require_expected(order, items, allow_more=bool(given.get("allow_more")))
+                _require_expected(order, items, allow_more=given.allow_more)
             if done == len(arrivals):
                 return None
-            return _receive(batch, order, arrivals[done], _key_with(mark), None if done else given.get("freight"))
+            return _receive(batch, order, arrivals[done], _key_with(mark), None if done else given.freight)
 
         _advance(PURCHASE_ORDERS.get(line.planned_id, serial=True), step)
         return LineOutcome.CHANGED
 
 
 def _plan_arrival(line: Line) -> None:
-    if (order := find_order(line.given["number"])) is None:
+    """Note the status and the received units of a line's order, before its delivery and after it."""
+    given = GivenArrival.of(line.given)
+    order = find_order(given.number)
+    if order is None:
         problem = FieldError("number", "names no purchase order")
-        raise ReferenceInvalid(f"There is no purchase order {line.given['number']}.", [problem])
+        raise ReferenceInvalid(f"There is no purchase order {given.number}.", [problem])
     if not order.was_dispatched:
         PURCHASE_ORDERS.require_status(order, "received", ConsignmentStatus.SENT)
     line.location = locations.resolve(order.head.destination)
-    if others := [item["sku"] for item in line.given["items"] if item["product_id"] not in order.lines]:
+    items = purchase_items.list_items(line)
+    if others := [item.product.sku for item in items if item.product_id not in order.lines]:
         raise Conflict(f"The order {order.number} does not have {', '.join(others)}. Book that as a plain delivery.")
-    units = _require_expected(order, _list_delivered(line.given), allow_more=bool(line.given.get("allow_more")))
-    is_complete = all(one.outstanding.units <= units[key] for key, one in order.lines.items())
+    units = _require_expected(order, _list_delivered(items), allow_more=given.allow_more)
+    is_complete = all(ordered.outstanding.units <= units[product_id] for product_id, ordered in order.lines.items())
     arrived = _count_arrived(order).total()
     line.before = {"status": order.head.status, "received": arrived}
     line.after = _describe(
@@ -329,8 +420,8 @@ def _plan_arrival(line: Line) -> None:
     )
 
 
-def _list_delivered(given: dict[str, Any]) -> list[Item]:
-    return [Item(item["product_id"], item["quantity"], unit_cost=item.get("unit_cost")) for item in given["items"]]
+def _list_delivered(items: Sequence[GivenItem]) -> list[Item]:
+    return [Item(item.product_id, item.quantity, unit_cost=item.unit_cost) for item in items]
 
 
 def _require_expected(order: Consignment, items: list[Item], *, allow_more: bool) -> Counter[UUID]:
@@ -340,38 +431,6 @@ def _require_expected(order: Consignment, items: list[Item], *, allow_more: bool
     if surplus and not allow_more:
         raise TooManyUnits(f"More of {', '.join(surplus)} would arrive than was ordered. To accept that, allow more.")
     return units
-
-
-def _find_products(lines: list[Line]) -> None:
-    """Give the items of these lines their `product_id` and `sku`, or note the problem of a line."""
-    named = [item for line in lines for item in line.given["items"]]
-    parts = (named[start : start + MAX_LINES] for start in range(0, len(named), MAX_LINES))
-    found = (one for part in parts for one in products.find_named(part))
-    for line in lines:
-        pairs = [(item, next(found)) for item in line.given["items"]]
-        try:
-            line.given = line.given | {"items": [_with_product(*pair) for pair in pairs]}
-        except ReferenceInvalid as error:
-            line.note_error(error)
-
-
-def _with_product(item: dict[str, Any], found: list[Product]) -> dict[str, Any]:
-    if len(found) != 1:
-        name = item.get("sku") or item.get("barcode") or item.get("product_id")
-        problem = FieldError("sku", f"must name one product that is on sale: {name}")
-        raise ReferenceInvalid(f"There is no product {name}, or the item names several.", [problem])
-    [product] = found
-    balances.require_tracked(product)
-    has_cost = "unit_cost" in item or product.cost is not None or product.purchase_cost is not None
-    return item | {"product_id": product.product_id, "sku": product.sku, "has_cost": has_cost}
-
-
-def _complete(line: Line) -> dict[str, Any]:
-    """Return the values of a line with their products. A line that is sent again was not planned by this call."""
-    if line.was_tried:
-        items = line.given["items"]
-        line.given = line.given | {"items": list(map(_with_product, items, products.find_named(items)))}
-    return line.given
 
 
 def _advance(order: Consignment, step: Callable[[Consignment], Consignment | None]) -> Consignment:

@@ -18,7 +18,7 @@ from store_manager.services.shop import shop
 from store_manager.services.unique_values.resources import RowT
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterable, Iterator
+    from collections.abc import Hashable, Iterator, Mapping
 
     from store_manager.models.base import StoreModel
     from store_manager.services.batches.lines import Line
@@ -73,7 +73,8 @@ class ResourceKind(Kind, Generic[RowT]):
     def _compare(self, line: Line, row: RowT) -> None:
         """Note which of the given values differ from those of a row."""
         self._set_id(line, self.resource.id_of(row))
-        compare_values(self.resource, line, row, self.changeable)
+        given = {name: line.given[name] for name in self.changeable if name in line.given}
+        compare_values(self.resource, line, row, given)
 
     def _plan_new(self, line: Line) -> None:
         missing = [name for name in self.required if line.given.get(name) is None]
@@ -133,9 +134,8 @@ class ResourceKind(Kind, Generic[RowT]):
         self.resource.end(self.resource.id_of(row), row.version)
 
 
-def compare_values(resource: UniqueResource[RowT], line: Line, row: RowT, names: Iterable[str]) -> None:
-    """Note which of these given values differ from those of a row."""
-    given = {name: line.given[name] for name in names if name in line.given}
+def compare_values(resource: UniqueResource[RowT], line: Line, row: RowT, given: Mapping[str, object]) -> None:
+    """Note which of these values, by column, differ from those of a row."""
     line.after = {name: value for name, value in given.items() if not _is_same(resource, row, name, value)}
     line.before = {name: getattr(row, name) for name in line.after}
 

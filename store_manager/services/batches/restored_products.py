@@ -14,6 +14,7 @@ from store_manager.errors import OperationNotAllowed, UpgradeUnfinished
 from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.products import FIXED
+from store_manager.services.batches.kinds import ProductName, find_named
 from store_manager.services.batches.resources import changed_since_error, has_values
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations, shop
@@ -46,6 +47,12 @@ def find(lines: Iterable[dict[str, Any]]) -> dict[str, Product]:
         if product.product_id in used and has_values(product, {name: given[name] for name in FIXED if name in given}):
             restored[given["sku"]] = product
     return restored
+
+
+def would_restore(lines: list[dict[str, Any]]) -> bool:
+    """Tell whether any of these lines restores a product."""
+    on_sale = find_named(ProductName(sku=values["sku"]) for values in lines)
+    return bool(find(values for values, found in zip(lines, on_sale, strict=True) if not found))
 
 
 def _find_used(product_ids: list[UUID]) -> set[UUID]:

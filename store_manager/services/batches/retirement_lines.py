@@ -5,7 +5,8 @@ Such a line plans with the product's version, so it retires nothing that a colle
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
 
 from store_manager.errors import ProductNotFound, field_error
 from store_manager.models.batches import LineOutcome
@@ -16,10 +17,24 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from store_manager.services.batches.kinds import Batch
     from store_manager.services.batches.lines import Line
 
 RETIRED_FIELD = "retired"
+
+
+@dataclass(frozen=True)
+class _Retirement:
+    """What a line with the field `retired` says. It may only name its product by SKU."""
+
+    retired: bool
+    has_other_values: bool
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> _Retirement:
+        return cls(values[RETIRED_FIELD], has_other_values=values.keys() != {"sku", RETIRED_FIELD})
 
 
 def is_retirement(line: Line) -> bool:
@@ -37,11 +52,13 @@ class RetirementKind(Kind):
         locations.require_everywhere()
         upgrades.TO_1_1.require_finished("Retiring by a batch")  # a server of 1.0.0 could not resume or undo it
         for line, product in zip(lines, find_products(lines), strict=True):
-            if not line.given[RETIRED_FIELD] or line.given.keys() != {"sku", RETIRED_FIELD}:
+            retirement = _Retirement.of(line.given)
+            if not retirement.retired or retirement.has_other_values:
                 line.note_error(field_error(RETIRED_FIELD, "must be true, in a line without other values"))
             elif product is not None:
                 line.product_id = product.product_id
-                line.before, line.after = {RETIRED_FIELD: False, "version": product.version}, {RETIRED_FIELD: True}
+                line.before = {RETIRED_FIELD: False, "version": product.version}
+                line.after = {RETIRED_FIELD: True}
         refuse_changed_since_preview(lines)
 
     def preview(self, lines: list[Line]) -> None:

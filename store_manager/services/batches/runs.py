@@ -68,7 +68,7 @@ from store_manager.services.batches.purchase_lines import ArrivalKind, PurchaseK
 from store_manager.services.batches.records import scopes_of
 from store_manager.services.batches.retirement_lines import RetirementKind, is_retirement
 from store_manager.services.batches.stock_lines import StockKind
-from store_manager.services.batches.supplier_lines import OfferKind, SupplierKind, is_offer_line
+from store_manager.services.batches.supplier_lines import SupplierOrOfferKind
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
@@ -135,9 +135,8 @@ def run(
         raise ValueError("new products, sales and purchase orders need a currency")
     read = _lines_of(lines, currency)
     digest = _digest_of(reference, note, [line.given for line in read])  # a repeated call may have had no preview
-    for line in read:
-        if counted_at and kind in (COUNTS, PRODUCTS) and "quantity" in line.given:
-            line.given["counted_at"] = line.given.get("counted_at") or counted_at
+    if counted_at and kind in (COUNTS, PRODUCTS):
+        _date_counts(read, counted_at)
     batch = Batch(BatchLine(kind=kind, reference=reference, note=note, request_digest=digest), read, currency)
     with context.deadline(LEASE_S):
         for line in read:
@@ -199,8 +198,16 @@ def _lines_of(given: list[dict[str, Any]], currency: str = "") -> list[Line]:
         for number, values in enumerate(given)
     ]
     for line in lines:
-        line.expected, line.location = line.given.pop(EXPECTED, None), line.given.get("location") or MAIN
+        line.expected = line.given.pop(EXPECTED, None)
+        line.location = line.given.get("location") or MAIN
     return lines
+
+
+def _date_counts(lines: list[Line], counted_at: datetime) -> None:
+    """Give this time to each count that has none of its own."""
+    for line in lines:
+        if "quantity" in line.given:
+            line.given["counted_at"] = line.given.get("counted_at") or counted_at
 
 
 def _digest_of(*values: Any) -> str:
@@ -368,7 +375,7 @@ KINDS: dict[str, Kind] = {
     ),
     HISTORY: HistoryKind(),
     BALANCES: GiftCardKind(),
-    SUPPLIERS: RoutedKind(is_offer_line, OfferKind(), otherwise=SupplierKind()),
+    SUPPLIERS: SupplierOrOfferKind(),
     PURCHASES: PurchaseKind(),
     ARRIVALS: ArrivalKind(),
 }

@@ -7,9 +7,10 @@ Both read the movements first, and write only if the stock still has the version
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from enum import Enum, auto
 from itertools import takewhile
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Generic, TypeVar
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -30,14 +31,13 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import MovementReason, StockPlace
 from store_manager.services.batches import waves
-from store_manager.services.batches.kinds import Batch, Kind, find_products, fit_note, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.catalogue import products
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.shop import locations
 from store_manager.services.stock import balances, cost_adjustments, moving_average, shortages, undoing
-from store_manager.services.stock.balances import UnitsChange
+from store_manager.services.stock.balances import Adjustment, UnitsChange
 from store_manager.services.stock.flows import (
-    UNDO_NOTE,
     UNDO_REASON,
     Flow,
     flow_of,
@@ -45,7 +45,7 @@ from store_manager.services.stock.flows import (
     undo_id_of,
     without_undone,
 )
-from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Operation
+from store_manager.services.stock.operations import Action, Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -57,8 +57,48 @@ if TYPE_CHECKING:
     from store_manager.services.batches.lines import Line
     from store_manager.services.indexes.change_plans import PreparedChange
 
-OTHER_STOCKS = "other_stocks"
-"""The field of a product's line that has its units at further locations."""
+
+@dataclass(frozen=True)
+class Count:
+    """A request to set the units on hand."""
+
+    quantity: int
+    is_initial: bool = False
+    """Whether it counts only a stock that was never counted, and leaves any other as it is."""
+    counted_at: datetime | None = None
+    """When the units were counted, in naive UTC. None means now."""
+    note: str | None = None
+    allow_short: bool = False
+    """Whether it may count off units that open orders have reserved."""
+
+
+ChangeT_co = TypeVar("ChangeT_co", bound=Count | Adjustment, covariant=True)
+
+
+@dataclass(frozen=True)
+class StockRequest(Generic[ChangeT_co]):
+    """A line, and the change that it asks of its product's stock at its location."""
+
+    line: Line
+    change: ChangeT_co
+
+
+def _read_request(line: Line) -> StockRequest[Count | Adjustment]:
+    """Read the checked values of a line. One with a `delta` is an adjustment, and any other is a count."""
+    values = line.given
+    note = values.get("note")
+    allow_short = bool(values.get("allow_short"))
+    if "delta" in values:
+        adjustment = Adjustment(
+            values["delta"], values["reason"], note=note, unit_cost=values.get("unit_cost"), allow_short=allow_short
+        )
+        return StockRequest(line, adjustment)
+    count = Count(values["quantity"], counted_at=values.get("counted_at"), note=note, allow_short=allow_short)
+    return StockRequest(line, count)
+
+
+def _is_count(line: Line) -> bool:
+    return isinstance(_read_request(line).change, Count)
 
 
 class StockKind(Kind):
@@ -69,28 +109,29 @@ class StockKind(Kind):
         return [line.location]
 
     def plan(self, lines: list[Line]) -> None:
-        """Find the products."""
+        """Find the products. A batch may adjust a stock several times, but count it only once."""
         for line, product in zip(lines, find_products(lines), strict=True):
             if product is not None:
-                line.product_id, line.product = product.product_id, product
+                line.product_id = product.product_id
+                line.product = product
                 try:
                     balances.require_tracked(product)
                 except ReferenceInvalid as error:
                     line.note_error(error)
-        refuse_repeated(lines, lambda line: [] if "delta" in line.given else [(line.product_id, line.location)])
+        refuse_repeated(filter(_is_count, lines), lambda line: [(line.product_id, line.location)])
 
     def preview(self, lines: list[Line]) -> None:
         """Compare the lines with the present balances, one after the other."""
-        for line, expected in preview_units(lines):
-            line.outcome = _note_units(line, expected)
+        for request, expected in preview_units([_read_request(line) for line in lines]):
+            request.line.outcome = _note_units(request.line, expected)
 
     def prepare(self, batch: Batch, lines: list[Line]) -> None:
         """Prepare the counts. An adjustment may depend on an earlier line, so it goes alone."""
-        prepare_counts(batch, [line for line in lines if line.product is not None and "delta" not in line.given])
+        prepare_counts(batch, [_read_request(line) for line in lines if line.product is not None and _is_count(line)])
 
     def do(self, batch: Batch, line: Line) -> str:
         """Count or adjust the stock, once under the line's id."""
-        return _note_units(line, change_units(batch, line))
+        return _note_units(line, change_units(batch, _read_request(line)))
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Add the units that the line removed, or remove those that it added; sales since then stay."""
@@ -98,41 +139,55 @@ class StockKind(Kind):
 
 
 def _note_units(line: Line, done: UnitsChange) -> str:
-    line.before, line.after = {"quantity": done.before}, {"quantity": done.after}
-    return LineOutcome.UNCHANGED if done.before == done.after and not done.settled else LineOutcome.CHANGED
+    """Note the units on hand before and after a line; return its outcome."""
+    line.before = {"quantity": done.before}
+    line.after = {"quantity": done.after}
+    return LineOutcome.UNCHANGED if done.is_empty else LineOutcome.CHANGED
 
 
-def preview_units(lines: list[Line]) -> list[tuple[Line, UnitsChange]]:
-    """Return the lines that could be done now with their changes, and note the problem of the others."""
-    by_location: dict[str, list[tuple[Line, Operation]]] = {}
-    seen = _find_stocks([line for line in lines if line.given.get("counted_at")])
-    for line in lines:
+# Previewing and doing
+
+
+def preview_units(requests: Sequence[StockRequest[ChangeT_co]]) -> list[tuple[StockRequest[ChangeT_co], UnitsChange]]:
+    """Return the requests that could be done now, each with its change. The lines of the others get their problems."""
+    by_location: dict[str, list[tuple[StockRequest[ChangeT_co], Operation]]] = {}
+    seen = _find_stocks([request.line for request in requests if _is_dated_count(request.change)])
+    for request in requests:
         try:
-            operation = replace(_operation_of(line, uuid4(), seen), expected_version=None)
-            by_location.setdefault(line.location, []).append((line, operation))
+            operation = replace(_operation_of(request, uuid4(), seen), expected_version=None)
+            by_location.setdefault(request.line.location, []).append((request, operation))
         except (Conflict, RequestInvalid) as error:
-            line.note_error(error)
+            request.line.note_error(error)
     accepted = []
     for location, possible in by_location.items():
-        changes = balances.preview_changes([(line.planned_id, operation) for line, operation in possible], location)
-        for (line, _), expected in zip(possible, changes, strict=True):
+        operations = [(request.line.planned_id, operation) for request, operation in possible]
+        for (request, _), expected in zip(possible, balances.preview_changes(operations, location), strict=True):
             if isinstance(expected, StoreError):
-                line.note_error(expected)
+                request.line.note_error(expected)
             else:
-                accepted.append((line, expected))
+                accepted.append((request, expected))
     return accepted
 
 
-def prepare_counts(batch: Batch, lines: list[Line]) -> None:
-    """Prepare the counts of these lines, on the versions that one read finds."""
-    seen = _find_stocks(lines)
+def _is_dated_count(change: Count | Adjustment) -> bool:
+    return isinstance(change, Count) and change.counted_at is not None
 
-    def prepare(line: Line) -> None:
-        place, operation = _place_of(line), _build_operation(batch, line, seen)
-        if line.product and (count := balances.prepare_count(line.product, place, seen.get(place.stock_id), operation)):
-            line.prepared[line.location] = count
 
-    waves.prepare_each(lines, prepare)
+def prepare_counts(batch: Batch, counts: Sequence[StockRequest[Count | Adjustment]]) -> None:
+    """Prepare these counts, on the versions that one read finds."""
+    seen = _find_stocks([count.line for count in counts])
+
+    def prepare(count: StockRequest[Count | Adjustment]) -> None:
+        line = count.line
+        place = _place_of(line)
+        operation = _build_operation(batch, count, seen)
+        if line.product is None:
+            return
+        prepared = balances.prepare_count(line.product, place, seen.get(place.stock_id), operation)
+        if prepared is not None:
+            line.prepared[line.location] = prepared
+
+    waves.prepare_each(list(counts), prepare)
 
 
 def _place_of(line: Line) -> StockPlace:
@@ -143,24 +198,38 @@ def _find_stocks(lines: list[Line]) -> dict[StockId, Stock]:
     return stock_rows.find_many(_place_of(line).stock_id for line in lines)
 
 
-def change_units(batch: Batch, line: Line) -> UnitsChange:
-    """Count or adjust the stock of a line's product, once. An initial quantity leaves an existing stock as it is."""
-    operation_id, head, key = _movement_id_of(batch, line), batch.head, line.planned_id
-    # The record of an operation expires in days, and a batch may be sent again later. Its movement stays.
-    if line.was_tried and (done := balances.find_units_change(key, operation_id, line.location, since=head.created_at)):
-        return done
+def change_units(batch: Batch, request: StockRequest[Count | Adjustment]) -> UnitsChange:
+    """Count or adjust a stock, once. An initial count leaves an existing stock as it is.
+
+    It takes the first way that works: find what an earlier call has done, send the prepared write, or decide anew.
+    """
+    line = request.line
+    if line.was_tried:
+        # The record of an operation expires in days, and a batch may be sent again later. Its movement stays.
+        movement_id = _movement_id_of(batch, line)
+        done = balances.find_units_change(line.planned_id, movement_id, line.location, since=batch.head.created_at)
+        if done is not None:
+            return done
     prepared: PreparedChange[UnitsChange | None] | None = line.prepared.pop(line.location, None)
-    if prepared and (done := prepared.send()):
-        return done
+    if prepared is not None:
+        done = prepared.send()
+        if done is not None:
+            return done
+    return _decide_and_change(batch, request)
+
+
+def _decide_and_change(batch: Batch, request: StockRequest[Count | Adjustment]) -> UnitsChange:
+    """Do a request on the stock as it is now, and again if the stock has not the version that the request needs."""
+    product_id, location = _place_of(request.line)
     for _ in conditional.attempts():
-        operation = _build_operation(batch, line, None)
+        operation = _build_operation(batch, request, None)
         with suppress(VersionStale):
-            changed = balances.change_units(key, operation, line.location)
+            changed = balances.change_units(product_id, operation, location)
             if operation.reason == MovementReason.RECEIVED and changed.settled:
-                cost_adjustments.propagate_to_sold_ahead(key, line.location)
+                cost_adjustments.propagate_to_sold_ahead(product_id, location)
             return changed
-        if "initial_quantity" in line.given:
-            on_hand = balances.get(key, line.location).on_hand
+        if isinstance(request.change, Count) and request.change.is_initial:  # the stock exists, so it stays
+            on_hand = balances.get(product_id, location).on_hand
             return UnitsChange(on_hand, on_hand)
     raise _contended_error()
 
@@ -170,49 +239,78 @@ def _movement_id_of(batch: Batch, line: Line) -> UUID:
     return batch.operation_id_of(line, "" if line.location == MAIN else line.location)
 
 
-def build_first_count(batch: Batch, line: Line, product: Product, units: int) -> balances.FirstCount:
+def build_first_count(
+    batch: Batch, line: Line, product: Product, counted_at: datetime | None, units: int
+) -> balances.FirstCount:
     """Return the first count of a line's new product. `change_units` finds it as its own."""
     operation = Operation(
-        Action.COUNT, batch.operation_id_of(line), units, note=batch.describe(), digest=batch.head.request_digest
+        Action.COUNT,
+        batch.operation_id_of(line),
+        units,
+        note=batch.describe(),
+        happened_at=counted_at,
+        digest=batch.head.request_digest,
     )
-    return balances.build_first_count(product, replace(operation, happened_at=line.given.get("counted_at")))
+    return balances.build_first_count(product, operation)
 
 
-def _build_operation(batch: Batch, line: Line, seen: dict[StockId, Stock] | None) -> Operation:
-    operation = _operation_of(line, _movement_id_of(batch, line), seen)
-    return replace(operation, note=line.given.get("note") or batch.describe(), digest=batch.head.request_digest)
+# From a request to an operation
 
 
-def _operation_of(line: Line, operation_id: UUID, seen: dict[StockId, Stock] | None) -> Operation:
-    max_short = ANY_SHORTAGE if line.given.get("allow_short") else 0
-    return replace(_read_change(line, operation_id, seen), max_short=max_short)
+def _build_operation(
+    batch: Batch, request: StockRequest[Count | Adjustment], seen: dict[StockId, Stock] | None
+) -> Operation:
+    """Return the operation that does a request once. Without a note of its own, it has that of the batch."""
+    operation = _operation_of(request, _movement_id_of(batch, request.line), seen)
+    return replace(operation, note=request.change.note or batch.describe(), digest=batch.head.request_digest)
 
 
-def _read_change(line: Line, operation_id: UUID, seen: dict[StockId, Stock] | None) -> Operation:
-    """Return what a line asks of its stock. A count of an earlier time is moved on by the movements since then."""
-    given = line.given
-    if "delta" in given:
-        reason, unit_cost = given.get("reason"), given.get("unit_cost")
-        adjustment = Operation(Action.ADJUST, operation_id, given["delta"], reason=reason, unit_cost=unit_cost)
-        if unit_cost is not None and given["delta"] < 0 and reason == UNDO_REASON:
-            upgrades.TO_1_3.require_finished("A return without a purchase order")  # 1.2.0 would undo it as a loss
-            value = moving_average.at_unit_cost(products.get(line.planned_id), -given["delta"], unit_cost)
-            return replace(adjustment, unit_cost=None, value=value, flow=Flow.SUPPLIER_RETURNS)
-        balances.require_valid(adjustment)
-        return adjustment
-    if "initial_quantity" in given:
-        return Operation(Action.COUNT, operation_id, given["initial_quantity"], expected_version=ABSENT)
-    counted_at = given.get("counted_at")
-    if counted_at is None:
-        return Operation(Action.COUNT, operation_id, given["quantity"])
+def _operation_of(
+    request: StockRequest[Count | Adjustment], operation_id: UUID, seen: dict[StockId, Stock] | None
+) -> Operation:
+    """Return what a request asks of its stock. `seen` has the stocks that were just read, if any were."""
+    change = request.change
+    if isinstance(change, Adjustment):
+        operation = _build_adjustment(request.line.planned_id, change, operation_id)
+    elif change.is_initial:
+        operation = Operation(Action.COUNT, operation_id, change.quantity, expected_version=ABSENT)
+    elif change.counted_at is None:
+        operation = Operation(Action.COUNT, operation_id, change.quantity)
+    else:
+        operation = _build_dated_count(_place_of(request.line), change.quantity, change.counted_at, operation_id, seen)
+    return replace(operation, max_short=balances.max_short_of(allow_short=change.allow_short))
+
+
+def _build_adjustment(product_id: UUID, adjustment: Adjustment, operation_id: UUID) -> Operation:
+    """Return the operation of an adjustment. A correction that removes units at a cost is a return to a supplier."""
+    operation = Operation(Action.ADJUST, operation_id, adjustment.delta, reason=adjustment.reason)
+    is_removed_by_correction = adjustment.delta < 0 and adjustment.reason == MovementReason.CORRECTION
+    if is_removed_by_correction and adjustment.unit_cost is not None:
+        upgrades.TO_1_3.require_finished("A return without a purchase order")  # 1.2.0 would undo it as a loss
+        value = moving_average.at_unit_cost(products.get(product_id), -adjustment.delta, adjustment.unit_cost)
+        return replace(operation, value=value, flow=Flow.SUPPLIER_RETURNS)
+    operation = replace(operation, unit_cost=adjustment.unit_cost)
+    balances.require_valid(operation)
+    return operation
+
+
+def _build_dated_count(
+    place: StockPlace, counted: int, counted_at: datetime, operation_id: UUID, seen: dict[StockId, Stock] | None
+) -> Operation:
+    """Return a count of an earlier time, moved on by the movements since then.
+
+    For example, 10 units were counted at 9:00. Since then 3 were sold and 5 delivered, so the stock gets 12 units.
+
+    Raises `Conflict` if the stock was counted later and the result would change it, or if the result is below 0.
+    Raises `RequestInvalid` for a time in the future.
+    """
     if counted_at > clocks.now() + clocks.USUAL_SKEW:
         raise RequestInvalid("The time of the count is in the future.", [FieldError("counted_at", "is in the future")])
-    stock, dated_later = _read_since(_place_of(line), counted_at, seen)
-    later = without_undone([one for one in dated_later if not clock_reset_rows.is_left_behind(one.created_at)])
-    moved = [one for one in _without_earlier_sales(later, counted_at) if one.reason != Action.COUNT]
-    quantity = given["quantity"] + sum(one.delta - sold_ahead_of(one).units for one in moved)
-    if stock is not None and quantity != stock.on_hand - stock.units_sold_ahead:
-        _require_no_count([one for one in later if one.dated_at > counted_at])
+    stock, later = _read_since(place, counted_at, seen)
+    quantity = counted + _sum_units_moved(later, counted_at)
+    changes_the_stock = stock is not None and quantity != stock.on_hand - stock.units_sold_ahead
+    if changes_the_stock:
+        _require_no_count([movement for movement in later if movement.dated_at > counted_at])
     if quantity < 0:
         raise Conflict("More units have left since the count than were counted. Count this product again.")
     version = stock.version if stock else ABSENT
@@ -222,25 +320,57 @@ def _read_change(line: Line, operation_id: UUID, seen: dict[StockId, Stock] | No
 def _read_since(
     place: StockPlace, since: datetime, seen: dict[StockId, Stock] | None
 ) -> tuple[Stock | None, list[StockMovement | LedgerMovement]]:
-    """Return a stock and its later movements. `seen` is from a plain read, which is enough if it shows none."""
-    long_before = since - clocks.USUAL_SKEW  # the last movement may come from a clock that is behind
-    if seen is not None and ((stock := seen.get(place.stock_id)) is None or stock.updated_at <= long_before):
-        return stock, []
-    stock = stock_rows.find(place.stock_id, serial=True)  # otherwise the next read may miss the last movement
-    return stock, [one for one in balances.read_back(stock, since=since) if one.created_at > since]
+    """Return a stock and its later movements, without those that were undone or that only a wrong clock dates later.
 
-
-def _without_earlier_sales(movements: Sequence[MovementColumns], counted_at: datetime) -> list[MovementColumns]:
-    """Leave out what a count includes already.
-
-    These are the offline sales that were made before it and arrived after it, and the units that a rejected sale took
-    before it and put back after it.
+    `seen` is from a plain read, which is enough if it shows no later movement.
     """
-    sold = {one.order_id for one in movements if one.order_id and one.reason == Action.FULFIL}
-    movements = [one for one in movements if one.reason != Action.RELEASE or one.order_id in sold]
-    found = order_rows.find_many(sold)
-    earlier = {key for key, order in found.items() if order.terms.received_at and order.head.created_at < counted_at}
-    return [one for one in movements if one.order_id not in earlier or one.reason == Action.RETURN]
+    if seen is not None:
+        stock = seen.get(place.stock_id)
+        long_before = since - clocks.USUAL_SKEW  # the last movement may come from a clock that is behind
+        if stock is None or stock.updated_at <= long_before:
+            return stock, []
+    stock = stock_rows.find(place.stock_id, serial=True)  # otherwise the next read may miss the last movement
+    dated_later = [movement for movement in balances.read_back(stock, since=since) if movement.created_at > since]
+    later = [movement for movement in dated_later if not clock_reset_rows.is_left_behind(movement.created_at)]
+    return stock, without_undone(later)
+
+
+def _sum_units_moved(later: Sequence[MovementColumns], counted_at: datetime) -> int:
+    """Return how many units have come since a count, less those that have left.
+
+    movement that was stored after the count                       its units
+    another count                                                  are left out: it moved nothing
+    a release of an order that these movements do not fulfil       are left out: a rejected sale took them before
+    of an offline sale from before the count, except its return    are left out: the count includes the sale
+    any other                                                      count, also those that were sold ahead
+    """
+    sold_ids = {movement.order_id for movement in later if movement.order_id and movement.reason == Action.FULFIL}
+    earlier_ids = _find_earlier_offline_sales(sold_ids, counted_at)
+    units = 0
+    for movement in later:
+        is_put_back = movement.reason == Action.RELEASE and movement.order_id not in sold_ids
+        is_earlier_sale = movement.order_id in earlier_ids and movement.reason != Action.RETURN
+        if not (movement.reason == Action.COUNT or is_put_back or is_earlier_sale):
+            units += movement.delta - sold_ahead_of(movement).units
+    return units
+
+
+def _find_earlier_offline_sales(order_ids: set[UUID], counted_at: datetime) -> set[UUID]:
+    """Return those of these orders that a till has made offline, before a count."""
+    orders = order_rows.find_many(order_ids)
+    return {
+        order_id for order_id, order in orders.items() if order.terms.received_at and order.head.created_at < counted_at
+    }
+
+
+# Undoing
+
+
+class _NoUndo(Enum):
+    """Why a line needs no operation that undoes it."""
+
+    NOTHING_MOVED = auto()
+    ALREADY_UNDONE = auto()
 
 
 def undo_units(batch: Batch, lines: list[Line], *, must_be_unused: bool = False) -> bool:
@@ -256,65 +386,85 @@ def undo_units(batch: Batch, lines: list[Line], *, must_be_unused: bool = False)
 
 
 def _undo_movement(batch: Batch, line: Line, *, must_be_unused: bool) -> bool:
+    """Undo a line at its location. Return True if it is undone, now or earlier, and False if it moved no units."""
     for _ in conditional.attempts():
-        operation = _plan_undo(batch, line, must_be_unused=must_be_unused)
-        if isinstance(operation, bool):
-            return operation
+        planned = _plan_undo(batch, line, must_be_unused=must_be_unused)
+        if isinstance(planned, _NoUndo):
+            return planned is _NoUndo.ALREADY_UNDONE
         with suppress(VersionStale):
-            undoing.book(_place_of(line), operation)
+            undoing.book(_place_of(line), planned)
             return True
     raise _contended_error()
 
 
-def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | bool:
-    """Return the operation that undoes a line. If none is needed, tell whether it was undone, and finish that undo."""
-    operation_id = _movement_id_of(batch, line)
-    undo_ids = (undo_id_of(operation_id), batch.operation_id_of(line, UNDO_REASON))  # version 0.1.0 used the second
+def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation | _NoUndo:
+    """Return the operation that undoes a line's movement, or why none is needed. The first case that fits decides.
+
+    case                                                              result
+    the stock was never counted                                       NOTHING_MOVED
+    `must_be_unused`, and others have stocked or ordered it           Conflict
+    an earlier call has undone the line                               ALREADY_UNDONE
+    the line made no movement, or one that changed nothing            NOTHING_MOVED
+    the location is closed                                            RequestInvalid
+    the stock was counted later, and that count was not undone        Conflict
+    the line is a count on which a later movement relies              Conflict
+    the line removed units, and the batch as a whole can't be undone  Conflict
+    otherwise                                                         an adjustment by the opposite units
+
+    For example, a line added 10 units to a stock of 5, and 3 were sold since. The undo is an adjustment by -10 at the
+    value that those units came with, and it leaves 2. Had somebody counted the stock after the line, that count would
+    stand, and the undo would raise `Conflict`.
+    """
     stock = balances.find(line.planned_id, line.location, serial=True)
     if stock is None:
-        return False
+        return _NoUndo.NOTHING_MOVED
     movements = list(balances.read_back(stock, since=batch.head.created_at - clocks.USUAL_SKEW))
-    undo = next((one for one in movements if one.movement_id in undo_ids), None)
-    cost_adjustments.propagate(stock.place, undo)
-    original = None if undo else next((one for one in movements if one.movement_id == operation_id), None)
-    delta = original.delta if original else 0
-    if must_be_unused and (stock.on_hand != delta or any(one.order_id for one in movements)):
-        raise Conflict("This product was stocked or ordered since; nothing was changed.")
-    if original is None or not (delta or original.sold_ahead):
-        return undo is not None
+    movement_id = _movement_id_of(batch, line)
+    former_undo_id = batch.operation_id_of(line, UNDO_REASON)  # of version 0.1.0
+    earlier_undo = _find_movement(movements, undo_id_of(movement_id), former_undo_id)
+    cost_adjustments.propagate(stock.place, earlier_undo)  # a crash may have interrupted that undo
+    original = _find_movement(movements, movement_id) if earlier_undo is None else None
+    if must_be_unused:
+        _require_unused(stock, movements, own_units=original.delta if original else 0)
+    if earlier_undo is not None:
+        return _NoUndo.ALREADY_UNDONE
+    if original is None or not (original.delta or original.sold_ahead):
+        return _NoUndo.NOTHING_MOVED
     locations.resolve(line.location)
-    later = without_undone(list(takewhile(lambda one: one.movement_id != operation_id, movements)))
+    _require_not_superseded(original, movements)
+    own_ids = _list_movement_ids(batch, line)
+    settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
+    if original.delta < 0:
+        _require_units_for_whole_batch(stock, movements, own_ids, settled)
+    return _with_undo_value(stock, _build_opposite(batch, stock, original, settled), original)
+
+
+def _find_movement(
+    movements: Sequence[StockMovement | LedgerMovement], *movement_ids: UUID
+) -> StockMovement | LedgerMovement | None:
+    return next((movement for movement in movements if movement.movement_id in movement_ids), None)
+
+
+def _list_movement_ids(batch: Batch, line: Line) -> set[UUID]:
+    """Return the ids of the movements of all lines of a batch that have this line's product."""
+    return {_movement_id_of(batch, other) for other in batch.lines if other.product_id == line.product_id}
+
+
+def _require_unused(stock: Stock, movements: Sequence[MovementColumns], *, own_units: int) -> None:
+    """Raise `Conflict` if a stock has other units than those that a line has added, or if an order has moved any."""
+    was_stocked = stock.on_hand != own_units
+    was_ordered = any(movement.order_id for movement in movements)
+    if was_stocked or was_ordered:
+        raise Conflict("This product was stocked or ordered since; nothing was changed.")
+
+
+def _require_not_superseded(original: MovementColumns, newest_first: Sequence[StockMovement | LedgerMovement]) -> None:
+    """Raise `Conflict` if a later count has replaced a movement, or if it is a count on which a later one relies."""
+    newer = takewhile(lambda movement: movement.movement_id != original.movement_id, newest_first)
+    later = without_undone(list(newer))
     _require_no_count(later)
     if original.reason == Action.COUNT:
         _require_nothing_counted_off(original, later)
-    own_ids = {_movement_id_of(batch, one) for one in batch.lines if one.product_id == line.product_id}
-    settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
-    came = sum(one.delta for one in without_undone(movements) if one.movement_id in own_ids)
-    if delta < 0 and stock.available + settled.units < came:
-        raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
-    if settled.units and delta > stock.available:
-        upgrades.TO_1_4.require_finished("An undo that brings back a shortage")
-    operation = Operation(
-        Action.ADJUST,
-        undo_ids[0],
-        -delta,
-        reason=UNDO_REASON,
-        note=fit_note(f"{UNDO_NOTE}{batch.describe() or batch.head.batch_id}"),
-        expected_version=stock.version,
-        value=original.moved_value,
-        digest=batch.head.request_digest,
-        flow=Flow.SUPPLIER_RETURNS if Flow.SUPPLIER_RETURNS in original.flows else flow_of(original.reason, delta),
-        is_undo=True,
-        happened_at=original.happened_at,
-        max_short=settled.units,
-        settled=settled.sold_ahead,
-        sold_ahead=sold_ahead_of(original).negated(),
-    )
-    if delta > 0:
-        cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
-    if delta <= 0 or (upgrades.TO_1_3.is_finished() and original.moved_value is not None):
-        return undoing.plan_reversal(stock, operation, original)
-    return undoing.plan(stock, operation)
 
 
 def _require_no_count(movements: Sequence[MovementColumns]) -> None:
@@ -324,16 +474,70 @@ def _require_no_count(movements: Sequence[MovementColumns]) -> None:
 
 
 def _require_nothing_counted_off(count: MovementColumns, later: Sequence[StockMovement | LedgerMovement]) -> None:
-    """Refuse to undo a count that stands in for a late offline sale or a corrected arrival, which took no units."""
-    corrections = {one.operation_id for one in later if one.consignment_id}
-    for one in later:
-        is_late_sale = one.order_id and one.happened_at == count.dated_at
-        if (
-            one.reason == MovementReason.FOUND
-            and not one.sold_ahead
-            and (is_late_sale or one.operation_id in corrections)
-        ):
+    """Refuse to undo a count that stands in for a late offline sale or a corrected arrival, which took no units.
+
+    Such a sale or correction first books its units as found, because the count has already taken them off.
+    """
+    correction_ids = {movement.operation_id for movement in later if movement.consignment_id}
+    for movement in later:
+        is_found_again = movement.reason == MovementReason.FOUND and not movement.sold_ahead
+        is_for_late_sale = bool(movement.order_id) and movement.happened_at == count.dated_at
+        is_for_correction = movement.operation_id in correction_ids
+        if is_found_again and (is_for_late_sale or is_for_correction):
             raise Conflict("An offline sale or a corrected arrival relies on this count. Count this product again.")
+
+
+def _require_units_for_whole_batch(
+    stock: Stock, movements: Sequence[MovementColumns], own_ids: set[UUID], settled: shortages.Settled
+) -> None:
+    """Raise `Conflict` unless the stock can give back all that the batch's lines of its product have added together.
+
+    For example, a batch added 10 units to an empty stock and then removed 4, and 1 was sold since. The 5 that are left
+    are fewer than the 6 that came. Undoing only the removal would leave 9, and the 10 could still not be taken out.
+    """
+    added = sum(movement.delta for movement in without_undone(movements) if movement.movement_id in own_ids)
+    if stock.available + settled.units < added:
+        raise Conflict("Too few units are left to undo the other lines of this product; nothing was changed.")
+
+
+def _build_opposite(batch: Batch, stock: Stock, original: MovementColumns, settled: shortages.Settled) -> Operation:
+    """Return the adjustment that reverses a movement. It may bring back the shortage that the batch has `settled`."""
+    brings_back_shortage = settled.units > 0 and original.delta > stock.available
+    if brings_back_shortage:
+        upgrades.TO_1_4.require_finished("An undo that brings back a shortage")
+    is_supplier_return = Flow.SUPPLIER_RETURNS in original.flows
+    return Operation(
+        Action.ADJUST,
+        undo_id_of(original.movement_id),
+        -original.delta,
+        reason=UNDO_REASON,
+        note=batch.describe_undo(),
+        expected_version=stock.version,
+        value=original.moved_value,
+        digest=batch.head.request_digest,
+        flow=Flow.SUPPLIER_RETURNS if is_supplier_return else flow_of(original.reason, original.delta),
+        is_undo=True,
+        happened_at=original.happened_at,
+        max_short=settled.units,
+        settled=settled.sold_ahead,
+        sold_ahead=sold_ahead_of(original).negated(),
+    )
+
+
+def _with_undo_value(stock: Stock, opposite: Operation, original: MovementColumns) -> Operation:
+    """Add to an undo what it does to the value of its stock. Raises if added units are too old to be replayed.
+
+    the original movement                                          the undo
+    added no units                                                 reverses its flows
+    added units of a known value, and the upgrade to 1.3 is done   reverses its flows
+    added units, otherwise                                         is planned as older servers need it
+    """
+    if original.delta <= 0:
+        return undoing.plan_reversal(stock, opposite, original)
+    cost_adjustments.require_within_bound(stock.place.product_id, original.created_at)
+    if upgrades.TO_1_3.is_finished() and original.moved_value is not None:
+        return undoing.plan_reversal(stock, opposite, original)
+    return undoing.plan(stock, opposite)
 
 
 def _contended_error() -> Contended:

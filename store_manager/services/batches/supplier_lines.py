@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from datetime import timedelta
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import suppliers as supplier_rows
-from store_manager.errors import Conflict
+from store_manager.errors import Conflict, FieldError, RequestInvalid
 from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.services.batches.kinds import NAMES, Batch, Kind, refuse_repeated
+from store_manager.services.batches.kinds import Batch, Kind, ProductName, RoutedKind, refuse_repeated
 from store_manager.services.batches.product_value_lines import ProductValuesKind
 from store_manager.services.batches.resources import (
     changed_since_error,
@@ -25,7 +26,7 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from typing import Any
+    from collections.abc import Mapping, Sequence
 
     from store_manager.models.products import Product
     from store_manager.models.suppliers import Supplier
@@ -38,33 +39,83 @@ OFFER = ("supplier_sku", "purchase_cost", "pack_size")
 """What a line can say of how its product is bought."""
 
 
-def is_offer(given: dict[str, Any]) -> bool:
-    """Tell whether a line names a product."""
-    return any(given.get(name) is not None for name in NAMES)
+@dataclass(frozen=True)
+class SupplierLine:
+    """What a line says of a supplier, or of one of its products.
+
+    `details` and `offer` have values by column. A column that is left out stays as it is, and None clears it.
+    """
+
+    supplier: str
+    """The supplier's name."""
+    details: Mapping[str, object]
+    """For the supplier."""
+    offer: Mapping[str, object]
+    """For the product."""
+    is_offer: bool
+    """Whether the line names a product."""
+
+    @classmethod
+    def of(cls, values: Mapping[str, Any]) -> SupplierLine:
+        """Read the checked values of a line."""
+        return cls(
+            supplier=values["supplier"],
+            details={column: values[column] for column in DETAILS if column in values},
+            offer={column: values[column] for column in OFFER if column in values},
+            is_offer=_names_product(values),
+        )
 
 
-def is_offer_line(line: Line) -> bool:
+def _names_product(values: Mapping[str, Any]) -> bool:
+    return bool(ProductName.of(values).list_given())
+
+
+def require_one_subject(lines: Sequence[SupplierLine]) -> None:
+    """Raise `RequestInvalid` if an offer has a supplier's details, or if another line has the values of an offer."""
+    errors = []
+    for number, line in enumerate(lines):
+        if line.is_offer:
+            errors += [FieldError(f"lines[{number}].{name}", "needs a line without a product") for name in line.details]
+        else:
+            errors += [FieldError(f"lines[{number}].{name}", "needs a product") for name in line.offer]
+    if errors:
+        raise RequestInvalid("A line is either about a supplier or about one of its products.", errors)
+
+
+def _is_offer(line: Line) -> bool:
     """Tell whether a given or recorded line is about a product."""
-    return line.product_id is not None or is_offer(line.given)
+    return line.product_id is not None or _names_product(line.given)
+
+
+class SupplierOrOfferKind(RoutedKind):
+    """A line that names a product is an offer. Any other line is about the supplier itself."""
+
+    def __init__(self) -> None:
+        super().__init__(_is_offer, OfferKind(), otherwise=SupplierKind())
+
+    def plan(self, lines: list[Line]) -> None:
+        """Plan the offers, and then the suppliers. Raises `UpgradeUnfinished` and `OperationNotAllowed`."""
+        upgrades.TO_1_1.require_finished("A supplier")
+        locations.require_everywhere()
+        super().plan(lines)
 
 
 class OfferKind(ProductValuesKind):
     """From whom and how products are bought. An offer makes its supplier that of a product."""
 
-    def plan(self, lines: list[Line]) -> None:
-        """Compare each line with its product."""
-        upgrades.TO_1_1.require_finished("A supplier")
-        locations.require_everywhere()
-        super().plan(lines)
-
     def compare(self, line: Line, product: Product) -> None:
         """Note what differs. What a line leaves out ends with the former supplier."""
-        name = line.given["supplier"]
-        is_same = not product.supplier or suppliers.id_of(product.supplier) == suppliers.id_of(name)
-        supplier = None if is_same else suppliers.find_named([name]).get(name)
-        if not (is_same or (supplier and suppliers.has_name(supplier, product.supplier))):
-            line.given = dict.fromkeys(OFFER) | line.given
-        compare_values(PRODUCTS, line, product, ("supplier", *OFFER))
+        given = SupplierLine.of(line.given)
+        cleared = dict.fromkeys(OFFER) if _has_other_supplier(product, given.supplier) else {}
+        compare_values(PRODUCTS, line, product, {"supplier": given.supplier, **cleared, **given.offer})
+
+
+def _has_other_supplier(product: Product, name: str) -> bool:
+    """Tell whether a product has a supplier, and not the one that has or had this name."""
+    if not product.supplier or suppliers.id_of(product.supplier) == suppliers.id_of(name):
+        return False
+    supplier = suppliers.find_named([name]).get(name)
+    return supplier is None or not suppliers.has_name(supplier, product.supplier)
 
 
 class SupplierKind(Kind):
@@ -72,23 +123,20 @@ class SupplierKind(Kind):
 
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its supplier."""
-        upgrades.TO_1_1.require_finished("A supplier")
-        found = suppliers.find_named(line.given["supplier"] for line in lines)
-        for line in lines:
-            _plan_supplier(line, found.get(line.given["supplier"]))
+        given_lines = [SupplierLine.of(line.given) for line in lines]
+        found = suppliers.find_named(given.supplier for given in given_lines)
+        for line, given in zip(lines, given_lines, strict=True):
+            _plan_supplier(line, given, found.get(given.supplier))
         refuse_changed_since_preview(lines)
         refuse_repeated(lines, lambda line: [line.planned_id])
 
     def preview(self, lines: list[Line]) -> None:
         """Tell what each line would do."""
         for line in lines:
-            line.outcome = (
-                LineOutcome.CREATED
-                if line.before is None
-                else LineOutcome.CHANGED
-                if line.before
-                else LineOutcome.UNCHANGED
-            )
+            if line.before is None:
+                line.outcome = LineOutcome.CREATED
+            else:
+                line.outcome = LineOutcome.CHANGED if line.before else LineOutcome.UNCHANGED
 
     def do(self, batch: Batch, line: Line) -> str:
         """Create or change a supplier."""
@@ -114,15 +162,16 @@ class SupplierKind(Kind):
         return LineOutcome.CHANGED
 
 
-def _plan_supplier(line: Line, supplier: Supplier | None) -> None:
-    name = line.given["supplier"]
-    values = {field: line.given[field] for field in DETAILS if field in line.given}
+def _plan_supplier(line: Line, given: SupplierLine, supplier: Supplier | None) -> None:
+    """Note the details that a line changes. It creates a supplier that is unknown or retired."""
     if supplier is None or supplier.retired_at:
-        line.before, values = None, {"name": name, **values}
+        values = {"name": given.supplier, **given.details}
+        line.before = None
     else:
-        values = {field: value for field, value in values.items() if getattr(supplier, field) != value}
-        line.before = {field: getattr(supplier, field) for field in values}
-    line.after = {"supplier_id": str(supplier.supplier_id if supplier else suppliers.id_of(name)), **values}
+        values = {column: value for column, value in given.details.items() if getattr(supplier, column) != value}
+        line.before = {column: getattr(supplier, column) for column in values}
+    supplier_id = supplier.supplier_id if supplier else suppliers.id_of(given.supplier)
+    line.after = {"supplier_id": str(supplier_id), **values}
 
 
 def _new_values(line: Line) -> dict[str, Any]:

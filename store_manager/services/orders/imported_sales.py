@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from hashlib import sha256
-from typing import Any
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid4, uuid5
 
 from store_manager import clocks
@@ -29,17 +29,29 @@ from store_manager.services.orders.baskets import FIRST_VERSION, Draft
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.text import normalization
 
+if TYPE_CHECKING:
+    from decimal import Decimal
+
+
+@dataclass(frozen=True)
+class PastItem:
+    """What a past sale has charged `quantity` times at a `price`. The quantity of a credit is negative."""
+
+    sku: str
+    quantity: Decimal
+    price: Decimal
+    name: str | None = None
+    total: Decimal | None = None
+    """The amount after discounts. It takes the sign of the quantity."""
+
 
 @dataclass(frozen=True)
 class PastSale:
-    """A sale or credit note. `sold_at` is naive UTC; `items` have `sku`, `quantity` and `price`.
-
-    An item may have a `name`, and a `total` after discounts, which takes the sign of its quantity.
-    """
+    """A sale or credit note. `sold_at` is naive UTC."""
 
     number: str
     sold_at: datetime
-    items: list[dict[str, Any]]
+    items: tuple[PastItem, ...]
     location: str | None = None
     """None if the former program named none. Such a sale counts at the main location."""
 
@@ -47,9 +59,9 @@ class PastSale:
     def digest(self) -> str:
         """What tells this sale from another one with the same number."""
         items = sorted(
-            f"{normalization.normalize_code(one['sku'])} {one['quantity']:.3f} {one['price']:.4f}"
-            + ("" if one.get("total") is None else f" {one['total']:.4f}")
-            for one in self.items
+            f"{normalization.normalize_code(item.sku)} {item.quantity:.3f} {item.price:.4f}"
+            + ("" if item.total is None else f" {item.total:.4f}")
+            for item in self.items
         )
         return sha256(f"{self.sold_at} {items}{self.location or ''}".encode()).hexdigest()
 
@@ -75,7 +87,7 @@ def _find_standing(order_id: UUID) -> tuple[UUID, Order | None]:
 
 def find_products(sales: list[PastSale]) -> dict[str, Product]:
     """Return the product for each SKU of these sales. An unknown SKU gets a stand-in, always with the same id."""
-    skus = list({item["sku"] for sale in sales for item in sale.items})
+    skus = list({item.sku for sale in sales for item in sale.items})
     return {
         sku: found[0]
         if found
@@ -89,8 +101,8 @@ def check(sale: PastSale, found: dict[str, Product]) -> None:
     if not EPOCH <= sale.sold_at <= clocks.now():
         raise field_error("sold_at", "must be between 1970 and now")
     for number, item in enumerate(sale.items):
-        product = found[item["sku"]]
-        if not item["quantity"] or item["quantity"] * product.price_per % 1:
+        product = found[item.sku]
+        if not item.quantity or item.quantity * product.price_per % 1:
             raise field_error(f"items[{number}].quantity", f"must come to whole {product.unit or 'pieces'}, not to 0")
 
 
@@ -103,7 +115,7 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
     check(sale, found)
     pack_ids = [product.product_id for product in found.values() if product.pack_of]
     bases = packs.find_for_sale(pack_ids) if pack_ids else {}
-    rows = [_build_line(order_id, n, found[item["sku"]], item, currency, bases) for n, item in enumerate(sale.items)]
+    rows = [_build_line(order_id, n, found[item.sku], item, currency, bases) for n, item in enumerate(sale.items)]
     branch = None if sale.location == MAIN else sale.location
     order = Order(tuple(rows)).replace(
         status=OrderStatus.FULFILLED,
@@ -123,19 +135,19 @@ def add(order_id: UUID, sale: PastSale, currency: str) -> bool:
 
 
 def _build_line(
-    order_id: UUID, number: int, product: Product, item: dict[str, Any], currency: str, bases: dict[UUID, Product]
+    order_id: UUID, number: int, product: Product, item: PastItem, currency: str, bases: dict[UUID, Product]
 ) -> OrderRow:
     price_per = product.pack_units or product.price_per
-    total = item["price"] * abs(item["quantity"]) if item.get("total") is None else item["total"]
+    total = item.price * abs(item.quantity) if item.total is None else item.total
     return OrderRow(
         order_id=order_id,
         line=number,
         product_id=product.pack_of or product.product_id,
         sku=product.sku,
-        name=item.get("name") or product.name,
-        quantity=int(item["quantity"] * price_per),
-        unit_price=item["price"],
-        total=round_amount(total if item["quantity"] > 0 else -total, currency),
+        name=item.name or product.name,
+        quantity=int(item.quantity * price_per),
+        unit_price=item.price,
+        total=round_amount(total if item.quantity > 0 else -total, currency),
         pricing=LinePricing(
             tracked=False,
             unit=product.unit,

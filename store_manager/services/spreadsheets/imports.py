@@ -21,12 +21,18 @@ from typing import TYPE_CHECKING
 from store_manager import clocks
 from store_manager.errors import ReferenceTaken, RequestInvalid, SpreadsheetUnreadable
 from store_manager.models.batches import ADJUSTMENTS, ARRIVALS, HISTORY, MAX_LINES, LineOutcome
-from store_manager.services.batches import arrived_lines, column_choices, purchase_lines, restored_products, runs
+from store_manager.services.batches import (
+    arrived_lines,
+    column_choices,
+    history_lines,
+    purchase_lines,
+    restored_products,
+    runs,
+)
 from store_manager.services.batches.previews import COMPARED_KINDS
 from store_manager.services.catalogue import products, supplier_matches
 from store_manager.services.customers import users
 from store_manager.services.orders import imported_sales
-from store_manager.services.orders.imported_sales import PastSale
 from store_manager.services.requests.idempotency_keys import DELIVERY_KEY
 from store_manager.services.shop import promotions, regions, shop
 from store_manager.services.spreadsheets.faults import Fault
@@ -45,6 +51,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models import BatchLine, Product
+    from store_manager.services.orders.imported_sales import PastSale
     from store_manager.services.spreadsheets.sheets import Line, Sheet
     from store_manager.settings import Settings
 
@@ -111,7 +118,7 @@ def target_of(settings: Settings, check: Check, read_lines: ReadLines, may: Call
         find_by_supplier_skus=supplier_matches.find_by_supplier_skus,
         recall_matches=supplier_matches.recall,
         find_customer_name=_find_customer_name,
-        has_other_sale=lambda values: _has_other_sale(PastSale(**read_lines(HISTORY, [values])[0])),
+        has_other_sale=lambda values: _has_other_sale(history_lines.read_sale(read_lines(HISTORY, [values])[0])),
     )
 
 

@@ -117,6 +117,11 @@ class UnitsChange(NamedTuple):
     after: int
     settled: int = 0
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether the stock has the same units as before, and as many that were sold ahead."""
+        return self.before == self.after and not self.settled
+
 
 class FirstCount(NamedTuple):
     """The rows of a new stock, and what the list of changes says of it."""

@@ -9,7 +9,7 @@ import pytest
 from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.errors import RequestInvalid
-from store_manager.services.batches import records, runs
+from store_manager.services.batches import history_lines, records, runs
 from store_manager.services.catalogue import products
 from store_manager.services.orders import imported_sales
 from store_manager.services.stock import balances
@@ -101,7 +101,7 @@ def test_the_undo_of_a_second_import_keeps_the_past_sale_that_the_first_has_just
     sale = {"number": shops.new_key(), "sold_at": datetime.fromisoformat("2007-03-09"), "items": items}
     second = run_twice_at_once(before, "history", sale)
     undo(second)
-    _, stored = imported_sales.find(imported_sales.PastSale(**sale))
+    _, stored = imported_sales.find(history_lines.read_sale(sale))
     assert (second.lines[0].outcome, stored is not None) == ("unchanged", True)
 
 

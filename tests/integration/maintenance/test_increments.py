@@ -56,8 +56,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
     untouched, sold = sell(new_product(), counter), sell(product, counter)
     placed = placing.place(user.user_id, [Item(product.product_id, 1)], "CAD").head.order_id
-    item = {"sku": product.sku, "quantity": Decimal(1), "price": Decimal(1)}
-    past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), [item])
+    item = imported_sales.PastItem(product.sku, quantity=Decimal(1), price=Decimal(1))
+    past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), (item,))
     imported_sales.add(imported := imported_sales.find(past)[0], past, "CAD")
     assert not chain.save()
 
