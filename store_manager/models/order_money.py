@@ -33,6 +33,30 @@ class EntryKind(TextEnum):
     CORRECTION = "CORRECTION"
 
 
+class FlagKind(TextEnum):
+    """In what an offline sale differs from what the store would have accepted."""
+
+    PRICE = "PRICE"
+    DISCOUNT = "DISCOUNT"
+    PROMOTION = "PROMOTION"
+    PROMOTION_CODE = "PROMOTION_CODE"
+    TOTAL = "TOTAL"
+    STOCK = "STOCK"
+    PRODUCT = "PRODUCT"
+    CUSTOMER = "CUSTOMER"
+    CARD = "CARD"
+    TILL = "TILL"
+    LOCATION = "LOCATION"
+    TIME = "TIME"
+    CLOCK = "CLOCK"
+    LOCKED = "LOCKED"
+    BEYOND_LOCKED = "BEYOND_LOCKED"
+    UNPAID_LOAD = "UNPAID_LOAD"
+    """A gift card was loaded with more than was paid. `expected` is the load, and `actual` the part that was paid."""
+    NO_METHOD = "NO_METHOD"
+    """A payment has no method, in a sale whose seller may not load a gift card with such a payment."""
+
+
 def read_amounts(stored: Mapping[str, str]) -> dict[str, Decimal]:
     """Return stored amounts or rates by tax code."""
     return {code: Decimal(amount) for code, amount in stored.items()}

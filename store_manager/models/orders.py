@@ -1,7 +1,13 @@
 """Orders: one partition for each order, with its lines as rows and everything else in static columns.
 
-`OrderRow` is the cqlengine Model of the table `orders`. `store_manager.models` and the shell also call it `Order`.
-In this module, `Order` is a whole order as the services read it: all its rows together.
+Two classes are called `Order`:
+
+    name                               class       an instance is
+    store_manager.models.Order         `OrderRow`  one row of the table `orders`, which is one line of an order
+    store_manager.models.orders.Order  `Order`     a whole order, which holds the `OrderRow` of each of its lines
+
+The first is the cqlengine Model, and the `Order` of `store-manager shell`. The second is no Model and has no queries.
+The services work with it, because it decodes the JSON columns and computes what is paid, due and returned.
 """
 
 from __future__ import annotations
@@ -88,7 +94,7 @@ STATUSES = (
 )
 """The statuses of an order. Of two that the same order reaches, the later one comes later here."""
 
-TRANSITIONS: dict[str, frozenset[str]] = {
+TRANSITIONS: dict[str, frozenset[OrderStatus]] = {
     OrderStatus.PENDING: frozenset({OrderStatus.CONFIRMED, OrderStatus.REJECTED}),
     OrderStatus.CONFIRMED: frozenset({OrderStatus.PAID, OrderStatus.CANCELLED}),
     OrderStatus.PAID: frozenset({OrderStatus.FULFILLED, OrderStatus.CANCELLED}),
@@ -117,9 +123,16 @@ def number_of(order_id: UUID) -> str:
 class OrderRow(VersionedModel):
     """A line of an order; the static columns hold the order itself. Serves: read by id.
 
-    All rows are written by one conditional batch, and change by LWT on `version`. No row is ever deleted, so that reads
-    stay cheap and every reservation is found: a line that was taken off has no units. `settled` is false until the last
-    change was applied to the stock. A sale that takes its units at once leaves it null, until a plain write sets it.
+    How it is written: `services.orders.placing` and `sales` insert all rows of an order by one conditional batch.
+    Every later change is a conditional write (LWT) on `version`, so of two concurrent changes only one is applied.
+    The queries are in `dao.orders`.
+
+    cqlengine's `create`, `save`, `update` and `delete` raise `WriteRefused` (ADR 002). They are plain writes that
+    ignore `version`, so one could undo a payment that another request has just stored. They would also leave out the
+    stock, the journal and the lists, which must follow each change.
+
+    No row is ever deleted, so that reads stay cheap and every reservation is found. A line that was taken off has no
+    units.
 
     Partition size: at most `MAX_ROWS` rows.
     """
@@ -129,6 +142,7 @@ class OrderRow(VersionedModel):
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
+    """The number of the line, from 0."""
 
     user_id = shown(columns.UUID(static=True), "The customer, if the sale names one")
     status = shown(columns.Text(static=True), "The present status", example=OrderStatus.CONFIRMED, nullable=False)
@@ -156,29 +170,59 @@ class OrderRow(VersionedModel):
         **RARELY_SET,
     )
     reached = hidden(columns.Map(columns.Text(), columns.DateTime(), static=True))
+    """For each status that the order has had, when it got that status (naive UTC)."""
     reached_by = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the name of the caller who set it, if that is known."""
     version = hidden(columns.BigInt(static=True))
+    """Rises with every change. It is the condition of the next write, and the order's `ETag`."""
     change_id = hidden(columns.UUID(static=True))
     """The write that made this version: after a lost response, it tells whose write was applied."""
     edit_id = hidden(columns.UUID(static=True))
     """The `PlannedChange` of the last edit of its details, its customer or its items."""
     settled = hidden(columns.Boolean(static=True))
+    """Whether the stock, the cards, the till and the journal have followed the last change.
+
+    If it is false after a crash, the next request or recovery finishes that work. A sale that takes its units at once
+    leaves it null, until a plain write sets it.
+    """
     request_digest = hidden(columns.Text(static=True))
+    """Identifies the request that placed it with an idempotency key, to tell a repeat from another request."""
     short_lines = hidden(columns.Text(static=True))
-    """The lines of a rejected order that were short, as JSON, to respond to a repeated call. `[]`: a card was short."""
+    """Why it was rejected, as JSON: each line that lacked stock, with the units requested and available.
+
+    A repeated request gets the same refusal from it. `[]` means that a gift card or another balance had too little.
+    """
     step_keys = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
     """For each status, the idempotency key and digest of the request that set it."""
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
-    """The partial fulfilments and the returns by their numbers, as JSON (`store_manager.models.handovers`)."""
+    """The goods that changed hands in parts, as JSON by their numbers (`Handover`). `Order.handovers` reads them.
+
+    Each is a partial pick-up, a return, or a cancellation of paid units. It has the units of each line, and what was
+    refunded for them. They have nothing to do with the transfers between locations.
+    """
     terms = hidden(columns.Text(static=True))
-    """The tax rates and discounts, as JSON (`store_manager.models.order_money.Terms`)."""
+    """The conditions of the sale, as JSON (`Terms`). `Order.terms` reads them.
+
+    They are the location, the tax rates and exemptions, the discounts, the promotions and the rule for points. Later
+    changes of the shop's settings do not reach them. An offline sale also has its flags and their review here.
+    """
     entries = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
-    """The payments and refunds by their numbers, as JSON. Empty as long as the other columns imply them."""
+    """The money that changed hands, as JSON by their numbers (`Entry`). `Order.entries` reads them.
+
+    Each is a payment, a refund, or half of the correction of a method. It has the amount, the method, the cash rounding
+    and the till. The column is empty as long as the other columns imply the entries: one payment of the total by
+    `payment_method`, and refunds by the same method.
+    """
     card_debits = hidden(columns.Map(columns.Text(), columns.UUID(), static=True))
-    """The gift card of each debit that was attempted, by operation. Settling undoes those that no entry names."""
+    """The gift card, store credit, points or account that each attempt to pay has tried to debit, by operation.
+
+    If an attempt became no payment, settling gives the money back to its card.
+    """
     stock_values = hidden(columns.Map(columns.BigInt(), columns.Map(columns.UUID(), columns.Decimal()), static=True))
-    """The value that has left the stock, if known: by the version of a `Handover` or `FULFILMENT`, and by product."""
+    """What the sold goods had cost the shop, if that is known. Margins and returns use it.
+
+    It has the value that left the stock, by the version of a `Handover` or `FULFILMENT`, and then by product.
+    """
     indexes_payments = hidden(columns.Boolean(static=True))
     """Whether the references of its payments are in the search index. Servers before 1.4.0 do not write them there."""
     deposit_totals = hidden(columns.Map(columns.SmallInt(), columns.Decimal(), static=True))
@@ -200,7 +244,11 @@ class OrderRow(VersionedModel):
         columns.Text(), "A text that is printed with it, such as a serial number", name="note", example="WTU123456789"
     )
     pricing = hidden(columns.Text())
-    """The line's discount and taxes, as JSON (`store_manager.models.order_money.LinePricing`)."""
+    """How the line's `total` becomes what the customer pays for it, as JSON (`LinePricing`).
+
+    It has the line's share of the discounts and of each tax. It also keeps the product's unit, pack size and cost as
+    they were at the time of the order, or names the gift card that the line loads.
+    """
     stock_version = hidden(columns.BigInt())
     """The version that the line's stock had before the sale was written. Null if the order reserves its units."""
 
@@ -272,7 +320,7 @@ class OrderLine(NamedTuple):
 
 @dataclass(frozen=True)
 class Order:
-    """A whole order: all its rows, in the order of the lines. `OrderRow` is the Model that declares their table."""
+    """A whole order: all its rows, in the order of the lines. It is no Model: `OrderRow` declares their table."""
 
     lines: tuple[OrderRow, ...]
 
@@ -359,17 +407,23 @@ class Order:
                 for row in self.lines
                 if row.quantity
             ]
-        sums = [
-            sum_by_line(handover for handover in self.handovers if handover.kind == kind)
-            for kind in (HandoverKind.HANDED_OVER, HandoverKind.RETURNED, HandoverKind.GIVEN_UP)
-        ]
+        in_parts_by_line = self._sum_handovers(HandoverKind.HANDED_OVER)
+        returned_by_line = self._sum_handovers(HandoverKind.RETURNED)
+        given_up_by_line = self._sum_handovers(HandoverKind.GIVEN_UP)
         lines = []
         for row in self.lines:
-            (in_parts, _), (returned, refund), (given_up, more) = (one.get(row.line, NOTHING) for one in sums)
+            in_parts, _ = in_parts_by_line.get(row.line, NOTHING)
+            returned, refund_of_returned = returned_by_line.get(row.line, NOTHING)
+            given_up, refund_of_given_up = given_up_by_line.get(row.line, NOTHING)
             if row.quantity or returned:  # a return without an order has lines that sold nothing
                 handed_over = row.quantity - given_up if is_done else in_parts
-                lines.append(OrderLine(row, handed_over, returned, refund + more, given_up, read_pricing(row.pricing)))
+                refunded = refund_of_returned + refund_of_given_up
+                lines.append(OrderLine(row, handed_over, returned, refunded, given_up, read_pricing(row.pricing)))
         return lines
+
+    def _sum_handovers(self, kind: HandoverKind) -> dict[int, tuple[int, Decimal]]:
+        """Return the units and the refund of the handovers of one kind, by line."""
+        return sum_by_line(handover for handover in self.handovers if handover.kind == kind)
 
     @property
     def lines_as_sold(self) -> list[OrderLine]:

@@ -18,6 +18,7 @@ from store_manager.database.context import deadline
 from store_manager.database.health import Coverage
 from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, ledger_archive, reservations
 from tests.support.browser.browsers import CHROMIUM, DRIVER
@@ -131,7 +132,7 @@ def sold(settings: Settings, database: Database, three_nodes: Cluster) -> Sold:
     made = (UUID(str(shops.new_product(10).product_id)) for _ in iter(int, 1))
     product_id = next(key for key in made if replicas_of(database, keyspace, str(key))[0] == address)
     user_id = shops.new_user().user_id
-    placed = [placing.place(user_id, [Item(product_id, 1)], shops.CURRENCY) for _ in range(5)]
+    placed = [placing.place(Basket([Item(product_id, 1)], shops.CURRENCY, user_id=user_id)) for _ in range(5)]
     return Sold(product_id, [one.head.order_id for one in placed])
 
 

@@ -25,6 +25,8 @@ from store_manager.database.context import deadline, statements
 from store_manager.database.statements import Kind
 from store_manager.errors import KeySpent, OutcomeUnknown
 from store_manager.services.orders import crash_recovery, lifecycle, placing, queries
+from store_manager.services.orders.baskets import Basket
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.requests import outcomes
@@ -131,7 +133,7 @@ class Sleeper:
 
     def place(self) -> Order:
         with deadline(20):
-            return placing.place(self._user_id, [Item(self.product_id, 1)], shops.CURRENCY, self.key)
+            return placing.place(Basket([Item(self.product_id, 1)], shops.CURRENCY, user_id=self._user_id), self.key)
 
     def give_up(self) -> None:
         with deadline(2), pytest.raises(OutcomeUnknown), outcomes.deciding():
@@ -184,9 +186,10 @@ def test_a_service_whose_clock_is_two_seconds_ahead_does_no_harm(
         ahead.setattr(database.cluster, "timestamp_generator", lambda: stamp() + 2_000_000)
         product, user = shops.new_product(5), shops.new_user()
         kept, cancelled = (
-            placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id for _ in range(2)
+            placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)).head.order_id
+            for _ in range(2)
         )
-    lifecycle.pay(kept, None, None)
+    lifecycle.pay(kept, Tender())
     lifecycle.cancel(cancelled)
     balances.count(product.product_id, 9, None)
     assert [change.status for change in lifecycle.get(kept).history] == ["PENDING", "CONFIRMED", "PAID"]

@@ -10,6 +10,7 @@ import pytest
 from store_manager.database.context import deadline
 from store_manager.errors import StoreError
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from tests.support import audits
@@ -59,7 +60,7 @@ def test_what_was_answered_survives_the_death_of_all_nodes_at_once(three_nodes: 
     product, user = shops.new_product(50), shops.new_user()
 
     def place(_: int) -> Order:
-        return placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
+        return placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id))
 
     placed = [order.head.order_id for order in shops.at_once(10, place) if not isinstance(order, StoreError)]
     for node in three_nodes.nodes:

@@ -23,6 +23,7 @@ from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 from store_manager.schema.comparisons import plan
 from store_manager.schema.syncs import sync
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances as stocks
@@ -104,7 +105,7 @@ def test_what_is_restored_together_is_as_it_was_and_what_is_restored_alone_is_no
 
 def sell(user_id: UUID, product_id: UUID) -> UUID:
     with deadline(shops.PATIENCE_S):
-        order_id: UUID = placing.place(user_id, [Item(product_id, 1)], shops.CURRENCY).head.order_id
+        order_id: UUID = placing.place(Basket([Item(product_id, 1)], shops.CURRENCY, user_id=user_id)).head.order_id
     return order_id
 
 

@@ -225,37 +225,77 @@ def require_own_order(order_id: UUID) -> None:
 
 
 def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
-    """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline."""
+    """Return the basket of a request. Raises `RequestInvalid`, and `OperationNotAllowed` unless the sale is offline.
+
+    An offline sale has already happened, so this asks for no right. Its service chooses the location.
+    """
     items = _read_items(body.get("items", []))
-    loads = [CardLoad(**load) for load in body.get("gift_cards", ())]
-    given = body.get("discounts", ())
+    loads = _read_card_loads(body.get("gift_cards", []))
     if not items and not loads:
         raise field_error("items", "is required, unless gift cards are sold")
-    for number, load in enumerate(loads):
-        if not load.amount:
-            raise field_error(f"gift_cards[{number}].amount", "must be more than 0")
-    for number, discount in enumerate(given):
-        if ("percent" in discount) == ("amount" in discount):
-            raise field_error(f"discounts[{number}]", "must have either `percent` or `amount`")
-        is_on_card = len(items) <= discount.get("line", 0) < len(items) + len(loads)
-        if is_on_card and not is_offline:
-            raise field_error(f"discounts[{number}]", "must be on `items`: gift cards can't be discounted")
-        if discount.get("line", 0) >= len(items) + len(loads):
-            raise field_error(f"discounts[{number}].line", f"must be less than {len(items)}, the number of items")
-    priced = [item for item in items if item.price is not None]
-    if not is_offline and (given or (priced and not may_choose_prices() and not have_open_prices(priced))):
-        require_price_change()
+    discounts = _read_discounts(body.get("discounts", []), len(items), len(loads), is_offline=is_offline)
+    if not is_offline:
+        _require_right_to_prices(items, discounts)
     return Basket(
         items,
         store().currency,
         store().timezone,
-        discounts=[Discount(**discount, by=callers.caller_name()) for discount in given],
+        user_id=body.get("user_id"),
+        discounts=discounts,
         gift_cards=loads,
+        expected_total=body.get("expected_total"),
+        note=body.get("note"),
+        pickup_at=body.get("pickup_at"),
+        reference=body.get("reference"),
         allow_short=not is_offline and check_allow_short(body),
         promotions=_read_promotions(body, is_offline=is_offline),
-        location=MAIN if is_offline else read_location(body) or MAIN,
-        **{name: body.get(name) for name in ("user_id", "expected_total", "note", "pickup_at", "reference")},
+        location=MAIN if is_offline else (read_location(body) or MAIN),
     )
+
+
+def _read_card_loads(given: list[dict[str, Any]]) -> list[CardLoad]:
+    """Return the gift cards to sell. Raises `RequestInvalid` for a load of nothing."""
+    loads = [CardLoad(load["code"], load["amount"]) for load in given]
+    for number, load in enumerate(loads):
+        if not load.amount:
+            raise field_error(f"gift_cards[{number}].amount", "must be more than 0")
+    return loads
+
+
+def _read_discounts(
+    given: list[dict[str, Any]], item_count: int, load_count: int, *, is_offline: bool
+) -> list[Discount]:
+    """Return the discounts under the caller's name. Raises `RequestInvalid`.
+
+    The lines of the gift cards follow those of the items. A discount without a `line` is checked as one on line 0.
+    With 2 items and 1 gift card, lines 0 and 1 may have a discount. Line 2 may have one only in an offline sale.
+    """
+    line_count = item_count + load_count
+    for number, discount in enumerate(given):
+        if ("percent" in discount) == ("amount" in discount):
+            raise field_error(f"discounts[{number}]", "must have either `percent` or `amount`")
+        line = discount.get("line", 0)
+        is_on_card = item_count <= line < line_count
+        if is_on_card and not is_offline:
+            raise field_error(f"discounts[{number}]", "must be on `items`: gift cards can't be discounted")
+        if line >= line_count:
+            raise field_error(f"discounts[{number}].line", f"must be less than {item_count}, the number of items")
+    return [Discount(**discount, by=callers.caller_name()) for discount in given]
+
+
+def _require_right_to_prices(items: list[Item], discounts: list[Discount]) -> None:
+    """Raise `OperationNotAllowed` for a discount or a named price, unless the caller may change prices.
+
+    Everybody may name the price of a product whose price is open.
+    """
+    if discounts:
+        require_price_change()
+        return
+    with_price = [item for item in items if item.price is not None]
+    if not with_price or may_choose_prices():  # this spares reading the products
+        return
+    if not have_open_prices(with_price):
+        require_price_change()
 
 
 def _read_items(given: list[dict[str, Any]]) -> list[Item]:
@@ -277,12 +317,15 @@ def _read_items(given: list[dict[str, Any]]) -> list[Item]:
 
 
 def _read_promotions(body: dict[str, Any], *, is_offline: bool) -> Asked | None:
-    codes, given = body.get("promotion_codes", ()), [GivenSaving(**one) for one in body.get("savings", ())]
+    """Return the request for promotions, or None if there is none. Codes and savings imply `apply_promotions`."""
+    codes = body.get("promotion_codes", ())
+    given = [GivenSaving(**saving) for saving in body.get("savings", ())]
     if "savings" in body and not is_offline:
         raise field_error("savings", "is only for an offline sale, which has `sold_at`")
+    item_count = len(body.get("items", ()))
     for number, saving in enumerate(given):
-        if saving.line >= (count := len(body.get("items", ()))):
-            raise field_error(f"savings[{number}].line", f"must be less than {count}, the number of items")
+        if saving.line >= item_count:
+            raise field_error(f"savings[{number}].line", f"must be less than {item_count}, the number of items")
     if not body.get("apply_promotions", bool(codes or given)):
         if codes or given:
             raise field_error("apply_promotions", "must be true or left out, to use codes or savings")
@@ -295,7 +338,8 @@ _METHOD_OF = {"tendered": methods.CASH, "gift_card": methods.GIFT_CARD, "store_c
 
 def read_tender(given: dict[str, Any], prefix: str = "", *, is_offline: bool = False) -> Tender:
     """Return a payment of a request. Raises `RequestInvalid` if its fields contradict each other."""
-    method, sources = given.get("payment_method"), {name: given[name] for name in _METHOD_OF if name in given}
+    method = given.get("payment_method")
+    sources = [name for name in _METHOD_OF if name in given]
     if not sources and methods.card_method(method) in PERSONAL:
         method = methods.card_method(method)
     elif not sources and not is_offline:
@@ -308,7 +352,9 @@ def read_tender(given: dict[str, Any], prefix: str = "", *, is_offline: bool = F
         method,
         given.get("payment_reference"),
         given.get("amount"),
-        **sources,
+        tendered=given.get("tendered"),
+        gift_card=given.get("gift_card"),
+        store_credit=given.get("store_credit"),
         require_payout_right=partial(require_operation, PAYS_OUT),
     )
 
@@ -329,7 +375,8 @@ def require_plain_method(method: str | None, param: str, advice: str) -> None:
 
 def read_refund_methods(body: dict[str, Any]) -> list[Tender]:
     """Return the way in which a request wants a refund paid out, if it names one."""
-    method, code = methods.card_method(body.get("method")) or body.get("method"), body.get("gift_card")
+    method = methods.card_method(body.get("method")) or body.get("method")
+    code = body.get("gift_card")
     if method in KINDS and (reason := KINDS[method].no_chosen_refund):
         raise field_error("method", f"can't be {method}: {reason}")
     if method and (methods.key(method) == methods.GIFT_CARD) != bool(code):

@@ -27,10 +27,9 @@ from store_manager.http.representations import Representation, shown_fields
 from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
 from store_manager.models.handovers import HandoverKind
-from store_manager.models.order_money import EntryKind
+from store_manager.models.order_money import EntryKind, FlagKind
 from store_manager.models.orders import STATUSES
 from store_manager.services.money import loyalty
-from store_manager.services.orders.offline import Difference
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -291,7 +290,7 @@ ENTRY = Representation(
 FLAG = Representation(
     "SaleFlag",
     {
-        "kind": TextField(description="What differs", required=True, limits={"enum": list(map(str, Difference))}),
+        "kind": TextField(description="What differs", required=True, limits={"enum": list(map(str, FlagKind))}),
         "line": WholeField(description="The line, if it is about one", example=0, **OPTIONAL),
         "expected": TextField(description="The store's value", example="12.00", **OPTIONAL),
         "actual": TextField(description="The till's value", example="10.00", **OPTIONAL),

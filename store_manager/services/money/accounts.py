@@ -194,7 +194,7 @@ def _read_payment(user_id: UUID, payment_id: UUID) -> list[CardOperation]:
     return found
 
 
-def _derive_entry(payment: CardOperation, kind: str, payment_id: UUID) -> payouts.PayoutEntry:
+def _derive_entry(payment: CardOperation, kind: EntryKind, payment_id: UUID) -> payouts.PayoutEntry:
     """Return an entry that moves the money of a payment now, at its till."""
     paid = replace(payouts.PayoutEntry.decode(payment.payout), debt_left=ZERO, moved_at=None, was_counted=False)
     shift = shifts.current(paid.till).shift if paid.till else None

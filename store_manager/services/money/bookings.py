@@ -102,38 +102,74 @@ def of_late_points(order: Order) -> list[Booking]:
 
 
 def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
-    first, figures, items = entries[0], sum_entries(entries), list[Item]()
+    """Return the booking of the entries that one write has added to an order.
+
+    Every booking has the figures of `sum_entries`, and the points that its entries earn or reverse. Beyond that:
+
+        entries                                     kind        figures
+        payments, of which one completes the order  SALE        the deposits become sales, gift cards and taxes
+        other payments                              DEPOSIT
+        refunds of a return, or of a paid order     REFUND      they count as returns and refunded taxes
+        refunds of a deposit                        REFUND
+        a correction after the drawer was counted   CORRECTION  it reverses the difference of that count
+        another correction                          CORRECTION
+    """
+    first = entries[0]
+    figures = sum_entries(entries)
     kind = DEPOSIT if first.kind == EntryKind.PAYMENT else first.kind
+    items: list[Item] = []
     if any(entry.completes for entry in entries):
-        kind, total, lines = SALE, order.head.order_total, order.present_lines
-        items = [Item(line.row, line.row.quantity, line.payable, line.pricing.taxes) for line in lines]
-        figures.received_at = order.terms.received_at
-        figures.add(Figure.DEPOSITS, -total)
-        figures.add(Figure.SALES, total - sum(order.taxes.values()) - order.cards_sold)
-        figures.add(Figure.CARDS_SOLD, order.cards_sold)
-        figures.add(Figure.DISCOUNTS, sum(line.pricing.discount for line in lines))
-        _add_taxes(figures, order, Figure.TAX, order.taxes, items)
-    elif kind == EntryKind.REFUND and (
-        first.transfer or any(entry.completes for entry in order.entries[: first.number])
-    ):
-        total, taxes = sum(entry.amount for entry in entries), sum_taxes(entry.taxes for entry in entries)
-        items = _list_refunded(order, first.transfer)
-        figures.add(Figure.DEPOSITS, total)
-        figures.add(Figure.RETURNS, total - sum(taxes.values()))
-        _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
+        kind = SALE
+        items = _add_sale(figures, order)
+    elif _refunds_goods(order, first):
+        items = _add_return(figures, order, entries)
     elif first.was_counted:  # the count showed the wrong method as a difference, and the drawer is right since then
         figures.add(Figure.DIFFERENCE, -summaries.cash_taken(figures))
-    figures.add(Figure.POINTS_EARNED, sum(one.amount for one in loyalty.list_changes(order) if one.entry in entries))
+    earned = sum(change.amount for change in loyalty.list_changes(order) if change.entry in entries)
+    figures.add(Figure.POINTS_EARNED, earned)
     figures.mark(first.location or order.location)
     position = Position(first.at, ORDER, str(order.head.order_id), str(first.number))
     return Booking(position, kind, entries, figures, order.head.order_id, tuple(items))
+
+
+def _refunds_goods(order: Order, entry: Entry) -> bool:
+    """Tell whether an entry is the refund of a return, or of an order that was fully paid before it."""
+    if entry.kind != EntryKind.REFUND:
+        return False
+    return bool(entry.transfer) or any(earlier.completes for earlier in order.entries[: entry.number])
+
+
+def _add_sale(figures: Figures, order: Order) -> list[Item]:
+    """Add the figures of an order that is now fully paid, and return the items that it has sold."""
+    total = order.head.order_total
+    lines = order.present_lines
+    items = [Item(line.row, line.row.quantity, line.payable, line.pricing.taxes) for line in lines]
+    figures.received_at = order.terms.received_at
+    figures.add(Figure.DEPOSITS, -total)
+    figures.add(Figure.SALES, total - sum(order.taxes.values()) - order.cards_sold)
+    figures.add(Figure.CARDS_SOLD, order.cards_sold)
+    figures.add(Figure.DISCOUNTS, sum(line.pricing.discount for line in lines))
+    _add_taxes(figures, order, Figure.TAX, order.taxes, items)
+    return items
+
+
+def _add_return(figures: Figures, order: Order, refunds: tuple[Entry, ...]) -> list[Item]:
+    """Add the figures of the goods that these refunds pay back, and return their items."""
+    total = sum(refund.amount for refund in refunds)
+    taxes = sum_taxes(refund.taxes for refund in refunds)
+    items = _list_refunded(order, refunds[0].transfer)
+    figures.add(Figure.DEPOSITS, total)
+    figures.add(Figure.RETURNS, total - sum(taxes.values()))
+    _add_taxes(figures, order, Figure.TAX_REFUNDED, taxes, items)
+    return items
 
 
 def sum_entries(entries: tuple[Entry, ...]) -> Figures:
     """Return the money that these entries moved. It counts as a deposit until a sale or a return uses it."""
     figures = Figures()
     for entry in entries:
-        method, sign = entry.method or "", -1 if entry.kind == EntryKind.REFUND else 1
+        method = entry.method or ""
+        sign = -1 if entry.kind == EntryKind.REFUND else 1
         if entry.kind == EntryKind.REFUND or entry.of_refund:
             figures.add(Figure.REFUNDED, -entry.collected, method)
         else:

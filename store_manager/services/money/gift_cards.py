@@ -256,49 +256,66 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
             change_plans.try_to_list(money_changes.describe_operation(card, found))
             return found
         new = build(card)
-        has_items = card.kind == ACCOUNT and upgrades.TO_1_3.is_finished()
-        if new.amount < 0 and card.balance + new.amount < 0 and not has_items:
-            what = KINDS[card.kind].noun
-            raise InsufficientBalance(f"The {what} has only {card.balance} left.", balance=str(card.balance))
-        new = new.replace(card_id=card_id, operation=key)
-        is_online_sale = new.order_id and new.at is None
-        if new.at is None:  # one that comes back after a restore keeps its time and its name
-            new.at, new.made_by = clocks.now(), callers.caller_name()
+        # An account with open items may pass its limit. Servers of version 1.2.0 know neither.
+        has_open_items = card.kind == ACCOUNT and upgrades.TO_1_3.is_finished()
+        if not has_open_items:
+            _require_covered(card, new.amount)
+        new = new.replace(card_id=card_id, operation=key, balance_after=card.balance + new.amount)
         held = (card.held or ZERO) + new.held if new.held else card.held
         changed = card.replace(held=held, **values).as_own_model()
-        new.balance_after, caused = card.balance + new.amount, []
-        if isinstance(changed, CustomerAccount):
-            if has_items and not is_online_sale and new.kind != CardAction.LIMIT:
-                caused = _fit_into_history(changed, new)
-            new.due_days = changed.due_days if new.due_days is None else new.due_days
-        write = partial(card_rows.commit, changed, (caused or [new])[-1].balance_after, new, *caused)
-        if change_plans.make(
-            money_changes.describe_operation(changed, new), write, card_id=card_id, card_operation=key
-        ):
+        operations = _complete_operation(changed, new, has_open_items=has_open_items)
+        write = partial(card_rows.commit, changed, operations[-1].balance_after, *operations)
+        listed = money_changes.describe_operation(changed, new)
+        if change_plans.make(listed, write, card_id=card_id, card_operation=key):
             return new
     raise Contended("Other requests kept changing the gift card.")
+
+
+def _require_covered(card: Card, amount: Decimal) -> None:
+    """Raise `InsufficientBalance` if a negative amount takes more than the card has."""
+    if amount < 0 and card.balance + amount < 0:
+        noun = KINDS[card.kind].noun
+        raise InsufficientBalance(f"The {noun} has only {card.balance} left.", balance=str(card.balance))
+
+
+def _complete_operation(card: Card, new: CardOperation, *, has_open_items: bool) -> list[CardOperation]:
+    """Give a new operation its time, its caller and an account's days to pay. Return it, and any that it causes."""
+    is_online_sale = new.order_id is not None and new.at is None
+    if new.at is None:  # one that comes back after a restore keeps its time and its name
+        new.at = clocks.now()
+        new.made_by = callers.caller_name()
+    if not isinstance(card, CustomerAccount):
+        return [new]
+    may_change_write_offs = not is_online_sale and new.kind != CardAction.LIMIT
+    caused = _fit_into_history(card, new) if has_open_items and may_change_write_offs else []
+    if new.due_days is None:
+        new.due_days = card.due_days
+    return [new, *caused]
 
 
 def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[CardOperation]:
     """Give a late operation the days to pay of its time. Return the recovery that it causes, and change the limit."""
     earlier = history(account.card_id, serial=True)
     if new.due_days is None and new.order_id:
-        new.due_days = next(
-            (
-                one.due_days
-                for one in earlier
-                if one.kind in (CardAction.LIMIT, CardAction.OPENING) and one.at <= new.since
-            ),
-            None,
-        )
-    if new.owed > 0 and any(one.kind == CardAction.WRITE_OFF and one.at > new.at for one in earlier):
+        new.due_days = _find_due_days(earlier, new.since)
+    if new.owed > 0 and any(other.kind == CardAction.WRITE_OFF and other.at > new.at for other in earlier):
         new.owed_since = clocks.now()  # that write-off has given up a debt which still lacked this credit
     recovery = open_items.plan_recovery(earlier, new, account.limit)
     if not recovery.owed:
         return []
     account.held = (account.held or ZERO) + (recovery.held or ZERO)
-    recovery.at, recovery.balance_after = max(one.at for one in (*earlier, new)), new.balance_after + recovery.amount
+    recovery.at = max(operation.at for operation in (*earlier, new))
+    recovery.balance_after = new.balance_after + recovery.amount
     return [recovery.replace(card_id=new.card_id, operation=open_items.RECOVERY + new.operation, made_by=new.made_by)]
+
+
+def _find_due_days(newest_first: list[CardOperation], at: datetime) -> int | None:
+    """Return the days to pay that an account had at a time, or None if it had no terms yet."""
+    for operation in newest_first:
+        if operation.kind in (CardAction.LIMIT, CardAction.OPENING) and operation.at <= at:
+            due_days: int | None = operation.due_days
+            return due_days
+    return None
 
 
 def _read(card_id: UUID, key: str) -> tuple[Card, CardOperation | None]:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import orders as order_rows
 from store_manager.models.gift_cards import PointsBalance
+from store_manager.models.order_money import FlagKind
 from store_manager.models.orders import FLAGGED
 from store_manager.money import ZERO
 from store_manager.services.money import gift_cards, loyalty, points
@@ -58,8 +59,8 @@ def read_balance(user_id: UUID, currency: str) -> points.Balance:
 
 
 def _is_made_up(flag: Flag) -> bool:
-    is_raised = flag.kind == "PRICE" and Decimal(flag.actual or 0) > Decimal(flag.expected or 0)
-    return is_raised or flag.kind == "PRODUCT"
+    is_raised = flag.kind == FlagKind.PRICE and Decimal(flag.actual or 0) > Decimal(flag.expected or 0)
+    return is_raised or flag.kind == FlagKind.PRODUCT
 
 
 def _list_flagged() -> set[UUID]:

@@ -14,13 +14,13 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.models.order_money import Entry, EntryKind
+from store_manager.models.order_money import AppliedLoyaltyRule, Entry, EntryKind, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.money import ZERO, minor_unit
 from store_manager.services.money import methods
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Container, Iterable, Iterator, Sequence
     from decimal import Decimal
 
     from store_manager.models.orders import Order
@@ -52,40 +52,75 @@ def is_in_points(entry: Entry) -> bool:
     return entry.card_kind == methods.POINTS
 
 
-def sum_in_points(entries: Iterable[Entry], kind: str) -> Decimal:
+def sum_in_points(entries: Iterable[Entry], kind: EntryKind) -> Decimal:
     """Return the value of the points in the payments, or in the refunds."""
     return sum((abs(one.collected) for one in entries if one.kind == kind and is_in_points(one)), ZERO)
 
 
 def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
-    """Return what the sale has earned, then what each refund reverses. `planned` are refunds that are not stored."""
+    """Return what the sale has earned, then what each refund reverses. `planned` are refunds that are not stored.
+
+    A change of nothing is left out. With 1 point for each 1.00, and without taxes:
+
+        booking            refunded so far  points that these would earn  change
+        a sale of 10.50                                                     0.10
+        a refund of 2.50              2.50                             2   -0.02
+        a refund of 0.40              2.90                             2
+        a refund of 7.60             10.50                           all   -0.08
+    """
     rule = order.terms.points_rule
-    last_payment = next((one for one in order.entries if one.completes), None) if rule else None
-    if rule is None or last_payment is None:
+    if rule is None:
+        return []
+    last_payment = next((entry for entry in order.entries if entry.completes), None)
+    if last_payment is None:
         return []
     if order.head.has_late_points:  # this copy is in no booking of the order's entries, and at no till
         last_payment = replace(last_payment, at=order.head.customer_set_at, till=None, shift=None)
+    earning_payments = {entry.number: entry for entry in order.entries if _earns(entry)}
+    paid, paid_net = _find_paid_for_goods(order, earning_payments.values())
+    earned = _value_of_points(paid_net, rule, order.head.currency)
+    changes = [Change(last_payment, earned)]
+    kept = earned
+    for so_far in _sum_refunds((*order.entries, *planned), earning_payments):
+        if so_far.amount >= paid:
+            still_earned = ZERO
+        else:
+            reversed_value = _value_of_points(Fraction(so_far.net), rule, order.head.currency)
+            still_earned = min(max(earned - reversed_value, ZERO), kept)
+        changes.append(Change(so_far.last_entry, still_earned - kept))
+        kept = still_earned
+    return [change for change in changes if change.amount]
 
-    def earn(net: Fraction) -> Decimal:
-        return net // Fraction(rule.per) * rule.points * minor_unit(order.head.currency)
 
-    earning = {one.number: one for one in order.entries if _earns(one)}
-    paid, net = _find_paid_for_goods(order, earning.values())
-    earned = kept = earn(net)
-    changes, refunded, refunded_net = [Change(last_payment, earned)], ZERO, ZERO
-    refunds = (one for one in (*order.entries, *planned) if one.kind == EntryKind.REFUND)
-    for _, of_booking in groupby(refunds, key=attrgetter("version")):
-        for entry in of_booking:
-            if entry.payment in earning:
-                refunded += entry.amount
-                refunded_net += entry.amount - sum(entry.taxes.values())
-        left = ZERO if refunded >= paid else min(max(earned - earn(Fraction(refunded_net)), ZERO), kept)
-        changes.append(Change(entry, left - kept))
-        kept = left
-    return [one for one in changes if one.amount]
+def _value_of_points(net: Fraction, rule: AppliedLoyaltyRule, currency: str) -> Decimal:
+    """Return the value of the points that an amount without taxes earns. Only each full `per` counts."""
+    return net // Fraction(rule.per) * rule.points * minor_unit(currency)
+
+
+class _RefundedSoFar(NamedTuple):
+    """What the refunds up to a booking have paid back, with taxes and without. `last_entry` ends that booking."""
+
+    last_entry: Entry
+    amount: Decimal
+    net: Decimal
+
+
+def _sum_refunds(entries: Iterable[Entry], payment_numbers: Container[int | None]) -> Iterator[_RefundedSoFar]:
+    """Yield a running sum for each booking of refunds. It counts only the refunds of these payments."""
+    amount = ZERO
+    net = ZERO
+    refunds = (entry for entry in entries if entry.kind == EntryKind.REFUND)
+    for _, group in groupby(refunds, key=attrgetter("version")):
+        of_booking = list(group)
+        for refund in of_booking:
+            if refund.payment in payment_numbers:
+                amount += refund.amount
+                net += refund.amount - sum(refund.taxes.values())
+        yield _RefundedSoFar(of_booking[-1], amount, net)
 
 
 def _earns(entry: Entry) -> bool:
+    """Tell whether an entry is a payment that earns points. Points earn none, nor does a card that gave nothing."""
     is_unverified = entry.card_id is None and methods.claims_card(entry.method)
     return entry.kind == EntryKind.PAYMENT and not is_unverified and not is_in_points(entry)
 
@@ -93,7 +128,7 @@ def _earns(entry: Entry) -> bool:
 def _find_paid_for_goods(order: Order, payments: Iterable[Entry]) -> tuple[Decimal, Fraction]:
     """Return what these payments have paid for goods, with taxes and without. They pay for gift cards first."""
     goods = price_of_goods(order)
-    may_differ = any(flag.kind == "TOTAL" for flag in order.terms.flags)  # an offline till may have taken less
+    may_differ = any(flag.kind == FlagKind.TOTAL for flag in order.terms.flags)  # an offline till may have taken less
     taken = sum((one.collected if may_differ else one.amount for one in payments), ZERO)
     paid = min(taken - (order.head.order_total - goods), goods)
     if paid <= 0:

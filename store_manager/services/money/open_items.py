@@ -58,36 +58,66 @@ class OpenItems(NamedTuple):
 
 
 def derive(history: Sequence[CardOperation]) -> OpenItems:
-    """Replay a history. A refund covers its own sale, and all else the oldest items."""
-    items, unsettled = list[Item](), list[Item]()
-    money = given_up = ZERO
-    for one in sorted(list_standing(history), key=lambda one: (one.since, one.owed > 0)):
-        new = []
-        if one.kind == CardAction.WRITE_OFF:
-            given_up += one.owed
-        elif one.payout:
-            money += one.owed
-            if money < 0:  # a credit was paid out, and the payment behind it was undone
-                new, money = [Item(one, -money, -money)], ZERO
-        elif one.owed > 0:
-            own = [item for item in unsettled if item.source.order_id == one.order_id]
-            money += _move(own, _move(own, one.owed, "open", "refunded"), "written_off", "refunded")
+    """Replay a history. A refund covers its own sale, and all else the oldest items.
+
+    Money pays what is open, and then what was written off. After a sale A of 30 and a sale B of 20:
+
+        then                A                        B
+        a refund of 5 on B  30 open                  5 refunded, 15 open
+        a payment of 10     10 paid, 20 open         5 refunded, 15 open
+        a write-off of 25   10 paid, 20 written off  5 refunded, 5 written off, 10 open
+        a payment of 10     10 paid, 20 written off  5 refunded, 5 written off, 10 paid
+    """
+    items: list[Item] = []
+    unsettled: list[Item] = []
+    unused_money = ZERO
+    unused_write_off = ZERO
+    # At the same time, a charge comes before what lowers the debt.
+    for operation in sorted(list_standing(history), key=lambda operation: (operation.since, operation.owed > 0)):
+        new_items = []
+        if operation.kind == CardAction.WRITE_OFF:
+            unused_write_off += operation.owed
+        elif operation.payout:  # a payment of the debt, or money that was paid out
+            unused_money += operation.owed
+            if unused_money < 0:  # a credit was paid out, and the payment behind it was undone
+                new_items = [Item(operation, -unused_money, -unused_money)]
+                unused_money = ZERO
+        elif operation.owed > 0:
+            unused_money += _refund_own_sale(operation, unsettled)
         else:
-            new = [Item(one, part.amount, part.amount, part) for part in one.invoices or ()]
-            new = new or [Item(one, -one.owed, -one.owed)]
-        items += new
-        unsettled += new
-        money = _move(unsettled, money, "open", "paid")
-        given_up = _move(unsettled, given_up, "open", "written_off")
-        money = _move(unsettled, money, "written_off", "paid")
-        for item in unsettled:
-            item.settled_at = None if item.open or item.written_off else one.since
-        unsettled = [item for item in unsettled if item.settled_at is None]
-    unbooked = given_up + sum(item.written_off for item in unsettled) - sum_written_off(history)
+            new_items = _list_charged(operation)
+        items += new_items
+        unsettled += new_items
+        unused_money = _move(unsettled, unused_money, "open", "paid")
+        unused_write_off = _move(unsettled, unused_write_off, "open", "written_off")
+        unused_money = _move(unsettled, unused_money, "written_off", "paid")
+        unsettled = _drop_settled(unsettled, operation.since)
+    unbooked = unused_write_off + sum(item.written_off for item in unsettled) - sum_written_off(history)
     # Until the difference is booked, the items agree with the books.
     _move(unsettled, -unbooked, "open", "written_off")
     _move(unsettled, unbooked, "written_off", "open")
     return OpenItems(items, unbooked)
+
+
+def _list_charged(charge: CardOperation) -> list[Item]:
+    """Return an item for each imported invoice of a charge, or else one for the whole charge."""
+    if charge.invoices:
+        return [Item(charge, invoice.amount, invoice.amount, invoice) for invoice in charge.invoices]
+    return [Item(charge, -charge.owed, -charge.owed)]
+
+
+def _refund_own_sale(refund: CardOperation, unsettled: list[Item]) -> Decimal:
+    """Take a refund off what its sale has open, then off what was written off of it. Return what is left."""
+    of_sale = [item for item in unsettled if item.source.order_id == refund.order_id]
+    left = _move(of_sale, refund.owed, "open", "refunded")
+    return _move(of_sale, left, "written_off", "refunded")
+
+
+def _drop_settled(items: list[Item], at: datetime) -> list[Item]:
+    """Return the items of which something is open or written off. The others get this time as `settled_at`."""
+    for item in items:
+        item.settled_at = None if item.open or item.written_off else at
+    return [item for item in items if item.settled_at is None]
 
 
 def _move(items: Iterable[Item], amount: Decimal, source: str, target: str) -> Decimal:

@@ -89,28 +89,53 @@ def price(
 
     The savings come off first. Each discount applies to what is left, and takes at most that. Each tax is rounded once
     for the sale and shared among the lines. A tax in `exempt_from` is zero, and is taken off a price that includes it.
+
+    For one unit at 120.00, with a discount of 10 % and a tax of 20 %:
+
+        price includes the tax  exempt  discount    tax  payable
+        no                      no         12.00  21.60   129.60
+        no                      yes        12.00   0.00   108.00
+        yes                     no         12.00  18.00   108.00
+        yes                     yes        12.00   0.00    90.00
     """
     zero = round_amount(ZERO, currency)
     totals = [round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency) for line in lines]
-    amounts, taken = [total - line.saving for line, total in zip(lines, totals, strict=True)], []
+    after_savings = [total - line.saving for line, total in zip(lines, totals, strict=True)]
+    amounts, taken_off = _take_off_discounts(discounts, lines, after_savings, currency)
+
+    codes = dict.fromkeys(code for line in lines for code in line.taxes)
+    tax_shares = {code: _share_tax(code, lines, amounts, currency, included=prices_include_tax) for code in codes}
+    priced_lines = []
+    for index, line in enumerate(lines):
+        full_taxes = {code: tax_shares[code][index] for code in line.taxes}
+        charged_taxes = _apply_exemptions(full_taxes, exempt_from, zero)
+        included_tax = sum(full_taxes.values()) if prices_include_tax else zero
+        # A line of one cent may have got the odd cent of two included taxes.
+        payable = max(amounts[index] - included_tax + sum(charged_taxes.values()), zero)
+        priced_lines.append(PricedLine(totals[index], totals[index] - amounts[index], charged_taxes, payable))
+    taxes_of_sale = {code: sum(shares, zero) for code, shares in tax_shares.items()}
+    return Priced(priced_lines, taken_off, _apply_exemptions(taxes_of_sale, exempt_from, zero))
+
+
+def _take_off_discounts(
+    discounts: Sequence[Discount], lines: Sequence[Line], amounts: list[Decimal], currency: str
+) -> tuple[list[Decimal], list[Decimal]]:
+    """Return what the discounts leave of each line's amount, and what each discount has taken off."""
+    taken_off = []
     for discount in discounts:
         parts = _share_discount(discount, lines, amounts, currency)
         amounts = [amount - part for amount, part in zip(amounts, parts, strict=True)]
-        taken.append(sum(parts, zero))
+        taken_off.append(sum(parts, round_amount(ZERO, currency)))
+    return amounts, taken_off
 
-    codes = dict.fromkeys(code for line in lines for code in line.taxes)
-    shares = {code: _share_tax(code, lines, amounts, currency, included=prices_include_tax) for code in codes}
-    priced = []
-    for index, (line, total, amount) in enumerate(zip(lines, totals, amounts, strict=True)):
-        taxes = {code: zero if code in exempt_from else shares[code][index] for code in line.taxes}
-        included = sum(shares[code][index] for code in line.taxes) if prices_include_tax else zero
-        # A line of one cent may have got the odd cent of two included taxes.
-        payable = max(amount - included + sum(taxes.values()), zero)
-        priced.append(PricedLine(total, total - amount, taxes, payable))
-    return Priced(priced, taken, {code: zero if code in exempt_from else sum(shares[code], zero) for code in codes})
+
+def _apply_exemptions(taxes: dict[str, Decimal], exempt_from: Collection[str], zero: Decimal) -> dict[str, Decimal]:
+    """Return the taxes that the customer pays. `zero` has the decimal places of the currency."""
+    return {code: zero if code in exempt_from else tax for code, tax in taxes.items()}
 
 
 def _share_discount(discount: Discount, lines: Sequence[Line], amounts: list[Decimal], currency: str) -> list[Decimal]:
+    """Return what a discount takes off each line. The lines to which it applies share it by their amounts."""
     weights = [
         amounts[index] if line.discountable and discount.line in (None, index) else ZERO
         for index, line in enumerate(lines)
@@ -123,6 +148,7 @@ def _share_discount(discount: Discount, lines: Sequence[Line], amounts: list[Dec
 def _share_tax(
     code: str, lines: Sequence[Line], amounts: list[Decimal], currency: str, *, included: bool
 ) -> list[Decimal]:
+    """Return each line's part of a tax. The tax is rounded once, for all lines together."""
     exact = []
     for line, amount in zip(lines, amounts, strict=True):
         amount_percent = 100 + (sum(line.taxes.values()) if included else 0)

@@ -97,7 +97,7 @@ class CardLoad(NamedTuple):
     amount: Decimal
 
 
-@dataclass
+@dataclass(frozen=True)
 class Basket:
     """What a customer wants to buy. The `line` of a discount is an index of `items`; `pickup_at` is naive UTC.
 

@@ -13,7 +13,7 @@ from store_manager.dao import users as user_rows
 from store_manager.errors import OrderStateConflict, field_error
 from store_manager.models.claims import ResourceState
 from store_manager.models.gift_cards import ACCOUNT, CustomerAccount
-from store_manager.models.order_money import EntryKind, Flag, Review
+from store_manager.models.order_money import EntryKind, Flag, FlagKind, Review
 from store_manager.models.orders import FLAGGED, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.access import callers
@@ -21,7 +21,6 @@ from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import bookings, methods, shifts
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
-from store_manager.services.orders.offline import Difference
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
@@ -71,25 +70,48 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
 
 
 def _find_entry(order: Order, number: int | None) -> Entry:
-    """Return a payment or a refund as it stands after its corrections."""
-    payments, refunds = money_taken.present_payments(order), money_taken.present_refunds(order)
-    found = payments | refunds
-    if not found:
+    """Return the payment or refund to correct, as it stands after its corrections.
+
+    Without a `number`, it is the only payment. If the order has no payment, it is the only refund.
+    Raises `RequestInvalid` if there is no such entry, `OrderStateConflict` if there is none at all, and as
+    `_require_correctable`.
+    """
+    payments = money_taken.present_payments(order)
+    refunds = money_taken.present_refunds(order)
+    entries = payments | refunds
+    if not entries:
         raise OrderStateConflict("The order has no payment.", order_status=order.head.status)
-    if number is None and len(payments or refunds) == 1:
-        [number] = payments or refunds
-    if number is None or number not in found:
-        raise field_error("entry", f"must be the number of a payment or refund: {', '.join(map(str, sorted(found)))}")
-    reverses = payments.get(found[number].payment or 0)
-    may_leave_account = found[number].card_kind == ACCOUNT and not (reverses and reverses.card_kind == ACCOUNT)
-    if found[number].card_id and not may_leave_account:
-        taken = "This payment was taken from a gift card, store credit or points. It can only be refunded."
-        given = KINDS.get(found[number].method or "", KINDS[methods.GIFT_CARD]).no_corrected_refund
-        raise OrderStateConflict(given if number in refunds else taken, order_status=order.head.status)
-    if reverses and money_taken.is_uncovered(order, reverses):
-        message = f"This refund only reverses payment {reverses.number}, which no card covered. Correct that first."
+    candidates = list(payments or refunds)
+    if number is None and len(candidates) == 1:
+        number = candidates[0]
+    if number is None or number not in entries:
+        numbers = ", ".join(map(str, sorted(entries)))
+        raise field_error("entry", f"must be the number of a payment or refund: {numbers}")
+    entry = entries[number]
+    _require_correctable(order, entry, refunded_payment=payments.get(entry.payment or 0))
+    return entry
+
+
+def _require_correctable(order: Order, entry: Entry, refunded_payment: Entry | None) -> None:
+    """Raise `OrderStateConflict` unless the method of a payment or refund may change.
+
+    These may not change:
+    - an entry that has changed a gift card, store credit or points;
+    - a refund to the account of a payment from the account;
+    - a refund of a payment that claimed a card, and that no card covered.
+    """
+    refunds_account = refunded_payment is not None and refunded_payment.card_kind == ACCOUNT
+    may_leave_account = entry.card_kind == ACCOUNT and not refunds_account
+    if entry.card_id and not may_leave_account:
+        if entry.kind == EntryKind.REFUND:
+            message = KINDS.get(entry.method or "", KINDS[methods.GIFT_CARD]).no_corrected_refund
+        else:
+            message = "This payment was taken from a gift card, store credit or points. It can only be refunded."
         raise OrderStateConflict(message, order_status=order.head.status)
-    return found[number]
+    if refunded_payment and money_taken.is_uncovered(order, refunded_payment):
+        number = refunded_payment.number
+        message = f"This refund only reverses payment {number}, which no card covered. Correct that first."
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _fits_account(order: Order, entry: Entry, earlier: Sequence[Entry] = ()) -> bool:
@@ -122,7 +144,8 @@ def _plan_correction(
     order: Order, earlier: list[Entry], wrong: Entry, method: str, stamp: payment_entries.Stamp
 ) -> list[Entry]:
     """Return the entry that takes money off its wrong method, and the one that puts it on the right one."""
-    sign, source = -1 if wrong.kind == EntryKind.REFUND else 1, _find_source(order, wrong.number)
+    sign = -1 if wrong.kind == EntryKind.REFUND else 1
+    source = _find_source(order, wrong.number)
     off = replace(
         stamp.entry(order, earlier, EntryKind.CORRECTION, -sign * wrong.amount),
         method=wrong.method,
@@ -196,7 +219,7 @@ def find_flagged(*, limit: int, cursor: str | None, location: str | None = None)
 
 def flag_wrong_clock(order_id: UUID) -> None:
     """Put a sale on the list to review, because the server's clock may have given it a wrong time. Idempotent."""
-    flag = Flag(Difference.CLOCK)
+    flag = Flag(FlagKind.CLOCK)
     while (order := order_rows.find(order_id, serial=True)) and order.head.status == OrderStatus.FULFILLED:
         terms = order.terms
         if flag in terms.flags or terms.review or terms.imported_number:

@@ -188,31 +188,59 @@ def of_last_change(order: Order) -> list[Effect]:
 
 
 def moves_of(order: Order) -> Iterator[Move]:
-    """Yield what a decided order does to the stock, oldest first. All changes of its items count as one."""
-    head, handovers, is_sale = order.head, order.handovers, order.terms.is_sale
+    """Yield what a decided order does to the stock, oldest first. All changes of its items count as one.
+
+    An order of 5 units hands over 2, gives up 1, gets 1 back into the stock, and is then fulfilled. Its moves are:
+
+        action     units  which are
+        CHANGE     5      reserved
+        HAND_OVER  3      still reserved
+        CHANGE     2      still reserved
+        RETURN     1      put back
+        FULFIL     2      taken
+    """
+    head = order.head
+    is_sale = order.terms.is_sale
     # A return without an order has lines without units, which were never reserved.
-    reserved = {key: units for key, units in order.stock_demand.items() if units or not is_sale}
+    reserved = {product_id: units for product_id, units in order.stock_demand.items() if units or not is_sale}
     if head.status in SALE_STATUSES:
-        is_latest = head.status == OrderStatus.CONFIRMED and not order.latest_entries
-        version = head.version if is_latest else (handovers[0].version if handovers else head.version) - 1
-        yield Move(version, order, Action.CHANGE, dict(reserved), None)
-    for handover in handovers:
+        yield Move(_version_of_reservation(order), order, Action.CHANGE, dict(reserved), None)
+    for handover in order.handovers:
         if handover.kind == HandoverKind.RETURNED:
             yield Move(handover.version, order, Action.RETURN, handover.restocked, handover.by, handover)
-            continue
-        items = [item for item in handover.items if item.product_id in reserved]
-        for item in items:
-            reserved[item.product_id] -= item.quantity
-        action = _ACTIONS_OF_HANDOVERS[handover.kind]
-        left = {item.product_id: reserved[item.product_id] for item in items}
-        yield Move(handover.version, order, action, left, handover.by, handover)
+        else:
+            still_reserved = _count_still_reserved(reserved, handover)
+            reserved |= still_reserved
+            action = _ACTIONS_OF_HANDOVERS[handover.kind]
+            yield Move(handover.version, order, action, still_reserved, handover.by, handover)
     if head.status in (OrderStatus.CANCELLED, OrderStatus.REJECTED):
         action = Action.PUT_BACK if order.takes_at_once else Action.RELEASE
         yield Move(head.version, order, action, reserved, order.name_for(head.status))
     elif head.status == OrderStatus.FULFILLED:
-        is_known = is_sale or (head.version == UNCHANGED_AND_FULFILLED and not handovers)
+        was_never_changed = head.version == UNCHANGED_AND_FULFILLED and not order.handovers
+        is_known = is_sale or was_never_changed
         by = order.name_for(OrderStatus.FULFILLED)
         yield Move(_version_of_fulfilment(order), order, Action.FULFIL, reserved, by, is_known=is_known)
+
+
+def _count_still_reserved(reserved: dict[UUID, int], handover: Handover) -> dict[UUID, int]:
+    """Return the units that stay reserved after a handover, for those of its products that have a reservation."""
+    still_reserved: dict[UUID, int] = {}
+    for item in handover.items:
+        if item.product_id in reserved:
+            still_reserved.setdefault(item.product_id, reserved[item.product_id])
+            still_reserved[item.product_id] -= item.quantity
+    return still_reserved
+
+
+def _version_of_reservation(order: Order) -> int:
+    """Return the version that last set an order's items. It is not stored, so it is the latest one that may have."""
+    version: int = order.head.version
+    if order.head.status == OrderStatus.CONFIRMED and not order.latest_entries:
+        return version
+    if order.handovers:
+        return order.handovers[0].version - 1
+    return version - 1
 
 
 def _version_of_fulfilment(order: Order) -> int:
@@ -222,33 +250,57 @@ def _version_of_fulfilment(order: Order) -> int:
         return BEFORE_THE_DECISION
     if order.terms.is_sale:
         return next((entry.version for entry in order.entries if entry.completes), BEFORE_THE_DECISION)
-    return version - any(one.version == version for one in order.handovers if one.kind == HandoverKind.RETURNED)
+    versions_of_returns = [handover.version for handover in order.handovers if handover.kind == HandoverKind.RETURNED]
+    return version - 1 if version in versions_of_returns else version
 
 
 def credits_of(order: Order) -> Iterator[Credit]:
-    """Yield what a decided order adds to cards and takes from them."""
+    """Yield what a decided order adds to cards and takes from them.
+
+    The points that it earns or reverses come first. Then comes each entry with a card. The gift cards that the order
+    has sold follow the payment that completes it.
+    """
     order_id = order.head.order_id
     # Points are reversed before a refund gives any, so that nobody can spend those in between.
     for change in loyalty.list_changes(order):
-        version, of_points = _version_of(order, change.entry), PointsBalance.id_for(order.head.user_id)
-        yield PointsCredit(version, order_id, of_points, points.operation_of(change), change.amount, entry=change.entry)
+        version = _version_of(order, change.entry)
+        card_id = PointsBalance.id_for(order.head.user_id)
+        yield PointsCredit(version, order_id, card_id, points.operation_of(change), change.amount, entry=change.entry)
     for entry in order.entries:
         if entry.card_id and entry.operation:
-            version = BEFORE_THE_DECISION if entry.kind == EntryKind.PAYMENT else entry.version
-            values = version, order_id, entry.card_id, entry.operation, -entry.collected
-            if entry.card_kind == ACCOUNT:
-                corrected = entry.payment if entry.kind == EntryKind.CORRECTION and entry.collected > 0 else None
-                yield AccountCredit(
-                    *values, entry=entry, owed_since=order.entries[corrected - 1].at if corrected else None
-                )
-            else:
-                yield PointsCredit(*values, entry=entry) if loyalty.is_in_points(entry) else Credit(*values)
-        for line in order.present_lines if entry.completes else ():
-            if card_id := line.pricing.card_id:
-                name, held = f"line {line.row.line}", unpaid_loads.held_of(order, line.row.line)
-                yield Credit(_version_of(order, entry), order_id, card_id, name, line.payable - held, held)
-                if held and order.terms.review:
-                    yield Credit(order.head.version, order_id, card_id, gift_cards.end_of_hold(name), held, -held)
+            yield _credit_of_entry(order, entry, entry.card_id, entry.operation)
+        if entry.completes:
+            yield from _loads_of(order, entry)
+
+
+def _credit_of_entry(order: Order, entry: Entry, card_id: UUID, operation: str) -> Credit:
+    """Return what a payment, a refund or a correction does to its card. The card loses what the shop collects."""
+    order_id = order.head.order_id
+    version = BEFORE_THE_DECISION if entry.kind == EntryKind.PAYMENT else entry.version
+    amount = -entry.collected
+    if entry.card_kind == ACCOUNT:
+        owed_since = None
+        is_late_charge = entry.kind == EntryKind.CORRECTION and entry.collected > 0
+        if is_late_charge and entry.payment:  # the debt is as old as the entry that is corrected
+            owed_since = order.entries[entry.payment - 1].at
+        return AccountCredit(version, order_id, card_id, operation, amount, entry=entry, owed_since=owed_since)
+    if loyalty.is_in_points(entry):
+        return PointsCredit(version, order_id, card_id, operation, amount, entry=entry)
+    return Credit(version, order_id, card_id, operation, amount)
+
+
+def _loads_of(order: Order, last_payment: Entry) -> Iterator[Credit]:
+    """Yield the loads of the gift cards that an order has sold. An unpaid part is held until the sale's review."""
+    order_id = order.head.order_id
+    for line in order.present_lines:
+        card_id = line.pricing.card_id
+        if card_id is None:
+            continue
+        operation = f"line {line.row.line}"
+        held = unpaid_loads.held_of(order, line.row.line)
+        yield Credit(_version_of(order, last_payment), order_id, card_id, operation, line.payable - held, held)
+        if held and order.terms.review:
+            yield Credit(order.head.version, order_id, card_id, gift_cards.end_of_hold(operation), held, -held)
 
 
 def unused_debits_of(order: Order) -> Iterator[UndoDebit]:

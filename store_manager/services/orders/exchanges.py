@@ -18,7 +18,7 @@ from store_manager.errors import (
     field_error,
 )
 from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
-from store_manager.models.order_money import sum_taxes
+from store_manager.models.order_money import Entry, sum_taxes
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.money import accounts, held_points, methods, pricing
@@ -44,7 +44,7 @@ from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import ShortProduct
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -89,37 +89,70 @@ def exchange(
     basket = replace(basket, user_id=customer if user else None, location=location or former.location)
 
     def return_items(order: Order) -> Order | None:
-        items, stamp = _choose_returned(order, returned), fulfilments.make_return_stamp(order, till, location, key)
+        items = _choose_returned(order, returned)
+        stamp = fulfilments.make_return_stamp(order, till, location, key)
         personal, in_money = _find_spendable(order, items, stamp)
-        personal = personal if user else {}
-        left, ways = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp), []
-        for kind, most in (*personal.items(), (methods.STORE_CREDIT, left)):
-            ways.append(Tender(kind, EXCHANGE, min(most, left)))
-            left -= min(most, left)
-        return fulfilments.add_handover(
-            order, HandoverKind.RETURNED, items, stamp, refund_methods=[*ways, *refund_methods]
-        )
+        if user is None:  # the sale has no customer, so neither points nor an account can pay for it
+            personal = {}
+        paid_by_return = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp)
+        ways = [*_plan_refunds_for_sale(paid_by_return, personal), *refund_methods]
+        return fulfilments.add_handover(order, HandoverKind.RETURNED, items, stamp, refund_methods=ways)
 
+    # 1. Book the return.
     order = lifecycle.advance(order_id, None, key, return_items)
-    own = [one for one in order.handovers if key is None or one.step_key.startswith(key.ids)][-1]
-    paying = [one for one in order.entries if (one.transfer, one.reference) == (own.number, EXCHANGE)]
-    to_personal = {kind: sum((-one.collected for one in paying if one.card_kind == kind), ZERO) for kind in PERSONAL}
-    credit = sum((-one.collected for one in paying), ZERO) - sum(to_personal.values())
-    from_return = [Tender(kind, amount=amount) for kind, amount in to_personal.items()]
-    from_return.append(Tender(amount=credit, store_credit=owner))
-    sale_key = key and replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None)
+    # 2. Pay for the sale with what the return has refunded for it. A repeated request finds that in the order.
+    to_personal, credit = _sum_refunds_for_sale(order, key)
+    from_return = [Tender(kind, amount=amount) for kind, amount in to_personal.items() if amount]
+    if credit:
+        from_return.append(Tender(amount=credit, store_credit=owner))
+    booked = f"The return was booked, with {credit} as store credit of {owner}."
+    sale = _sell_after_return(basket, [*from_return, *tenders], till, key, booked)
+    till_notes.add(sale)
+    return Exchange(order, sale)
+
+
+def _plan_refunds_for_sale(amount: Decimal, personal: dict[str, Decimal]) -> list[Tender]:
+    """Return the ways to refund the amount that pays for the new goods.
+
+    Each `personal` kind gets up to what it can spend, and the rest becomes store credit. Of 30, if the points can spend
+    5 and the account 10, store credit gets 15.
+    """
+    ways = []
+    left = amount
+    for kind, spendable in (*personal.items(), (methods.STORE_CREDIT, amount)):
+        part = min(spendable, left)
+        ways.append(Tender(kind, EXCHANGE, part))
+        left -= part
+    return ways
+
+
+def _sum_refunds_for_sale(order: Order, key: IdempotencyKey | None) -> tuple[dict[str, Decimal], Decimal]:
+    """Return what this request's return has refunded for the new goods: by `PERSONAL` kind, and as store credit."""
+    of_request = [handover for handover in order.handovers if key is None or handover.step_key.startswith(key.ids)]
+    number = of_request[-1].number
+    for_sale = [entry for entry in order.entries if entry.transfer == number and entry.reference == EXCHANGE]
+    to_personal = {kind: _sum_paid_out(entry for entry in for_sale if entry.card_kind == kind) for kind in PERSONAL}
+    return to_personal, _sum_paid_out(for_sale) - sum(to_personal.values())
+
+
+def _sum_paid_out(refund_entries: Iterable[Entry]) -> Decimal:
+    return sum((-entry.collected for entry in refund_entries), ZERO)
+
+
+def _sell_after_return(
+    basket: Basket, tenders: list[Tender], till: str | None, key: IdempotencyKey | None, booked: str
+) -> sales.Sale:
+    """Sell the new goods, under a key that follows from the request's. An error ends with the sentence `booked`."""
+    sale_key = replace(key, resource_id=uuid5(key.resource_id, "sale"), former_id=None) if key else None
     try:
         if sale_key:
             sales.skip_failed_attempts(sale_key)
-        sale = sales.sell(basket, [*(one for one in from_return if one.amount), *tenders], till, sale_key)
+        return sales.sell(basket, tenders, till, sale_key)
+    except DatabaseUnavailable as error:  # also a sale that was given up: a new key would repeat the return
+        raise OutcomeUnknown(f"The sale was not confirmed. {booked}", **error.details) from error
     except StoreError as error:
-        booked = f"The return was booked, with {credit} as store credit of {owner}."
-        if isinstance(error, DatabaseUnavailable):  # also a sale that was given up: a new key would repeat the return
-            raise OutcomeUnknown(f"The sale was not confirmed. {booked}", **error.details) from error
         error.message += f" {booked}"
         raise
-    till_notes.add(sale)
-    return Exchange(order, sale)
 
 
 def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[HandoverItem]:
@@ -134,7 +167,8 @@ def _find_spendable(
     order: Order, returned: list[HandoverItem], stamp: payment_entries.Stamp
 ) -> tuple[dict[str, Decimal], Decimal]:
     """Return what a return can pay for new goods: by each of the `PERSONAL` kinds, and in money."""
-    refund, money = sum((item.refund for item in returned), ZERO), refunds.money_for(order, returned)
+    refund = sum((item.refund for item in returned), ZERO)
+    money = refunds.money_for(order, returned)
     personal = money_taken.money_by_kind(order, refund, money)
     money -= sum(personal.values())
     if not any(personal.values()):
@@ -145,7 +179,7 @@ def _find_spendable(
         personal[methods.POINTS] = min(in_points, held_points.read_free_value_after(order, planned))
     on_account = personal[methods.ACCOUNT]
     if on_account and accounts.read_available_after(order, on_account) < on_account:  # the debt is past the limit
-        without_spent_points = sum((-one.collected for one in planned if one.card_kind == methods.ACCOUNT), ZERO)
+        without_spent_points = _sum_paid_out(entry for entry in planned if entry.card_kind == methods.ACCOUNT)
         personal[methods.ACCOUNT] = accounts.read_available_after(order, without_spent_points)
     return personal, money
 
@@ -163,7 +197,8 @@ def _check_sale(
     if tenders and credit == order.due:
         raise field_error("payments", "must be left out: the returned units cover the total")
     sales.plan_payments(order.replace(order_total=order.due - credit), tenders, stamp)
-    heads, short = balances.find_many(order.stock_demand, order.location), []
+    heads = balances.find_many(order.stock_demand, order.location)
+    short = []
     for product_id, wanted in order.stock_demand.items():
         stock = Balance.of(heads.get(product_id))
         back = sum(item.quantity for item in returned if item.restock and item.product_id == product_id)

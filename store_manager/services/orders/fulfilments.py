@@ -141,7 +141,7 @@ def give_up(
 
 def add_handover(
     order: Order,
-    kind: str,
+    kind: HandoverKind,
     items: list[HandoverItem],
     stamp: Stamp,
     note: str | None = None,
@@ -191,7 +191,7 @@ def _leaves_nothing(order: Order, chosen: Sequence[refunds.Units]) -> bool:
     return sum(units.quantity for units in chosen) == sum(order.remaining.values())
 
 
-def _require_status(order: Order, *statuses: str) -> None:
+def _require_status(order: Order, *statuses: OrderStatus) -> None:
     present = order.head.status
     if present not in statuses:
         raise OrderStateConflict(f"The order is {present}; it must be {' or '.join(statuses)}.", order_status=present)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
@@ -28,10 +29,38 @@ _PRICE_STEPS = (Decimal("0.0001"), Decimal("0.00001"), Decimal("0.000001"))
 """A price that included a tax needs more decimal places without it. France allows six."""
 
 
-def clean(details: dict[str, Any]) -> dict[str, Any]:
-    """Return those of the `CHOSEN` details that were given, without needless spaces."""
-    given = {name: value for name, value in details.items() if value is not None}
-    return {name: party_of(value) if name == "buyer" else " ".join(value.split()) for name, value in given.items()}
+@dataclass(frozen=True)
+class ChosenDetails:
+    """What a caller chooses of an invoice. None means that the caller has not chosen it."""
+
+    buyer: Party | None = None
+    buyer_order_number: str | None = None
+    exemption_kind: str | None = None
+    field_order: tuple[str, ...] = CHOSEN
+    """The order in which the request has these fields, so that an error names the first wrong one."""
+
+    @classmethod
+    def of(cls, invoice: Invoice) -> ChosenDetails:
+        """Return the details of an issued invoice."""
+        return cls(invoice.buyer, invoice.buyer_order_number, invoice.exemption_kind)
+
+    def cleaned(self) -> ChosenDetails:
+        """Return these details without needless spaces."""
+        return replace(
+            self,
+            buyer=None if self.buyer is None else party_of(self.buyer),
+            buyer_order_number=_without_needless_spaces(self.buyer_order_number),
+            exemption_kind=_without_needless_spaces(self.exemption_kind),
+        )
+
+    def list_differences(self, invoice: Invoice) -> list[str]:
+        """Return the names of the chosen details for which an invoice has another value."""
+        chosen = {name: getattr(self, name) for name in self.field_order}
+        return [name for name, value in chosen.items() if value is not None and value != invoice[name]]
+
+
+def _without_needless_spaces(text: str | None) -> str | None:
+    return None if text is None else " ".join(text.split())
 
 
 def party_of(source: object) -> Party:
@@ -49,24 +78,59 @@ def seller_of(settings: shop.Shop) -> Party:
 def require_complete(draft: Invoice) -> None:
     """Raise `InvoiceDetailsMissing` that names every detail that the shop or the buyer lacks.
 
-    Raises `RequestInvalid` if the kind of an invoice's exemption can't be true.
+    Raises `RequestInvalid` first, if the kind of an invoice's exemption can't be true.
+
+        an invoice                     needs of the shop                  needs of the buyer
+        always                         a name and an address              a name and an address
+        with taxes                     a tax number
+        without taxes                  a tax number or a business number
+        with `exemption_kind` EXPORT   a VAT number
+        with another `exemption_kind`  a VAT number                       a VAT number
     """
-    seller, buyer, kind = draft.seller, draft.buyer, draft.exemption_kind
-    if kind and not draft.corrects and not draft.exemption:
-        raise field_error("exemption_kind", "must be left out: this sale is not exempt from a tax")
-    if kind == "INTRA_EU" and not (draft.delivered_on and buyer.country != seller.country):
-        raise field_error("exemption_kind", "needs a buyer in another country, and goods that were handed over")
-    parties = {"shop": seller, "buyer": buyer}
-    missing = [f"{who}.{name}" for who, party in parties.items() for name in ("name", *ADDRESS) if not party[name]]
-    if not seller.tax_number and (draft.taxes or not seller.business_number):
-        missing.append("shop.tax_number" if draft.taxes else "shop.business_number")
-    errors = [FieldError(name, "is required") for name in missing]
-    for who, party in parties.items():
-        if kind and not party.vat_number and (who, kind) != ("buyer", "EXPORT"):
-            errors.append(FieldError(f"{who}.tax_number", "must be a VAT number, which begins with its country"))
+    _check_exemption_kind(draft)
+    errors = [FieldError(name, "is required") for name in _list_missing_details(draft)]
+    no_vat_number = "must be a VAT number, which begins with its country"
+    errors += [FieldError(name, no_vat_number) for name in _list_missing_vat_numbers(draft)]
     if errors:
         lacking = ", ".join(dict.fromkeys(error.param for error in errors))
         raise InvoiceDetailsMissing(f"The invoice lacks {lacking}. No number was used.", errors)
+
+
+def _check_exemption_kind(draft: Invoice) -> None:
+    """Raise `RequestInvalid` for a kind of exemption that does not fit the sale."""
+    if not draft.exemption_kind:
+        return
+    # A credit note has the kind of its invoice, even if none of its own lines is exempt.
+    if not draft.exemption and not draft.corrects:
+        raise field_error("exemption_kind", "must be left out: this sale is not exempt from a tax")
+    was_delivered_abroad = draft.delivered_on and draft.buyer.country != draft.seller.country
+    if draft.exemption_kind == "INTRA_EU" and not was_delivered_abroad:
+        raise field_error("exemption_kind", "needs a buyer in another country, and goods that were handed over")
+
+
+def _list_missing_details(draft: Invoice) -> list[str]:
+    """Return the names, addresses and numbers that are empty, as fields such as `buyer.city`."""
+    seller = draft.seller
+    missing = [f"shop.{name}" for name in ("name", *ADDRESS) if not seller[name]]
+    missing += [f"buyer.{name}" for name in ("name", *ADDRESS) if not draft.buyer[name]]
+    if not seller.tax_number:
+        if draft.taxes:
+            missing.append("shop.tax_number")
+        elif not seller.business_number:
+            missing.append("shop.business_number")
+    return missing
+
+
+def _list_missing_vat_numbers(draft: Invoice) -> list[str]:
+    """Return the fields that the kind of an invoice's exemption needs to be VAT numbers, and that are not."""
+    if not draft.exemption_kind:
+        return []
+    missing = []
+    if not draft.seller.vat_number:
+        missing.append("shop.tax_number")
+    if not draft.buyer.vat_number and draft.exemption_kind != "EXPORT":
+        missing.append("buyer.tax_number")
+    return missing
 
 
 def describe_letterhead(seller: Party, buyer: Party, settings: shop.Shop) -> dict[str, Any]:

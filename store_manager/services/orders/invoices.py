@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import re
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
@@ -36,6 +36,7 @@ from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, bookings, receipts
 from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken
+from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import restores, upgrades
@@ -43,6 +44,7 @@ from store_manager.services.system import restores, upgrades
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from datetime import date, datetime, tzinfo
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.orders import Order
@@ -52,24 +54,28 @@ _CURSOR = re.compile(r"\d{6}(R\d{10})?/\d{1,9}")
 _PORTION = 50
 
 
-def issue(order_id: UUID, timezone: tzinfo, entry: int | None = None, **details: Any) -> tuple[Invoice, bool]:
+def issue(
+    order_id: UUID, timezone: tzinfo, entry: int | None = None, details: ChosenDetails | None = None
+) -> tuple[Invoice, bool]:
     """Return the invoice of a sale or the credit note of a refund, and whether this call has issued it.
 
-    `details` are the `buyer`, the `buyer_order_number` and the `exemption_kind`.
     Raises `OrderNotFound`, `NotFound` for an unknown entry, `OrderStateConflict`, `InvoiceDetailsMissing`,
     `InvoiceExists` if it has other details, `OperationNotAllowed` and `UpgradeUnfinished`.
     """
     upgrades.TO_1_2.require_finished("An invoice")
+    is_first_edition = not upgrades.TO_1_3.is_finished()  # a server of version 1.2.0 knows no later one
     order = lifecycle.get(order_id, serial=True)
     booking = receipts.choose_booking(order, entry)
     locations.require_allowed(order.location, booking.figures.location)
-    details = invoice_contents.clean(details)
+    details = (details or ChosenDetails()).cleaned()
     latest = _find_latest(order_id, serial=True)
-    invoice, is_new = latest.get(booking.entries[0].number), False
+    invoice = latest.get(booking.entries[0].number)
+    is_new = False
     if invoice is None or invoice.is_cancellation:
-        draft = _draft(order, booking, details, latest, timezone)
-        invoice, is_new = _number(draft.replace(revision=invoice.revision + 1 if invoice else None), timezone)
-    if any(invoice[name] != value for name, value in details.items()):
+        draft = _draft(order, booking, details, latest, timezone, is_first_edition=is_first_edition)
+        revision = invoice.revision + 1 if invoice else None
+        invoice, is_new = _number(draft.replace(revision=revision), timezone)
+    if details.list_differences(invoice):
         raise InvoiceExists(f"{invoice.number} was already issued to {invoice.buyer.name}, with other details.")
     return invoice, is_new
 
@@ -109,59 +115,124 @@ def _require_in_turn(draft: Invoice) -> None:
 
 
 def _draft(
-    order: Order, booking: bookings.Booking, details: dict[str, Any], latest: dict[int, Invoice], timezone: tzinfo
+    order: Order,
+    booking: bookings.Booking,
+    details: ChosenDetails,
+    latest: dict[int, Invoice],
+    timezone: tzinfo,
+    *,
+    is_first_edition: bool,
 ) -> Invoice:
-    """Return the invoice of a booking, without what `_number` adds."""
+    """Return the invoice of a sale or the credit note of a refund, without what `_number` adds.
+
+    `latest` has the last document of each of the order's bookings. A credit note has the details of its invoice.
+    """
+    _require_invoiceable(order, booking)
     is_sale = booking.kind == bookings.SALE
-    if order.terms.imported_number and is_sale:
-        raise OrderStateConflict(f"Order {order.number} was sold in another program, which issues its invoice.")
-    if not any(item.quantity or item.amount for item in booking.items):
-        raise OrderStateConflict("Only a fully paid sale has an invoice, and only a refund of goods a credit note.")
-    if corrected := None if is_sale else _find_corrected(order, latest):
-        if other := [name for name, value in details.items() if value != corrected[name]]:
-            raise field_error(other[0], f"must be left out: a credit note has that of invoice {corrected.number}")
-        details = {name: corrected[name] for name in invoice_contents.CHOSEN}
-    settings, location = shop.read(), booking.figures.location
-    booked_on = _day_at(location, booking.position.at, timezone)
+    corrected = None if is_sale else _find_corrected(order, latest)
+    if corrected:
+        details = _take_over_details(corrected, details)
+    settings = shop.read()
+    booked_on = _day_at(booking.figures.location, booking.position.at, timezone)
     contents = invoice_contents.describe(order, booking.items, settings)
-    version = booking.entries[0].version
-    settled, charged = money_taken.split_sale(order) if is_sale else money_taken.split_refund(order, version)
-    has_edition = upgrades.TO_1_3.is_finished()  # a server of version 1.2.0 knows only the first edition
-    # Only payments lower what is due: a refund has its own credit note, and a write-off is not the buyer's business.
-    items = accounts.list_items(order) if is_sale and charged else []
-    on_account = max(charged - sum(one.paid for one in items), ZERO)
+    settlement = _read_settlement(order, booking)
     draft = Invoice(
         **contents,
-        **details | {"buyer": details.get("buyer") or _find_customer(order)},
+        buyer=details.buyer or _find_customer(order),
+        buyer_order_number=details.buyer_order_number,
+        exemption_kind=details.exemption_kind,
         booking=NO_BOOKING,
         kind=INVOICE if is_sale else CREDIT_NOTE,
         order_id=order.head.order_id,
         order_number=order.number,
         entry=booking.entries[0].number,
-        corrects=corrected.number if corrected else None,
-        corrects_issued_on=corrected.issued_on if corrected else None,
-        location=location,
+        location=booking.figures.location,
         booked_on=booked_on,
-        due_on=booked_on + timedelta(days=accounts.due_days_of(order)) if is_sale and on_account else None,
-        on_account=on_account if has_edition else min(on_account, contents["total"]),
+        on_account=settlement.on_account,
         note=settings.invoice_note,
     )
-    if draft.buyer.province or draft.buyer_order_number or draft.exemption_kind:
-        upgrades.TO_1_3.require_finished("A province, an order number or a kind of exemption on an invoice")
-    if has_edition:
-        difference = settled + charged - draft.total if money_taken.differs_from_total(order) else ZERO
-        delivered_at = _find_delivery(order)
-        paid_at = max((one.settled_at for one in items if one.settled_at), default=booking.position.at)
-        draft = draft.replace(
-            **invoice_contents.describe_letterhead(draft.seller, draft.buyer, settings),
-            edition=EDITION,
-            delivered_on=_day_at(order.location, delivered_at, timezone) if delivered_at else None,
-            difference=difference or None,
-            paid_on=None if on_account or difference else _day_at(location, paid_at, timezone),
-            iban=settings.iban if is_sale else None,
-        )
+    if corrected:
+        draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
+    if is_sale and settlement.on_account:
+        draft = draft.replace(due_on=booked_on + timedelta(days=accounts.due_days_of(order)))
+    if is_first_edition:
+        draft = _as_first_edition(draft)
+    else:
+        draft = _as_present_edition(draft, order, settlement, settings, timezone)
     invoice_contents.require_complete(draft)
     return draft
+
+
+def _require_invoiceable(order: Order, booking: bookings.Booking) -> None:
+    """Raise `OrderStateConflict` for a sale of another program, and for a booking without goods."""
+    if order.terms.imported_number and booking.kind == bookings.SALE:
+        raise OrderStateConflict(f"Order {order.number} was sold in another program, which issues its invoice.")
+    if not any(item.quantity or item.amount for item in booking.items):
+        raise OrderStateConflict("Only a fully paid sale has an invoice, and only a refund of goods a credit note.")
+
+
+def _take_over_details(corrected: Invoice, chosen: ChosenDetails) -> ChosenDetails:
+    """Return the details of the invoice that a credit note corrects. Raises `RequestInvalid` if others are chosen."""
+    differences = chosen.list_differences(corrected)
+    if differences:
+        raise field_error(differences[0], f"must be left out: a credit note has that of invoice {corrected.number}")
+    return ChosenDetails.of(corrected)
+
+
+class _Settlement(NamedTuple):
+    """How a sale was paid, or a refund paid back."""
+
+    amount: Decimal
+    """The money that changed hands, and what was booked on the customer's account."""
+    on_account: Decimal
+    """What the customer still owes for a sale, or what a refund takes off the debt."""
+    paid_at: datetime
+    """When the last of a sale's debts was settled. Without any, it is the time of the booking."""
+
+
+def _read_settlement(order: Order, booking: bookings.Booking) -> _Settlement:
+    """Return how a booking stands now.
+
+    A sale of 100 took 30 in cash and charged 70, of which the customer has since paid 20. Its `amount` is 100, and
+    50 are `on_account`.
+    """
+    if booking.kind == bookings.SALE:
+        in_money, charged = money_taken.split_sale(order)
+        debts = accounts.list_items(order) if charged else []
+    else:
+        in_money, charged = money_taken.split_refund(order, booking.entries[0].version)
+        debts = []
+    # Only payments lower what is due: a refund has its own credit note, and a write-off is not the buyer's business.
+    on_account = max(charged - sum(debt.paid for debt in debts), ZERO)
+    paid_at = max((debt.settled_at for debt in debts if debt.settled_at), default=booking.position.at)
+    return _Settlement(in_money + charged, on_account, paid_at)
+
+
+def _as_first_edition(draft: Invoice) -> Invoice:
+    """Return a draft as a server of version 1.2.0 can show it. Raises `UpgradeUnfinished` if it has newer details."""
+    if draft.buyer.province or draft.buyer_order_number or draft.exemption_kind:
+        upgrades.TO_1_3.require_finished("A province, an order number or a kind of exemption on an invoice")
+    return draft.replace(on_account=min(draft.on_account, draft.total))
+
+
+def _as_present_edition(
+    draft: Invoice, order: Order, settlement: _Settlement, settings: shop.Shop, timezone: tzinfo
+) -> Invoice:
+    """Return a draft with its letterhead, its days of delivery and payment, and what a till took beyond its total.
+
+    It has a day of payment only if nothing is on account, and the till took neither more nor less than the total.
+    """
+    difference = settlement.amount - draft.total if money_taken.differs_from_total(order) else ZERO
+    is_paid = not settlement.on_account and not difference
+    delivered_at = _find_delivery(order)
+    return draft.replace(
+        **invoice_contents.describe_letterhead(draft.seller, draft.buyer, settings),
+        edition=EDITION,
+        delivered_on=_day_at(order.location, delivered_at, timezone) if delivered_at else None,
+        difference=difference or None,
+        paid_on=_day_at(draft.location, settlement.paid_at, timezone) if is_paid else None,
+        iban=settings.iban if draft.kind == INVOICE else None,
+    )
 
 
 def _find_delivery(order: Order) -> datetime | None:

@@ -29,7 +29,7 @@ from store_manager.errors import (
 )
 from store_manager.models.changes import CHANGED
 from store_manager.models.intents import Scope
-from store_manager.models.order_money import read_pricing
+from store_manager.models.order_money import LinePricing, read_pricing
 from store_manager.models.orders import MAX_ROWS, Order, OrderRow, OrderStatus
 from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
@@ -182,48 +182,87 @@ def _plan(
     asked: promotion_lines.Asked | None,
     timezone: tzinfo,
 ) -> Order:
-    """Return the order with the wanted units, promotions and discounts, priced again."""
-    head, terms = order.head, order.terms
-    sold_as = {line.product_id: read_pricing(line.pricing) for line in order.lines}
-    sold_as |= {pricing.pack_id: pricing for line in order.lines if (pricing := read_pricing(line.pricing)).pack_id}
+    """Return the order with the wanted units, promotions and discounts, priced again. Nothing is written.
+
+    Units that the order has keep their price, and additional ones get the item's price or the present one.
+    With `discounts` None, the order keeps its own. With `asked` None, it has no promotions afterwards.
+    """
+    pricing_by_product = _read_pricing_by_product(order)
     for number, item in enumerate(items):
-        if item.product_id in sold_as:
-            baskets.check_unit(number, item, sold_as[item.product_id].unit)
+        if item.product_id in pricing_by_product:
+            baskets.check_unit(number, item, pricing_by_product[item.product_id].unit)
     lines, additions = _keep_units(order, items)
+    terms = order.terms
     if additions:
-        locations.resolve(order.location)
-        found = _find_products(order, items, list(additions.values()))
-        baskets.check_items(additions.items(), found)
-        customer = user_rows.find(head.user_id) if head.user_id and not terms.rates else None
-        rates, present = baskets.find_terms(found.values(), customer, head.created_at, timezone, order.location)
-        terms = _merge_terms(terms, present)
-        for item in additions.values():
-            key = item.product_id
-            # An order reserves all its units of a product or none, even if `tracked` has changed since.
-            former = sold_as.get(found[key].pack_of or key)
-            product = found[key].replace(tracked=former.tracked) if former else found[key]
-            new = baskets.build_line(
-                head.order_id, len(lines), product.at(order.location), item, rates[key], at=clocks.now(), found=found
-            )
-            _add(lines, new, head.currency)
+        lines, terms = _add_units(order, lines, items, additions, timezone)
     if len(lines) > MAX_ROWS:
         message = "The items of this order were changed too often. Cancel it, and place another one."
-        raise OrderStateConflict(message, order_status=head.status)
-    if discounts is None:
-        given = tuple(one for one in order.terms.discounts if one.line is None or lines[one.line].quantity)
-    else:
-        given = tuple(_on_line(one, number, items, lines) for number, one in enumerate(discounts))
-    terms = replace(terms, discounts=given)
-    if asked or order.terms.promotions_version is not None:
-        sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
-        lines, terms = promotion_lines.apply(
-            asked, promotion_lines.settings_of(order), head, lines, terms, found=sold, price=baskets.price
-        )
-    planned = baskets.price(lines, terms, head.currency)
-    if discounts is None:
-        return planned
-    baskets.check_discounts(planned)
+        raise OrderStateConflict(message, order_status=order.head.status)
+    terms = replace(terms, discounts=_choose_discounts(order, discounts, items, lines))
+    had_promotions = order.terms.promotions_version is not None
+    if asked or had_promotions:
+        lines, terms = _renew_promotions(order, asked, lines, terms)
+    planned = baskets.price(lines, terms, order.head.currency)
+    if discounts is not None:
+        baskets.check_discounts(planned)
     return planned
+
+
+def _read_pricing_by_product(order: Order) -> dict[UUID, LinePricing]:
+    """Return how an order has sold each product, by its last line. A pack is also there under its own id."""
+    by_product = {line.product_id: read_pricing(line.pricing) for line in order.lines}
+    for line in order.lines:
+        pricing = read_pricing(line.pricing)
+        if pricing.pack_id:
+            by_product[pricing.pack_id] = pricing
+    return by_product
+
+
+def _add_units(
+    order: Order, kept_lines: list[OrderRow], items: list[Item], additions: dict[int, Item], timezone: tzinfo
+) -> tuple[list[OrderRow], Terms]:
+    """Return the lines with the additional units, and the order's terms with the taxes that these bring.
+
+    Raises `RequestInvalid` for a closed location, and as `_find_products` and `baskets.check_items`.
+    """
+    head = order.head
+    locations.resolve(order.location)
+    found = _find_products(order, items, list(additions.values()))
+    baskets.check_items(additions.items(), found)
+    # An order with tax rates keeps its exemptions. Only one without needs those of its customer.
+    customer = user_rows.find(head.user_id) if head.user_id and not order.terms.rates else None
+    rates, present_terms = baskets.find_terms(found.values(), customer, head.created_at, timezone, order.location)
+    pricing_by_product = _read_pricing_by_product(order)
+    lines = list(kept_lines)
+    for item in additions.values():
+        product = found[item.product_id]
+        # An order reserves all its units of a product or none, even if `tracked` has changed since.
+        former = pricing_by_product.get(product.pack_of or item.product_id)
+        if former:
+            product = product.replace(tracked=former.tracked)
+        product = product.at(order.location)
+        taxes = rates[item.product_id]
+        new_line = baskets.build_line(head.order_id, len(lines), product, item, taxes, at=clocks.now(), found=found)
+        _add(lines, new_line, head.currency)
+    return lines, _merge_terms(order.terms, present_terms)
+
+
+def _choose_discounts(
+    order: Order, discounts: Sequence[Discount] | None, items: list[Item], lines: list[OrderRow]
+) -> tuple[Discount, ...]:
+    """Return the new discounts on their lines. With None, return the order's, except those on lines without units."""
+    if discounts is None:
+        return tuple(kept for kept in order.terms.discounts if kept.line is None or lines[kept.line].quantity)
+    return tuple(_on_line(discount, number, items, lines) for number, discount in enumerate(discounts))
+
+
+def _renew_promotions(
+    order: Order, asked: promotion_lines.Asked | None, lines: list[OrderRow], terms: Terms
+) -> tuple[list[OrderRow], Terms]:
+    """Return the lines and terms with the savings that the promotions of the order's time give them now."""
+    sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
+    settings = promotion_lines.settings_of(order)
+    return promotion_lines.apply(asked, settings, order.head, lines, terms, found=sold, price=baskets.price)
 
 
 def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[int, Item]]:
@@ -231,21 +270,49 @@ def _keep_units(order: Order, items: list[Item]) -> tuple[list[OrderRow], dict[i
 
     Items with a price choose first. The others keep the units of the first lines, whatever their price. Each item
     prefers the lines with its note. Units that get another note keep their price, on a line of their own.
+
+    Line 0 has 2 units at 5.00, and line 1 has 2 units of the same product at 4.00:
+
+        items                      line 0  line 1  to add
+        3 units                    2       1
+        5 units                    2       2       1
+        3 units at 4.00            0       2       1 at 4.00
+        1 unit, and 2 at 5.00      2       1
     """
-    lines, spare = [row.replace(quantity=0) for row in order.lines], [row.as_sold.quantity for row in order.lines]
+    lines_as_sold = [row.as_sold for row in order.lines]
+    lines_by_product: dict[UUID, list[OrderRow]] = {}
+    for line in lines_as_sold:
+        lines_by_product.setdefault(line.product_id, []).append(line)
+    kept_lines = [row.replace(quantity=0) for row in order.lines]
+    spare = [line.quantity for line in lines_as_sold]
     missing = [item.quantity for item in items]
-    by_product: dict[UUID, list[OrderRow]] = {}
-    for line in (row.as_sold for row in order.lines):
-        by_product.setdefault(line.product_id, []).append(line)
+    with_price_first = sorted(enumerate(items), key=lambda numbered: numbered[1].price is None)
     for needs_same_note in (True, False):
-        for number, item in sorted(enumerate(items), key=lambda pair: pair[1].price is None):
-            for line in by_product.get(item.product_id, ()):
-                units, has_note = min(missing[number], spare[line.line]), (item.note or None) == line.line_note
-                if units and item.price in (None, line.unit_price) and (has_note or not needs_same_note):
-                    _put_back(lines, line.line, units, line.line_note if item.note is None else item.note or None)
+        for number, item in with_price_first:
+            for line in _list_fitting(item, lines_by_product, needs_same_note=needs_same_note):
+                units = min(missing[number], spare[line.line])
+                if units:
+                    _put_back(kept_lines, line.line, units, _choose_note(item, line))
                     spare[line.line] -= units
                     missing[number] -= units
-    return lines, {number: replace(items[number], quantity=units) for number, units in enumerate(missing) if units}
+    additions = {number: replace(items[number], quantity=units) for number, units in enumerate(missing) if units}
+    return kept_lines, additions
+
+
+def _list_fitting(item: Item, lines_by_product: dict[UUID, list[OrderRow]], *, needs_same_note: bool) -> list[OrderRow]:
+    """Return the lines that have an item's product, and its price if it names one."""
+    fitting = [line for line in lines_by_product.get(item.product_id, ()) if item.price in (None, line.unit_price)]
+    if needs_same_note:
+        return [line for line in fitting if line.line_note == (item.note or None)]
+    return fitting
+
+
+def _choose_note(item: Item, line: OrderRow) -> str | None:
+    """Return the note of kept units: the line's unless the item names one. An empty note removes it."""
+    note: str | None = line.line_note
+    if item.note is None:
+        return note
+    return item.note or None
 
 
 def _put_back(lines: list[OrderRow], number: int, quantity: int, note: str | None) -> None:
@@ -297,11 +364,9 @@ def _key_of(line: OrderRow) -> tuple[Decimal, set[str], str | None]:
 
 def _join(line: OrderRow, new: OrderRow, currency: str) -> OrderRow:
     """Return a line with the units of a new one, at their average cost if both costs are known."""
-    pricing, new_cost, quantity = (
-        read_pricing(line.pricing),
-        read_pricing(new.pricing).cost,
-        line.quantity + new.quantity,
-    )
+    pricing = read_pricing(line.pricing)
+    new_cost = read_pricing(new.pricing).cost
+    quantity = line.quantity + new.quantity
     if pricing.cost is not None and new_cost is not None:
         average = (pricing.cost * line.quantity + new_cost * new.quantity) / quantity
         pricing = replace(pricing, cost=round_amount(average, currency))

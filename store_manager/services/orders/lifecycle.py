@@ -7,10 +7,10 @@ before it changes it, so that only the last change can be missing anywhere.
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, TypedDict
 
 from store_manager import clocks
 from store_manager.dao import conditional
@@ -67,7 +67,7 @@ def get(order_id: UUID, *, serial: bool = False) -> Order:
     return order
 
 
-def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
+def _read_for(status: OrderStatus, order_id: UUID, version: int | None) -> Order | None:
     """Return the order by a plain read, if that shows it ready for this status. This saves a round of Paxos.
 
     The read may be outdated; then the write on its version fails. So nothing may be refused because of this read.
@@ -78,37 +78,73 @@ def _read_for(status: str, order_id: UUID, version: int | None) -> Order | None:
     return order if version in (None, order.head.version) else None
 
 
-def change(
-    order_id: UUID, values: dict[str, Any], version: int | None = None, *, clear_line_notes: bool = False
-) -> Order:
+class Details(TypedDict, total=False):
+    """New values for the `writable` columns of `OrderRow`. A column that is left out stays, and None clears one.
+
+    A column that is added to the Model passes through without a line here. It needs one only if code names it.
+    """
+
+    note: str | None
+    pickup_at: datetime | None
+    reference: str | None
+
+
+@dataclass(frozen=True)
+class DetailsChange:
+    """A request to change the details of an order."""
+
+    details: Details
+    clear_line_notes: bool = False
+
+    @property
+    def only_clears_notes(self) -> bool:
+        """Whether it changes nothing else than to clear the order's note, or those of its lines."""
+        return self.details in ({}, {"note": None})
+
+    def list_changed_fields(self, order: Order) -> list[str]:
+        """Return the fields to which it gives another value. The notes of the lines count as `note`."""
+        fields = [name for name, value in self.details.items() if value != getattr(order.head, name)]
+        clears_a_line_note = self.clear_line_notes and any(row.line_note for row in order.lines)
+        if clears_a_line_note and "note" not in fields:
+            fields.append("note")
+        return fields
+
+
+def change(order_id: UUID, wanted: DetailsChange, version: int | None = None) -> Order:
     """Change the details of an open order. Notes may hold personal data, so they can always be cleared.
 
     Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `UpgradeUnfinished`.
     """
-    baskets.require_storable(reference=values.get("reference"))
+    reference = wanted.details.get("reference")
+    baskets.require_storable(reference=reference)
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
-        clears_note = values in ({}, {"note": None}) and order.head.status != OrderStatus.PENDING
-        if order.head.status not in OPEN_STATUSES and not clears_note:
-            present = order.head.status
-            message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
-            raise OrderStateConflict(message, order_status=present)
-        fields = [name for name in values if values[name] != getattr(order.head, name)]
-        if clear_line_notes and "note" not in fields and any(row.line_note for row in order.lines):
-            fields.append("note")
-        names, at = "; ".join(fields), clocks.now()
-        listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=names) if names else None
+        _require_open_for(order, wanted)
+        fields = "; ".join(wanted.list_changed_fields(order))
+        at = clocks.now()
+        listed = (
+            change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=fields) if fields else None
+        )
         with changing(settling.ensure_settled(order), at):
-            if values.get("reference"):
-                order_listings.add_search_terms(order.replace(**values))
-            write = partial(order_rows.change, order, values, clear_line_notes=clear_line_notes)
+            if reference:
+                order_listings.add_search_terms(order.replace(**wanted.details))
+            write = partial(order_rows.change, order, dict(wanted.details), clear_line_notes=wanted.clear_line_notes)
             changed = change_plans.make_edit(listed, order.head.edit_id, write)
         if changed is not None:
-            if clear_line_notes:
+            if wanted.clear_line_notes:
                 order_listings.remove_search_terms(order, changed)
             return changed
     raise Contended("Other requests keep changing this order; nothing was changed.")
+
+
+def _require_open_for(order: Order, wanted: DetailsChange) -> None:
+    """Raise `OrderStateConflict` unless an order is open, or it is decided and only its notes are cleared."""
+    present = order.head.status
+    may_clear_notes = wanted.only_clears_notes and present != OrderStatus.PENDING
+    if present not in OPEN_STATUSES and not may_clear_notes:
+        message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
+        raise OrderStateConflict(message, order_status=present)
 
 
 def _list_step_keys(order: Order) -> list[str | None]:
@@ -149,20 +185,21 @@ def changing(order: Order, at: datetime, others: Iterable[BatchPart] = ()) -> Ab
 
 def pay(
     order_id: UUID,
-    method: str | None,
-    reference: str | None,
+    tender: Tender,
     version: int | None = None,
     key: IdempotencyKey | None = None,
     *,
     till: str | None = None,
-    **details: Any,
 ) -> Order:
-    """Record a payment of a confirmed order, which is PAID once nothing is due. `details` are fields of a `Tender`.
+    """Record a payment of a confirmed order, which is PAID once nothing is due.
 
     Raises as `advance` and `payment_entries.plan_payment`.
     """
-    has_card = details.get("gift_card") or details.get("store_credit") or method in PERSONAL
-    tender = Tender(method if has_card else methods.without_card(method), reference, **details)
+    has_card = tender.gift_card or tender.store_credit or tender.method in PERSONAL
+    named_method = None
+    if not has_card:  # the order shows the method as it was named, but the entry must not claim a card
+        named_method = tender.method
+        tender = replace(tender, method=methods.without_card(named_method))
 
     def step(order: Order) -> Order | None:
         check_allowed(order, OrderStatus.PAID)
@@ -176,16 +213,16 @@ def pay(
             if payment.reference:
                 order_listings.add_search_terms(order.replace(entries={payment.number: payment.encode()}))
             ready = _debit_card(order, payment) if payment.card_id else order
-            paid = ready and _add_payment(
-                ready, replace(payment, version=ready.head.version + 1), None if has_card else method
-            )
-            if ready and not paid:  # the call that came first may die before it undoes this debit, and has no intent
+            if ready is None:
+                return None
+            paid = _add_payment(ready, replace(payment, version=ready.head.version + 1), named_method)
+            if paid is None:  # the call that came first may die before it undoes this debit, and has no intent
                 for debit in effects.unused_debits_of(ready):
                     debit.apply()
             return paid
 
     # What is due can make a payment invalid only if it has an amount or a card.
-    is_plain = not has_card and tender == Tender(tender.method, reference)
+    is_plain = not has_card and tender == Tender(tender.method, tender.reference)
     return advance(order_id, version, key, step, _read_for(OrderStatus.PAID, order_id, version) if is_plain else None)
 
 
@@ -252,7 +289,7 @@ def cancel_own(order_id: UUID, version: int | None, require_right: Callable[[], 
 
 
 def _end_once(
-    order_id: UUID, status: str, version: int | None, key: IdempotencyKey | None, *, must_be_ready: bool = False
+    order_id: UUID, status: OrderStatus, version: int | None, key: IdempotencyKey | None, *, must_be_ready: bool = False
 ) -> Order:
     first = _read_for(status, order_id, version) if status == OrderStatus.FULFILLED else None
     for _ in conditional.attempts():
@@ -271,7 +308,9 @@ def _end_once(
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def end(order: Order, status: str, stamp: payment_entries.Stamp, refund_methods: Sequence[Tender] = ()) -> Order | None:
+def end(
+    order: Order, status: OrderStatus, stamp: payment_entries.Stamp, refund_methods: Sequence[Tender] = ()
+) -> Order | None:
     """Fulfil or cancel a settled order. Return None if it has changed.
 
     `refund_methods` are those of `payment_entries.plan_refunds`.
@@ -288,7 +327,7 @@ def end(order: Order, status: str, stamp: payment_entries.Stamp, refund_methods:
     return changed and settling.ensure_settled(changed)
 
 
-def _is_already_done(order: Order, status: str, version: int | None, key: IdempotencyKey | None) -> bool:
+def _is_already_done(order: Order, status: OrderStatus, version: int | None, key: IdempotencyKey | None) -> bool:
     """Tell whether the order got this status by a request that a crash interrupted.
 
     An order that is already cancelled counts as done for every request to cancel it. A request for a version of the
@@ -299,7 +338,7 @@ def _is_already_done(order: Order, status: str, version: int | None, key: Idempo
     return bool(order.head.status == status and (status == OrderStatus.CANCELLED or is_interrupted))
 
 
-def check_allowed(order: Order, status: str) -> None:
+def check_allowed(order: Order, status: OrderStatus) -> None:
     """Raise `OrderStateConflict` if the order can't have this status next."""
     present = order.head.status
     if status not in TRANSITIONS[present]:

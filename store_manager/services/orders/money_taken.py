@@ -14,7 +14,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from store_manager.models.gift_cards import ACCOUNT, UNVERIFIED
-from store_manager.models.order_money import Entry, EntryKind
+from store_manager.models.order_money import Entry, EntryKind, FlagKind
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
@@ -47,7 +47,7 @@ def present_refunds(order: Order) -> dict[int, Entry]:
     return _as_corrected(order, EntryKind.REFUND)
 
 
-def _as_corrected(order: Order, kind: str) -> dict[int, Entry]:
+def _as_corrected(order: Order, kind: EntryKind) -> dict[int, Entry]:
     found = {entry.number: entry for entry in order.entries if entry.kind == kind}
     for entry in order.entries:
         if entry.kind == EntryKind.CORRECTION and entry.payment in found:
@@ -64,7 +64,7 @@ def _as_corrected(order: Order, kind: str) -> dict[int, Entry]:
 
 def differs_from_total(order: Order) -> bool:
     """Tell whether an order may have taken other money than its total, for another reason than cash rounding."""
-    return any(flag.kind in ("TOTAL", "CARD") for flag in order.terms.flags)
+    return any(flag.kind in (FlagKind.TOTAL, FlagKind.CARD) for flag in order.terms.flags)
 
 
 def is_uncovered(order: Order, payment: Entry) -> bool:
@@ -75,7 +75,7 @@ def is_uncovered(order: Order, payment: Entry) -> bool:
 def lacks_only(order: Order, payment: Entry) -> bool:
     """Tell whether this payment, which no card covered, is the only reason for which refunds keep money back."""
     uncovered = [one for one in present_payments(order).values() if is_uncovered(order, one)]
-    return uncovered == [payment] and all(flag.kind != "TOTAL" for flag in order.terms.flags)
+    return uncovered == [payment] and all(flag.kind != FlagKind.TOTAL for flag in order.terms.flags)
 
 
 def split_sale(order: Order) -> tuple[Decimal, Decimal]:

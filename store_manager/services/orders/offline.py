@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import timedelta
-from enum import StrEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
@@ -16,7 +15,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import GiftCardNotFound, OperationNotAllowed, RequestInvalid
 from store_manager.models.consignments import PURCHASE_ORDER
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import Entry, EntryKind, Flag
+from store_manager.models.order_money import Entry, EntryKind, Flag, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.models.products import Product
 from store_manager.money import ZERO, round_amount, round_to_step
@@ -49,28 +48,6 @@ MAX_AHEAD = timedelta(minutes=5)
 MAX_AGE_WITHOUT_TILL = timedelta(days=7)
 MAX_BEFORE_FIRST_SHIFT = timedelta(days=1)
 """An earlier time is booked, but flagged. A till's first shift begins with its first request, which may be late."""
-
-
-class Difference(StrEnum):
-    """The kinds of flags."""
-
-    PRICE = "PRICE"
-    DISCOUNT = "DISCOUNT"
-    PROMOTION = promotion_lines.PROMOTION
-    PROMOTION_CODE = promotion_lines.PROMOTION_CODE
-    TOTAL = "TOTAL"
-    STOCK = "STOCK"
-    PRODUCT = "PRODUCT"
-    CUSTOMER = "CUSTOMER"
-    CARD = "CARD"
-    TILL = "TILL"
-    LOCATION = "LOCATION"
-    TIME = "TIME"
-    CLOCK = "CLOCK"
-    LOCKED = "LOCKED"
-    BEYOND_LOCKED = "BEYOND_LOCKED"
-    UNPAID_LOAD = unpaid_loads.UNPAID_LOAD
-    NO_METHOD = unpaid_loads.NO_METHOD
 
 
 @dataclass(frozen=True)
@@ -124,34 +101,41 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
     found, user = baskets.read_references(basket)
     if sale.is_locked:
-        flags.insert(0, Flag(Difference.LOCKED))
+        flags.insert(0, Flag(FlagKind.LOCKED))
         if _is_beyond_locked_till(sale, found):
-            flags.insert(1, Flag(Difference.BEYOND_LOCKED))
+            flags.insert(1, Flag(FlagKind.BEYOND_LOCKED))
     if basket.user_id and user is None:
-        flags.append(Flag(Difference.CUSTOMER, actual=str(basket.user_id)))
+        flags.append(Flag(FlagKind.CUSTOMER, actual=str(basket.user_id)))
     # The seller chooses the time of the sale, and could choose one at which a price was reduced.
-    flags += _compare_items(basket.items, found, stamp.at, stamp.at if sale.may_discount else now)
+    trusted_at = stamp.at if sale.may_discount else now
+    flags += _compare_items(basket.items, found, stamp.at, trusted_at)
     for item in basket.items:
-        if not _can_be_sold(product := found.get(item.product_id)):
+        product = found.get(item.product_id)
+        if not _can_be_sold(product):
             found[item.product_id] = _stand_in(item.product_id, product)
     order = baskets.build_order(basket, order_id, stamp.at, found, user, allows_unknown_cards=True)
-    flags += [
-        Flag(Difference.CARD, row.line, actual=str(row.total))
-        for row in order.lines
-        if row.product_id == CARD_NOT_LOADED
-    ]
+    flags += _flag_unknown_cards(order)
     flags += _compare_discounts(order, sale)
-    trusted_at = stamp.at if sale.may_discount else now
     flags += promotion_lines.list_flags(order, found, basket.promotions, trusted_at, baskets.price)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
-        flags += [
-            Flag(Difference.NO_METHOD, actual=str(one.collected))
-            for one in payments
-            if one.collected and not methods.key(one.method)
-        ]
-    sold = payment_entries.as_sale(order, payments, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
-    return baskets.Draft(sold, found)
+        flags += _flag_missing_methods(payments)
+    terms = replace(order.terms, received_at=now, flags=tuple(flags), slip_number=sale.slip_number)
+    return baskets.Draft(payment_entries.as_sale(order, payments, terms), found)
+
+
+def _flag_unknown_cards(order: Order) -> Iterator[Flag]:
+    """Yield a flag for each line that was to load a gift card which the store does not know."""
+    for row in order.lines:
+        if row.product_id == CARD_NOT_LOADED:
+            yield Flag(FlagKind.CARD, row.line, actual=str(row.total))
+
+
+def _flag_missing_methods(payments: Sequence[Entry]) -> Iterator[Flag]:
+    """Yield a flag for each payment that has collected money and does not say how."""
+    for payment in payments:
+        if payment.collected and not methods.key(payment.method):
+            yield Flag(FlagKind.NO_METHOD, actual=str(payment.collected))
 
 
 def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> bool:
@@ -167,15 +151,15 @@ def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> boo
 def _make_stamp(sale: OfflineSale, now: datetime, flags: list[Flag]) -> payment_entries.Stamp:
     at = min(sale.sold_at, now)
     if not now - MAX_AGE <= sale.sold_at <= now + MAX_AHEAD:
-        flags.append(Flag(Difference.TIME, actual=_write_time(sale.sold_at)))
+        flags.append(Flag(FlagKind.TIME, actual=_write_time(sale.sold_at)))
         at = now
     try:
         stamp = payment_entries.make_stamp(at, sale.till, allows_removed=True)
     except RequestInvalid:
-        flags.append(Flag(Difference.TILL, actual=sale.till))
+        flags.append(Flag(FlagKind.TILL, actual=sale.till))
         stamp = payment_entries.make_stamp(at, None)
     if (stamp.till or not sale.may_discount) and at < (earliest := _find_earliest(stamp, now)):
-        flags.append(Flag(Difference.TIME, None, _write_time(earliest), _write_time(at)))
+        flags.append(Flag(FlagKind.TIME, None, _write_time(earliest), _write_time(at)))
     return stamp
 
 
@@ -186,12 +170,12 @@ def _choose_location(named: str | None, of_till: str | None, flags: list[Flag]) 
         location = of_till or locations.resolve(named, allows_closed=True)
         locations.resolve_allowed(location)
     except RequestInvalid:
-        flags.append(Flag(Difference.LOCATION, None, location, named or location))
+        flags.append(Flag(FlagKind.LOCATION, None, location, named or location))
     except OperationNotAllowed:
-        flags.append(Flag(Difference.LOCATION, None, location, None))
+        flags.append(Flag(FlagKind.LOCATION, None, location, None))
     else:
         if named not in (None, location):
-            flags.append(Flag(Difference.LOCATION, None, location, named))
+            flags.append(Flag(FlagKind.LOCATION, None, location, named))
     return location
 
 
@@ -215,28 +199,38 @@ def _compare_discounts(order: Order, sale: OfflineSale) -> Iterator[Flag]:
         if (one.line or 0) >= len(sale.basket.items):  # it is on gift cards, so it has taken nothing off
             loads = sum((row.total for row in order.lines if one.line in (None, row.line)), ZERO)
             wanted = one.amount or round_amount(loads * (one.percent or ZERO) / 100, order.head.currency)
-            yield Flag(Difference.DISCOUNT, one.line, actual=str(wanted))
+            yield Flag(FlagKind.DISCOUNT, one.line, actual=str(wanted))
         elif not sale.may_discount or one.amount not in (None, one.applied):
-            yield Flag(Difference.DISCOUNT, one.line, actual=str(one.amount or one.applied))
+            yield Flag(FlagKind.DISCOUNT, one.line, actual=str(one.amount or one.applied))
 
 
 def _compare_items(
     items: Sequence[baskets.Item], found: dict[UUID, Product], at: datetime, trusted_at: datetime
 ) -> Iterator[Flag]:
+    """Yield a flag for each item whose product can't be sold, or has another unit or another price."""
     for line, item in enumerate(items):
         product = found.get(item.product_id)
         if not _can_be_sold(product):
-            yield Flag(Difference.PRODUCT, line, actual=item.sku or str(item.product_id))
+            yield Flag(FlagKind.PRODUCT, line, actual=item.sku or str(item.product_id))
         if product is None:
             continue
         if item.unit != product.unit:
-            yield Flag(Difference.PRODUCT, line, product.unit or "pieces", item.unit or "pieces")
-        if item.price is None if product.open_price else item.price not in (None, product.price_at(at)):
-            yield Flag(
-                Difference.PRICE, line, str(product.price_at(at)), None if item.price is None else str(item.price)
-            )
-        elif not product.open_price and product.price_at(at) < product.price_at(trusted_at):
-            yield Flag(Difference.PRICE, line, str(product.price_at(trusted_at)), str(product.price_at(at)))
+            yield Flag(FlagKind.PRODUCT, line, product.unit or "pieces", item.unit or "pieces")
+        yield from _compare_price(line, item, product, at, trusted_at)
+
+
+def _compare_price(
+    line: int, item: baskets.Item, product: Product, at: datetime, trusted_at: datetime
+) -> Iterator[Flag]:
+    """Yield a flag if an open price is missing, or a fixed one is wrong or is lower than at `trusted_at`."""
+    price = product.price_at(at)
+    if product.open_price:
+        if item.price is None:
+            yield Flag(FlagKind.PRICE, line, expected=str(price))
+    elif item.price not in (None, price):
+        yield Flag(FlagKind.PRICE, line, expected=str(price), actual=str(item.price))
+    elif price < product.price_at(trusted_at):
+        yield Flag(FlagKind.PRICE, line, expected=str(product.price_at(trusted_at)), actual=str(price))
 
 
 def _can_be_sold(product: Product | None) -> bool:
@@ -257,38 +251,91 @@ def _stand_in(product_id: UUID, retired: Product | None) -> Product:
 def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp, flags: list[Flag]) -> list[Entry]:
     """Return payments whose amounts add up to the total, and which have collected exactly what the till did.
 
-    The difference between the two is their rounding.
+    The difference between the two is their rounding. This adds a flag for each payment whose card is missing, and one
+    if the till has charged or taken another total. For a total of 10.02, with cash rounded to 0.05:
+
+        the till reports                           amounts     roundings  flag
+        a bank card                                10.02       0
+        4.00 by bank card, and 20.00 `tendered`    4.00, 6.02  0, -0.02
+        a bank card, and `expected_total` 9.00     10.02       -1.02      TOTAL
+        5.00 `tendered`                            10.02       -5.02      TOTAL
+        no payment                                 10.02       -10.02     TOTAL
     """
-    total, step = order.head.order_total, shop.current().cash_step
+    total = order.head.order_total
     charged = total if sale.basket.expected_total is None else sale.basket.expected_total
-    tenders, covered = list(map(_with_owner, sale.tenders)) or [payment_entries.Tender(amount=ZERO)], 0 * total
+    tenders = list(map(_with_owner, sale.tenders)) or [payment_entries.Tender(amount=ZERO)]
+    covered = 0 * total  # a zero with the decimal places of the total
     payments: list[Entry] = []
     for number, tender in enumerate(tenders, 1):
-        is_last = number == len(tenders)
-        collected = amount = max(charged - covered, ZERO) if tender.amount is None else tender.amount
-        has_balance = tender.gift_card or tender.store_credit or tender.method in PERSONAL
-        if tender.amount is None and not is_last and has_balance:
-            collected = amount = _find_share_of_card(order, tender, amount, payments, tenders[number:])
-            if not amount:
-                tender = replace(tender, gift_card=None, store_credit=None)  # noqa: PLW2901 - an empty card is flagged
-        if tender.tendered is not None:
-            collected = round_to_step(amount, step) if step and is_last else amount
-            if tender.tendered < collected:
-                collected = amount = tender.tendered
-        covered += amount
+        later_tenders = tenders[number:]
+        is_last = not later_tenders
+        taken = _find_taken(order, tender, max(charged - covered, ZERO), payments, later_tenders)
+        covered += taken.amount
         due = total - sum(payment.amount for payment in payments)
-        entry = stamp.entry(order, payments, EntryKind.PAYMENT, due if is_last else min(amount, due))
-        entry.rounding, entry.completes = collected - entry.amount, is_last
-        payments.append(payment_entries.with_personal_card(order, payments, _with_tender(entry, tender)))
-        if tender.store_credit and not _may_spend(order, payments, tender.store_credit, sale):
-            payments[-1] = replace(payments[-1], card_id=None, operation=None)
-        if methods.claims_card(payments[-1].method) and payments[-1].card_id is None:
-            flags.append(Flag(Difference.CARD, actual=str(round_amount(collected, order.head.currency))))
-            if not (collected or is_last):
-                payments.pop()
-    if total != covered or total != charged:
-        flags.append(Flag(Difference.TOTAL, None, str(total), str(charged if covered == total else covered)))
+        entry = stamp.entry(order, payments, EntryKind.PAYMENT, due if is_last else min(taken.amount, due))
+        entry.rounding = taken.collected - entry.amount
+        entry.completes = is_last
+        payment = _with_allowed_card(order, payments, entry, taken.tender, sale)
+        if methods.claims_card(payment.method) and payment.card_id is None:
+            flags.append(Flag(FlagKind.CARD, actual=str(round_amount(taken.collected, order.head.currency))))
+            if not taken.collected and not is_last:
+                continue  # a card that has paid nothing leaves only its flag
+        payments.append(payment)
+    flags += _compare_total(total, charged, covered)
     return payments
+
+
+class _Taken(NamedTuple):
+    """What a till took by a tender: the `amount` of its charge that this covers, and the money after cash rounding."""
+
+    tender: payment_entries.Tender
+    amount: Decimal
+    collected: Decimal
+
+
+def _find_taken(
+    order: Order,
+    tender: payment_entries.Tender,
+    unpaid: Decimal,
+    earlier: Sequence[Entry],
+    later: Sequence[payment_entries.Tender],
+) -> _Taken:
+    """Return what a till took by a tender, when `unpaid` was left of its charge.
+
+    A tender without an amount took all of that, unless it is a card with a balance and `later` tenders follow.
+    Cash took at most what was tendered. It was rounded only if it is the last tender.
+    """
+    amount = unpaid if tender.amount is None else tender.amount
+    has_balance = tender.gift_card or tender.store_credit or tender.method in PERSONAL
+    if tender.amount is None and later and has_balance:
+        amount = _find_share_of_card(order, tender, unpaid, earlier, later)
+        if not amount:  # without its card, the payment is flagged
+            tender = replace(tender, gift_card=None, store_credit=None)
+    if tender.tendered is None:
+        return _Taken(tender, amount, amount)
+    step = shop.current().cash_step
+    collected = round_to_step(amount, step) if step and not later else amount
+    if tender.tendered < collected:
+        return _Taken(tender, tender.tendered, tender.tendered)
+    return _Taken(tender, amount, collected)
+
+
+def _with_allowed_card(
+    order: Order, earlier: Sequence[Entry], entry: Entry, tender: payment_entries.Tender, sale: OfflineSale
+) -> Entry:
+    """Return a payment with the method of a tender. It has the tender's card only if that card may pay it."""
+    payment = payment_entries.with_personal_card(order, earlier, _with_tender(entry, tender))
+    if tender.store_credit and not _may_spend(order, [*earlier, payment], tender.store_credit, sale):
+        return replace(payment, card_id=None, operation=None)
+    return payment
+
+
+def _compare_total(total: Decimal, charged: Decimal, covered: Decimal) -> Iterator[Flag]:
+    """Yield a flag if a till's payments have covered another amount than the total, or else if it charged another."""
+    if covered != total:
+        yield Flag(FlagKind.TOTAL, expected=str(total), actual=str(covered))
+    elif charged != total:
+        yield Flag(FlagKind.TOTAL, expected=str(total), actual=str(charged))
 
 
 def _with_tender(entry: Entry, tender: payment_entries.Tender) -> Entry:
@@ -352,7 +399,7 @@ def complete(order: Order) -> Order | None:
         if missing := found.pop(row.product_id, 0):
             sold = demand[row.product_id]
             available = None if row.product_id in counted else str(sold - missing)
-            flags.append(Flag(Difference.STOCK, row.line, available, str(sold)))
+            flags.append(Flag(FlagKind.STOCK, row.line, available, str(sold)))
     for planned in order.stored_entries:
         for payment in _debit_card(order, planned, flags):
             method = payment.method if payment.card_id else methods.without_card(payment.method)
@@ -390,7 +437,7 @@ def _debit_card(order: Order, payment: Entry, flags: list[Flag]) -> list[Entry]:
         card_bookings.book_recovery(payment.card_id, gift_cards.operation_key(order_id, payment.operation))
     if taken == payment.collected:
         return [payment]
-    flags.append(Flag(Difference.CARD, actual=str(payment.collected - taken)))
+    flags.append(Flag(FlagKind.CARD, actual=str(payment.collected - taken)))
     amount = min(taken, payment.amount)
     covered = replace(payment, amount=amount, rounding=taken - amount, completes=False)
     rest = replace(payment, amount=payment.amount - amount, rounding=payment.rounding - covered.rounding)

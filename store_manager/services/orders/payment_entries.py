@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import InsufficientBalance, field_error
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import Entry, EntryKind, sum_taxes
+from store_manager.models.order_money import Entry, EntryKind, Terms, sum_taxes
 from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
@@ -21,7 +21,7 @@ from store_manager.services.orders import money_taken, store_credit
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -61,7 +61,7 @@ class Stamp(NamedTuple):
     location: str | None = None
     """That of the till, or the one that a return names. None means that of the order."""
 
-    def entry(self, order: Order, earlier: Sequence[Entry], kind: str, amount: Decimal) -> Entry:
+    def entry(self, order: Order, earlier: Sequence[Entry], kind: EntryKind, amount: Decimal) -> Entry:
         """Return an entry for the next version of an order that follows the `earlier` entries of the same write."""
         number = len(order.entries) + len(earlier) + 1
         own = self._replace(location=None) if self.location == order.location else self
@@ -105,33 +105,72 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     """Return the payment that follows the `earlier` ones of the same write. `prefix` begins the field names in errors.
 
     Raises `RequestInvalid`, `GiftCardNotFound`, `InsufficientBalance`, and `UpgradeUnfinished` for points.
+
+    If 10.02 is due, and cash is rounded to 0.05:
+
+        tender                          amount  rounding  completes
+        a bank card                      10.02         0  yes
+        a bank card, `amount` 4.00        4.00         0  no
+        a gift card that has 6.00         6.00         0  no
+        20.00 `tendered`                 10.02     -0.02  yes
+        5.00 `tendered`                   5.00         0  no
     """
-    due = order.due - sum(one.amount for one in earlier)
-    if tender.amount is not None and (tender.amount > due or (due and not tender.amount)):
-        raise field_error(f"{prefix}amount", f"must be more than 0 and at most {due}, which is due")
-    entry = stamp.entry(order, earlier, EntryKind.PAYMENT, tender.amount or due)
+    due = order.due - sum(payment.amount for payment in earlier)
+    _check_amount(tender.amount, due, prefix)
+    payment = stamp.entry(order, earlier, EntryKind.PAYMENT, tender.amount or due)
     if tender.method in PERSONAL:
-        entry = _pay_from_customer(order, earlier, with_tender(entry, tender), tender, prefix)
+        payment = _pay_from_customer(order, earlier, with_tender(payment, tender), tender, prefix)
     elif tender.store_credit:
-        owner_id, card = store_credit.find(tender.store_credit)
-        store_credit.require_owner(order, owner_id, f"{prefix}store_credit")
-        entry = _limit_to(card.balance, with_tender(entry, replace(tender, store_credit=owner_id)), earlier, tender)
-        if store_credit.is_payout(order, [*earlier, entry], owner_id):
+        credit = store_credit.find(tender.store_credit)
+        store_credit.require_owner(order, credit.owner_id, f"{prefix}store_credit")
+        payment = with_tender(payment, replace(tender, store_credit=credit.owner_id))
+        payment = _limit_to(credit.card.balance, payment, earlier, tender)
+        if store_credit.is_payout(order, [*earlier, payment], credit.owner_id):
             tender.require_payout_right()
-    elif (entry := with_tender(entry, tender)).card_id is not None:
-        entry = _limit_to(gift_cards.balance(entry.card_id), entry, earlier, tender)
-    elif tender.tendered is not None:
-        step = shop.current().cash_step
-        if step and entry.amount < due and entry.amount % step:
-            raise field_error(f"{prefix}amount", f"must be a multiple of {step}: only the last cash payment is rounded")
-        cash = pricing.pay_cash(entry.amount, tender.tendered, step, param=f"{prefix}tendered")
-        if cash.amount < entry.amount and (tender.amount or not cash.amount):
-            raise field_error(f"{prefix}tendered", f"must cover {entry.amount}")
-        entry.amount, entry.rounding = cash.amount, cash.rounding
-    entry.completes = entry.amount == due
-    if not entry.completes and len(money_taken.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS:
+    else:
+        payment = with_tender(payment, tender)
+        if payment.card_id is not None:
+            payment = _limit_to(gift_cards.balance(payment.card_id), payment, earlier, tender)
+        elif tender.tendered is not None:
+            cash = _count_cash(payment.amount, tender.tendered, due, prefix, is_amount_named=bool(tender.amount))
+            payment.amount = cash.amount
+            payment.rounding = cash.rounding
+    payment.completes = payment.amount == due
+    if not payment.completes and _is_last_allowed_payment(order, earlier):
         raise field_error(f"{prefix}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
-    return entry
+    return payment
+
+
+def _check_amount(amount: Decimal | None, due: Decimal, prefix: str) -> None:
+    """Raise `RequestInvalid` if a tender names more than is due, or names 0 while something is due."""
+    if amount is None:
+        return
+    pays_nothing = amount == 0 and due != 0
+    if amount > due or pays_nothing:
+        raise field_error(f"{prefix}amount", f"must be more than 0 and at most {due}, which is due")
+
+
+def _count_cash(
+    amount: Decimal, tendered: Decimal, due: Decimal, prefix: str, *, is_amount_named: bool
+) -> pricing.Cash:
+    """Return what tendered cash pays of an amount. Too little cash pays a part, unless the caller named the amount.
+
+    Raises `RequestInvalid`, also for a part of what is `due` that coins can't pay.
+    """
+    step = shop.current().cash_step
+    is_partial = amount < due
+    if step and is_partial and amount % step:
+        raise field_error(f"{prefix}amount", f"must be a multiple of {step}: only the last cash payment is rounded")
+    cash = pricing.pay_cash(amount, tendered, step, param=f"{prefix}tendered")
+    may_pay_less = cash.amount != 0 and not is_amount_named
+    if cash.amount < amount and not may_pay_less:
+        raise field_error(f"{prefix}tendered", f"must cover {amount}")
+    return cash
+
+
+def _is_last_allowed_payment(order: Order, earlier: Sequence[Entry]) -> bool:
+    """Tell whether the payment after the `earlier` ones gives the order its `MAX_PAYMENTS`."""
+    return len(money_taken.present_payments(order)) + len(earlier) + 1 >= MAX_PAYMENTS
 
 
 def _pay_from_customer(order: Order, earlier: Sequence[Entry], entry: Entry, tender: Tender, prefix: str) -> Entry:
@@ -192,10 +231,13 @@ def _limit_to(balance: Decimal, entry: Entry, earlier: Sequence[Entry], tender: 
     return replace(entry, amount=min(entry.amount, balance))
 
 
-def as_sale(order: Order, payments: Sequence[Entry], **terms: Any) -> Order:
-    """Return a PENDING order as a sale in one call. Its row holds the planned payments, for any process to finish."""
+def as_sale(order: Order, payments: Sequence[Entry], terms: Terms | None = None) -> Order:
+    """Return a PENDING order as a sale in one call. Its row holds the planned payments, for any process to finish.
+
+    `terms` replace those of the order.
+    """
     return order.replace(
-        terms=replace(order.terms, is_sale=True, **terms).encode(),
+        terms=replace(terms or order.terms, is_sale=True).encode(),
         entries={entry.number: entry.encode() for entry in payments},
         card_debits={entry.operation: entry.card_id for entry in payments if entry.card_id},
     )
@@ -223,42 +265,57 @@ def plan_refunds(
     What was charged to an account always goes back to that account.
     """
     money = money_taken.money_for(order, refund.amount) if money is None else money
-    chosen = [way for way in refund_methods if way.method == methods.POINTS]
+    to_points = [way for way in refund_methods if way.method == methods.POINTS]
     to_account = [way for way in refund_methods if way.method == methods.ACCOUNT]
     others = [way for way in refund_methods if way.method not in PERSONAL]
     by_kind = money_taken.money_by_kind(order, refund.amount, money)
-    in_points = by_kind[methods.POINTS] - sum(way.amount or ZERO for way in chosen)
-    on_account = by_kind[methods.ACCOUNT] - sum(way.amount or ZERO for way in to_account)
+    left_for_points = by_kind[methods.POINTS] - _sum_named_amounts(to_points)
+    left_for_account = by_kind[methods.ACCOUNT] - _sum_named_amounts(to_account)
 
-    def plan(missing: Decimal) -> list[Entry]:
+    def plan(spent_points: Decimal) -> list[Entry]:
+        """Plan the refund, and keep back the value of the reversed points that the customer has already spent."""
+        kept_from_account = min(spent_points, left_for_account)
         # The ways take the payments in turn: first the points, then the account, and only then money.
-        kept = min(missing, on_account)
-        ways = [*chosen, Tender(methods.POINTS, amount=in_points + kept)]
-        ways += [*to_account, Tender(methods.ACCOUNT, amount=on_account - kept)]
-        ways += [*(way for way in others if way.amount is not None), Tender(methods.POINTS, amount=missing - kept)]
-        ways += [way for way in others if way.amount is None]
+        ways = [
+            *to_points,
+            Tender(methods.POINTS, amount=left_for_points + kept_from_account),
+            *to_account,
+            Tender(methods.ACCOUNT, amount=left_for_account - kept_from_account),
+            *(way for way in others if way.amount is not None),
+            Tender(methods.POINTS, amount=spent_points - kept_from_account),
+            *(way for way in others if way.amount is None),
+        ]
         return _divide_refund(order, refund, ways, stamp, handover, money)
 
     planned = plan(ZERO)
-    return plan(missing) if (missing := points.find_missing(order, planned)) else planned
+    spent_points = points.find_missing(order, planned)
+    return plan(spent_points) if spent_points else planned
+
+
+def _sum_named_amounts(ways: Iterable[Tender]) -> Decimal:
+    return sum((way.amount or ZERO for way in ways), ZERO)
 
 
 def require_way_used(
     order: Order, amount: Decimal, refund_methods: Sequence[Tender], money: Decimal | None = None
 ) -> None:
     """Raise `RequestInvalid` if the caller names a way to pay back, and the customer's account leaves it nothing."""
-    named = next((way for way in refund_methods if way.amount is None and (way.method or way.gift_card)), None)
     money = money_taken.money_for(order, amount) if money is None else money
     by_kind = money_taken.money_by_kind(order, amount, money)
-    rest = money - sum(by_kind.values())
-    for way in refund_methods:  # an exchange first pays for the new goods
-        if way.method in by_kind:
-            by_kind[way.method] -= way.amount or ZERO
-        else:
-            rest -= way.amount or ZERO
-    if named and by_kind[methods.ACCOUNT] > 0 and rest <= 0:
+    # An exchange first pays for the new goods, by ways that have an amount.
+    to_account = [way for way in refund_methods if way.method == methods.ACCOUNT]
+    others = [way for way in refund_methods if way.method not in PERSONAL]
+    left_for_account = by_kind[methods.ACCOUNT] - _sum_named_amounts(to_account)
+    left_as_money = money - sum(by_kind.values()) - _sum_named_amounts(others)
+    named = _find_way_for_the_rest(refund_methods)
+    if named and left_for_account > 0 and left_as_money <= 0:
         message = "must be left out: this refund goes back to the customer's account"
         raise field_error("gift_card" if named.gift_card else "method", message)
+
+
+def _find_way_for_the_rest(refund_methods: Sequence[Tender]) -> Tender | None:
+    """Return the first way that names a method or a gift card, and has no amount."""
+    return next((way for way in refund_methods if way.amount is None and (way.method or way.gift_card)), None)
 
 
 def _divide_refund(
@@ -269,38 +326,86 @@ def _divide_refund(
     handover: int | None,
     money: Decimal,
 ) -> list[Entry]:
-    payments, parts = money_taken.present_payments(order), money_taken.divide(order, refund.amount, money)
-    planned, in_cash = list[Entry](), ZERO
-    for way in (*refund_methods, None):
-        wanted = money if way is None or way.amount is None else way.amount
-        for source, left in parts.items():
-            paid, paid_out = payments.get(source or 0), min(wanted, left.money)
-            if not paid_out and (way is not None or not left.amount):
-                continue
-            amount = left.amount if paid_out == left.money else min(paid_out, left.amount)
-            entry = replace(stamp.entry(order, planned, EntryKind.REFUND, amount), transfer=handover, payment=source)
-            entry = _with_way(entry, way, paid, order.head.user_id or order.head.order_id)
-            if paid is not None and money_taken.is_uncovered(
-                order, paid
-            ):  # nobody gets this: it only reverses the payment
-                entry.rounding = money_taken.scale(paid.collected, amount, paid.amount, order.head.currency) - amount
-            elif money_taken.differs_from_total(order):  # the next refund shares out what cash rounding has left
-                step = _find_cash_step(entry, paid, is_chosen=way is not None)
-                entry.rounding = pricing.cash_out(in_cash, paid_out, step) - amount
-                in_cash += paid_out if step else ZERO
-            else:
-                earlier = [*money_taken.present_refunds(order).values(), *planned]
-                entry.rounding = round_cash(order, entry, earlier, is_chosen=way is not None)
-            planned.append(entry)
-            left.amount, left.money, wanted = left.amount - amount, left.money - paid_out, wanted - paid_out
-    for code, tax in refund.taxes.items() if planned else ():
-        shares = share(tax, [entry.amount for entry in planned], order.head.currency)
-        for entry, part in zip(planned, shares, strict=True):
-            entry.taxes[code] = part
+    """Return an entry for each part of a refund, with its method, its rounding and its share of the taxes.
+
+    The rounding is the difference between the entry's amount and what the customer gets:
+
+        the refunded payment                     the customer gets
+        claimed a card, and no card covered it   nothing: the entry only reverses the payment
+        is of a sale that took another total     the part's money; all its cash is rounded once
+        is any other                             the amount; cash is rounded by `round_cash`
+    """
+    payments = money_taken.present_payments(order)
+    customer = order.head.user_id or order.head.order_id
+    planned: list[Entry] = []
+    cash_so_far = ZERO
+    for part in _share_among_ways(money_taken.divide(order, refund.amount, money), refund_methods, money):
+        payment = payments.get(part.payment or 0)
+        is_chosen = part.way is not None
+        entry = stamp.entry(order, planned, EntryKind.REFUND, part.amount)
+        entry = _with_way(replace(entry, transfer=handover, payment=part.payment), part.way, payment, customer)
+        if payment is not None and money_taken.is_uncovered(order, payment):
+            reversed_money = money_taken.scale(payment.collected, part.amount, payment.amount, order.head.currency)
+            entry.rounding = reversed_money - part.amount
+        elif money_taken.differs_from_total(order):  # the next refund shares out what cash rounding has left
+            step = _find_cash_step(entry, payment, is_chosen=is_chosen)
+            entry.rounding = pricing.cash_out(cash_so_far, part.money, step) - part.amount
+            if step:
+                cash_so_far += part.money
+        else:
+            earlier = [*money_taken.present_refunds(order).values(), *planned]
+            entry.rounding = round_cash(order, entry, earlier, is_chosen=is_chosen)
+        planned.append(entry)
+    if planned:
+        _share_taxes(refund.taxes, planned, order.head.currency)
     return planned
 
 
+class _RefundPart(NamedTuple):
+    """An `amount` that counts against one payment, and the `money` that one way pays out for it.
+
+    Without a `way`, the money goes back as it was paid. A return without an order has no `payment`.
+    """
+
+    way: Tender | None
+    payment: int | None
+    amount: Decimal
+    money: Decimal
+
+
+def _share_among_ways(
+    by_payment: dict[int | None, money_taken.Part], ways: Sequence[Tender], money: Decimal
+) -> Iterator[_RefundPart]:
+    """Let each way take its amount, or else all money, from one payment after the other. This uses up `by_payment`.
+
+    What the ways leave goes back as it was paid, even an amount for which no money is paid out.
+    If payment 2 has 6 to refund and payment 1 has 4, a way with the amount 7 takes 6 from payment 2 and 1 from
+    payment 1. The last part has no way, and the other 3 of payment 1.
+    """
+    for way in (*ways, None):
+        wanted = money if way is None or way.amount is None else way.amount
+        for payment_number, left in by_payment.items():
+            paid_out = min(wanted, left.money)
+            takes_the_rest = way is None and left.amount != 0
+            if not paid_out and not takes_the_rest:
+                continue
+            amount = left.amount if paid_out == left.money else min(paid_out, left.amount)
+            yield _RefundPart(way, payment_number, amount, paid_out)
+            left.amount -= amount
+            left.money -= paid_out
+            wanted -= paid_out
+
+
+def _share_taxes(taxes: dict[str, Decimal], entries: list[Entry], currency: str) -> None:
+    """Give each entry a share of each tax, in proportion to its amount."""
+    for code, tax in taxes.items():
+        shares = share(tax, [entry.amount for entry in entries], currency)
+        for entry, tax_share in zip(entries, shares, strict=True):
+            entry.taxes[code] = tax_share
+
+
 def _with_way(refund: Entry, way: Tender | None, paid: Entry | None, customer: UUID) -> Entry:
+    """Return a refund with the method and the card of a way. Without a way, it has those of the payment."""
     if way is not None and way.method in PERSONAL:
         return with_card(with_tender(refund, way), KINDS[way.method].model.id_for(customer))
     if way is not None and methods.key(way.method) == methods.STORE_CREDIT:
@@ -320,26 +425,48 @@ def _find_cash_step(refund: Entry, paid: Entry | None, *, is_chosen: bool) -> De
 def round_cash(order: Order, refund: Entry, earlier: Sequence[Entry], *, is_chosen: bool) -> Decimal:
     """Return what cash rounding adds to a refund. It and the `earlier` cash refunds are rounded once, together.
 
-    A cash payment that is refunded in full gives back what was collected for it.
+    A cash payment that is refunded in full gives back what was collected for it. With a step of 0.05, a payment of
+    10.02 has collected 10.00. If it is refunded in two parts:
+
+        refund  cash for all refunds so far  handed out now  rounding
+          3.33                         3.35            3.35      0.02
+          6.69                        10.00            6.65     -0.04
     """
     if not methods.is_cash(refund.method):
         return ZERO
-    in_cash = {key: one for key, one in money_taken.present_payments(order).items() if methods.is_cash(one.method)}
-    step = _find_cash_step(refund, in_cash.get(refund.payment or 0), is_chosen=is_chosen)
-    pooled = [
-        one
-        for one in earlier
-        if methods.is_cash(one.method) and (one.payment == refund.payment or (step and not one.collected % step))
-    ]
-    amounts: dict[int, Decimal] = defaultdict(lambda: ZERO)
-    for one in (*pooled, refund):
-        amounts[one.payment or 0] += one.amount
-    whole = [one for key, one in in_cash.items() if amounts.get(key) == one.amount]
-    rest = sum(amounts.values(), ZERO) - sum(one.amount for one in whole)
-    due = sum(one.collected for one in whole) + pricing.cash_out(ZERO, rest, step)
-    if amounts.keys() <= in_cash.keys():
-        due = min(due, sum((in_cash[key].collected for key in amounts), ZERO))
-    return max(due + sum(one.collected for one in pooled), ZERO) - refund.amount
+    payments = money_taken.present_payments(order)
+    cash_payments = {number: payment for number, payment in payments.items() if methods.is_cash(payment.method)}
+    step = _find_cash_step(refund, cash_payments.get(refund.payment or 0), is_chosen=is_chosen)
+    pooled = [other for other in earlier if _is_rounded_together(other, refund, step)]
+    cash_for_all = _find_cash_for([*pooled, refund], cash_payments, step)
+    handed_out_now = cash_for_all + sum(other.collected for other in pooled)  # `collected` of a refund is negative
+    return max(handed_out_now, ZERO) - refund.amount
+
+
+def _is_rounded_together(earlier: Entry, refund: Entry, step: Decimal | None) -> bool:
+    """Tell whether an earlier refund was cash, and either is of the same payment or came to whole steps."""
+    if not methods.is_cash(earlier.method):
+        return False
+    if earlier.payment == refund.payment:
+        return True
+    return bool(step and earlier.collected % step == 0)
+
+
+def _find_cash_for(refunds: list[Entry], cash_payments: dict[int, Entry], step: Decimal | None) -> Decimal:
+    """Return the cash to hand out for these refunds together.
+
+    A cash payment that they refund in full counts with what it has collected. The rest is rounded once.
+    If they refund only cash payments, they get at most what these have collected.
+    """
+    refunded: dict[int, Decimal] = defaultdict(lambda: ZERO)
+    for refund in refunds:
+        refunded[refund.payment or 0] += refund.amount
+    in_full = [payment for number, payment in cash_payments.items() if refunded.get(number) == payment.amount]
+    rest = sum(refunded.values(), ZERO) - sum(payment.amount for payment in in_full)
+    cash = sum(payment.collected for payment in in_full) + pricing.cash_out(ZERO, rest, step)
+    if refunded.keys() <= cash_payments.keys():
+        return min(cash, sum((cash_payments[number].collected for number in refunded), ZERO))
+    return cash
 
 
 def plan_cancellation(order: Order, refund_methods: Sequence[Tender], stamp: Stamp) -> list[Entry]:

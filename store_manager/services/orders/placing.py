@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from datetime import UTC
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -33,14 +33,8 @@ if TYPE_CHECKING:
 __all__ = ["FIRST_VERSION", "Item", "place", "repeat", "submit"]
 
 
-def place(
-    user_id: UUID | None, items: list[Item], currency: str, key: IdempotencyKey | None = None, **details: Any
-) -> Order:
-    """Place an order and return it, CONFIRMED. `details` are the other fields of a `Basket`.
-
-    Raises as `baskets.draft` and `submit`.
-    """
-    basket = Basket(items, currency, user_id=user_id, **details)
+def place(basket: Basket, key: IdempotencyKey | None = None) -> Order:
+    """Place an order of a basket and return it, CONFIRMED. Raises as `baskets.draft` and `submit`."""
     return submit(partial(baskets.draft, basket), key, allow_short=basket.allow_short)
 
 
@@ -62,9 +56,8 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
         for row, pricing in ((line.row, line.pricing) for line in lines)
     ]
     asked = None if former.terms.promotions_version is None else promotion_lines.Asked()
-    return place(
-        former.head.user_id, items, currency, key, timezone=timezone, location=former.location, promotions=asked
-    )
+    basket = Basket(items, currency, timezone, user_id=former.head.user_id, location=former.location, promotions=asked)
+    return place(basket, key)
 
 
 def submit(

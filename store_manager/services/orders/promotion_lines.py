@@ -14,7 +14,7 @@ from store_manager import clocks
 from store_manager.database import context
 from store_manager.errors import NotFound, RequestInvalid
 from store_manager.models.locations import MAIN
-from store_manager.models.order_money import AppliedPromotion, Flag, read_pricing
+from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, read_pricing
 from store_manager.money import ZERO, round_amount
 from store_manager.services.shop import promotions, savings, shop
 
@@ -31,9 +31,6 @@ if TYPE_CHECKING:
     from store_manager.services.shop.shop import Shop
 
     _Price = Callable[[Sequence[OrderRow], Terms, str], Order]
-
-PROMOTION, PROMOTION_CODE = "PROMOTION", "PROMOTION_CODE"
-"""The kinds of flags."""
 
 
 class GivenSaving(NamedTuple):
@@ -84,18 +81,35 @@ def apply(
     if asked is None:
         return remove(lines, terms)
     offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes)
-    # A valid code is named even if it saves nothing: it still counts when the items change.
-    named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
     if asked.given is None:
         by_line = _compute(lines, terms, found, offers, head.currency, price=price)
     else:
         by_line = _add_up(asked.given, lines, head.currency)
-        named |= {one.promotion_id: AppliedPromotion(one.promotion_id, one.name) for one in asked.given if one.amount}
-    used = {key for of_line in by_line.values() for key in of_line}
-    known = [_name(one) for one in settings.promotions if one.promotion_id in named or str(one.promotion_id) in used]
-    applied = {one.promotion_id: one for one in known}
-    listed = (*known, *(one for key, one in named.items() if key not in applied))
-    return _with_savings(lines, by_line), replace(terms, promotions=listed, promotions_version=settings.version)
+    applied = _list_applied(settings, offers, asked.given or (), by_line)
+    return _with_savings(lines, by_line), replace(terms, promotions=applied, promotions_version=settings.version)
+
+
+def _list_applied(
+    settings: Shop, offers: Sequence[Offer], given: Sequence[GivenSaving], by_line: _ByLine
+) -> tuple[AppliedPromotion, ...]:
+    """Return the promotions that an order names: those that save on a line, have a valid code, or a till has given.
+
+    Those of the shop come first, in the shop's order. A promotion that was deleted has the name that the till gave it.
+    """
+    # A valid code is named even if it saves nothing: it still counts when the items change.
+    named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
+    for saving in given:
+        if saving.amount:
+            named[saving.promotion_id] = AppliedPromotion(saving.promotion_id, saving.name)
+    saving_ids = set[str]().union(*by_line.values())
+    of_shop = [
+        _name(promotion)
+        for promotion in settings.promotions
+        if promotion.promotion_id in named or str(promotion.promotion_id) in saving_ids
+    ]
+    for promotion in of_shop:
+        named.pop(promotion.promotion_id, None)
+    return (*of_shop, *named.values())
 
 
 def remove(lines: Sequence[OrderRow], terms: Terms) -> tuple[list[OrderRow], Terms]:
@@ -202,7 +216,7 @@ def list_flags(
     settings, at, location = shop.current(), order.head.created_at, order.location
     for code in asked.codes:
         if promotions.find_code_errors(settings, at, location, [code]):
-            yield Flag(PROMOTION_CODE, actual=code)
+            yield Flag(FlagKind.PROMOTION_CODE, actual=code)
     trusted = {
         one.promotion.promotion_id for one in promotions.find_offers(settings, trusted_at, location, asked.codes)
     }
@@ -212,4 +226,4 @@ def list_flags(
     for row in order.lines:
         own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings
         if own != booked:
-            yield Flag(PROMOTION, row.line, *(str(sum(one.values(), 0 * row.total)) for one in (own, booked)))
+            yield Flag(FlagKind.PROMOTION, row.line, *(str(sum(one.values(), 0 * row.total)) for one in (own, booked)))

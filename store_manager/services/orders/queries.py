@@ -50,7 +50,7 @@ def find_page(
     receipt: tuple[str, int] | None = None,
     user_id: UUID | None = None,
     placed: tuple[datetime, datetime] | None = None,
-    status: str | None = None,
+    status: OrderStatus | None = None,
     location: str | None = None,
     oldest_first: bool = False,
     limit: int,
@@ -146,7 +146,7 @@ def _any_of(sources: list[_Source]) -> _Source:
     return _Source(walk, lambda order: any(one.has(order) for one in sources))
 
 
-def _listing_of(status: str | None) -> tuple[ListingTable, str]:
+def _listing_of(status: OrderStatus | None) -> tuple[ListingTable, str]:
     """Return the smallest listing that has all these orders, and the scope."""
     if status in STATUSES_LISTED_APART:
         return listing_rows.OPEN_ORDERS, status

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order, OrderLine
 
-VERBS: dict[str, str] = {
+VERBS = {
     HandoverKind.HANDED_OVER: "handed over",
     HandoverKind.RETURNED: "returned",
     HandoverKind.GIVEN_UP: "given up",
@@ -53,44 +53,90 @@ class Units(NamedTuple):
     quantity: int
 
 
-def choose(order: Order, items: Sequence[ReturnedItem], kind: str, *, skip_cheapest: int | None = None) -> list[Units]:
+def choose(
+    order: Order, items: Sequence[ReturnedItem], kind: HandoverKind, *, skip_cheapest: int | None = None
+) -> list[Units]:
     """Return the lines that give the units for a handover of this kind. A product may have several lines.
 
     A return may name the base product of a pack. The first lines are taken first.
     With `skip_cheapest` the cheapest are, after up to that many units were skipped.
     Raises `ReferenceInvalid` for items that are not in the order, `OrderStateConflict` if there are too few units,
     and `RequestInvalid` for a wrong unit.
+
+    Line 0 has 2 units at 5.00, and line 1 has 2 units of the same product at 4.00. An item of 3 units gets:
+
+        `skip_cheapest`  from line 0  from line 1
+        None             2            1
+        0                1            2
+        1 or more        2            1
     """
-    lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
+    lines = _list_lines_with_goods(order)
     if skip_cheapest is not None:
         lines.sort(key=lambda line: line.payable / line.row.quantity)
-    free = {
-        line.row.line: line.handed_over - line.returned
-        if kind == HandoverKind.RETURNED
-        else line.row.quantity - line.handed_over - line.given_up
-        for line in lines
-    }
-    chosen = []
-    # An item that names its units comes first, so that no other item takes them. Packs are opened last.
+    free_units = {line.row.line: _count_free_units(line, kind) for line in lines}
     matches = _match(items, lines, opens_packs=kind == HandoverKind.RETURNED)
+    # An item that names its units comes first, so that no other item takes them. Packs are opened last.
     matches.sort(key=lambda match: (match.item.line is None, match.item.price is None, bool(match.packs)))
-    for item, own, packs in matches:
-        fitting = [(line, line.pricing.units_per_item) for line in own]
-        if sum(free[line.row.line] // size for line, size in fitting) < item.quantity:
-            fitting += [(line, 1) for line in packs]
-        available, missing = sum(free[line.row.line] // size for line, size in fitting), item.quantity
-        if available < missing:
+    chosen = []
+    for match in matches:
+        item = match.item
+        sources = _list_sources(match, free_units)
+        available = _count_available(sources, free_units)
+        if available < item.quantity:
             message = f"Only {available} of product {item.product_id} can be {VERBS[kind]}."
             raise OrderStateConflict(message, order_status=order.head.status)
-        to_skip = min(skip_cheapest or 0, available - missing)
-        for line, size in fitting:
-            skipped = min(to_skip, free[line.row.line] // size)
-            to_skip -= skipped
-            if count := min(missing, free[line.row.line] // size - skipped):
-                chosen.append(Units(item, line, count * size))
-                free[line.row.line] -= count * size
-                missing -= count
+        to_skip = min(skip_cheapest or 0, available - item.quantity)
+        chosen += _take_units(item, sources, free_units, to_skip)
     return chosen
+
+
+def _list_lines_with_goods(order: Order) -> list[OrderLine]:
+    """Return the lines that have units and load no gift card."""
+    return [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
+
+
+def _count_free_units(line: OrderLine, kind: HandoverKind) -> int:
+    """Return the units that the customer has, for a return. Otherwise, return those that the shop still has."""
+    if kind == HandoverKind.RETURNED:
+        return line.handed_over - line.returned
+    ordered: int = line.row.quantity
+    return ordered - line.handed_over - line.given_up
+
+
+class _Source(NamedTuple):
+    """A line that can give units to an item. One of the item's quantity is `size` units: more than 1 for a pack."""
+
+    line: OrderLine
+    size: int
+
+
+def _list_sources(match: _Match, free_units: dict[int, int]) -> list[_Source]:
+    """Return the lines that sold an item's product. If these have too few units, add the packs to open."""
+    sources = [_Source(line, line.pricing.units_per_item) for line in match.own]
+    if _count_available(sources, free_units) < match.item.quantity:
+        sources += [_Source(line, 1) for line in match.packs]
+    return sources
+
+
+def _count_available(sources: list[_Source], free_units: dict[int, int]) -> int:
+    """Return the quantity that these lines can give, as the item counts it."""
+    return sum(free_units[line.row.line] // size for line, size in sources)
+
+
+def _take_units(item: ReturnedItem, sources: list[_Source], free_units: dict[int, int], to_skip: int) -> list[Units]:
+    """Skip a quantity, then take that of an item from one line after the other. This lowers `free_units`."""
+    taken = []
+    missing = item.quantity
+    for line, size in sources:
+        available = free_units[line.row.line] // size
+        skipped = min(to_skip, available)
+        to_skip -= skipped
+        count = min(missing, available - skipped)
+        if count:
+            taken.append(Units(item, line, count * size))
+            free_units[line.row.line] -= count * size
+            missing -= count
+    return taken
 
 
 class _Match(NamedTuple):
@@ -102,30 +148,45 @@ class _Match(NamedTuple):
 
 
 def _match(items: Sequence[ReturnedItem], lines: list[OrderLine], *, opens_packs: bool) -> list[_Match]:
-    by_product: dict[UUID, list[OrderLine]] = {}
-    for line in lines:
-        by_product.setdefault(line.pricing.pack_id or line.row.product_id, []).append(line)
-        if line.pricing.pack_id and opens_packs:
-            by_product.setdefault(line.row.product_id, []).append(line)
-    matches, unknown = [], []
+    """Return each item with the lines that have its product, and its `line` and `price` if it names them.
+
+    Raises `ReferenceInvalid` that names each item without such a line, and as `_check_unit`.
+    """
+    lines_by_product = _group_by_product(lines, opens_packs=opens_packs)
+    matches = []
+    errors = []
     for number, item in enumerate(items):
-        of_product = by_product.get(item.product_id, [])
-        numbered = [line for line in of_product if item.line in (None, line.row.line)]
-        fitting = [line for line in numbered if item.price in (None, line.row.unit_price)]
-        own = [line for line in fitting if line.pricing.pack_id in (None, item.product_id)]
-        matches.append(
-            _Match(item, own, [line for line in fitting if line.pricing.pack_id not in (None, item.product_id)])
-        )
+        of_product = lines_by_product.get(item.product_id, [])
+        with_number = [line for line in of_product if item.line in (None, line.row.line)]
+        fitting = [line for line in with_number if item.price in (None, line.row.unit_price)]
         if not of_product:
-            unknown.append(FieldError(f"items[{number}].product_id", f"is not in the order: {item.product_id}"))
+            errors.append(FieldError(f"items[{number}].product_id", f"is not in the order: {item.product_id}"))
         elif not fitting:
-            name = "unit_price" if numbered else "line"
-            unknown.append(FieldError(f"items[{number}].{name}", "matches no line of this product in the order"))
+            wrong_field = "unit_price" if with_number else "line"
+            errors.append(FieldError(f"items[{number}].{wrong_field}", "matches no line of this product in the order"))
         else:
             _check_unit(number, item, fitting)
-    if unknown:
-        raise ReferenceInvalid("The order does not have these products.", unknown)
+            matches.append(_separate_packs(item, fitting))
+    if errors:
+        raise ReferenceInvalid("The order does not have these products.", errors)
     return matches
+
+
+def _group_by_product(lines: list[OrderLine], *, opens_packs: bool) -> dict[UUID, list[OrderLine]]:
+    """Return the lines by the product that they sold. With `opens_packs`, packs are also under their base product."""
+    lines_by_product: dict[UUID, list[OrderLine]] = {}
+    for line in lines:
+        lines_by_product.setdefault(line.pricing.pack_id or line.row.product_id, []).append(line)
+        if line.pricing.pack_id and opens_packs:
+            lines_by_product.setdefault(line.row.product_id, []).append(line)
+    return lines_by_product
+
+
+def _separate_packs(item: ReturnedItem, lines: list[OrderLine]) -> _Match:
+    """Tell the lines that sold an item's product from those whose packs would have to be opened."""
+    own = [line for line in lines if line.pricing.pack_id in (None, item.product_id)]
+    packs = [line for line in lines if line.pricing.pack_id not in (None, item.product_id)]
+    return _Match(item, own, packs)
 
 
 def _check_unit(number: int, item: ReturnedItem, lines: list[OrderLine]) -> None:
@@ -134,7 +195,8 @@ def _check_unit(number: int, item: ReturnedItem, lines: list[OrderLine]) -> None
     Callers of version 1.0.0 could not name one. So it may be missing, unless the quantity looks like pieces: a small
     number that is less than a tenth of what was sold.
     """
-    unit, sold = lines[0].pricing.unit, sum(line.row.quantity for line in lines)
+    unit = lines[0].pricing.unit
+    sold = sum(line.row.quantity for line in lines)
     looks_like_pieces = item.quantity <= MAX_PIECES and 10 * item.quantity < sold
     if item.unit != unit and (item.unit or looks_like_pieces):
         message = f"must be {unit}: the quantity of this product counts {unit}" if unit else "must be null for pieces"
@@ -169,10 +231,12 @@ def money_for(order: Order, items: Sequence[HandoverItem]) -> Decimal:
 
 def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
     """Return these units with the full refund for them."""
-    refundable, items = _find_refundable(order), list[HandoverItem]()
+    refundable = _find_refundable(order)
+    items: list[HandoverItem] = []
     back = {line.row.line: line.returned + line.given_up for _, line, _ in chosen}
     for item, line, quantity in chosen:
-        row, left = line.row, refundable[line.row.line]
+        row = line.row
+        left = refundable[row.line]
         amount, taxes = pricing.refund_units(
             line.payable,
             line.pricing.taxes,
@@ -199,25 +263,37 @@ def for_units(order: Order, chosen: Sequence[Units]) -> list[HandoverItem]:
 def _find_refunded_early(order: Order, line: OrderLine, planned: list[HandoverItem], quantity: int) -> pricing.Refund:
     """Return what refunds without units have already paid for the next units of a line, after the `planned` items.
 
-    Such a refund is shared among the units that had not come back when it was made.
+    Such a refund is shared among the units that had not come back when it was made. If 6.00 were refunded on a line of
+    3 units, the refund for each unit that comes back later is 2.00 lower.
     """
-    kept, early = line.row.quantity, pricing.Refund(ZERO, dict.fromkeys(line.pricing.taxes, ZERO))
+    kept_units = line.row.quantity
+    early = pricing.Refund(ZERO, dict.fromkeys(line.pricing.taxes, ZERO))
 
     def share_of(units: int) -> pricing.Refund:
         currency = order.head.currency
-        return pricing.refund_units(*early, kept, before=0, now=units, currency=currency, prices_include_tax=True)
+        return pricing.refund_units(*early, kept_units, before=0, now=units, currency=currency, prices_include_tax=True)
 
-    for item in (*(one for handover in order.returns for one in handover.items), *planned):
-        if item.line == line.row.line:
-            sign, (amount, taxes) = (-1, share_of(item.quantity)) if item.quantity else (1, (item.refund, item.taxes))
-            taxes = {code: tax + sign * taxes.get(code, ZERO) for code, tax in early.taxes.items()}
-            kept, early = kept - item.quantity, pricing.Refund(early.amount + sign * amount, taxes)
+    stored = [item for handover in order.returns for item in handover.items]
+    for item in (*stored, *planned):
+        if item.line != line.row.line:
+            continue
+        if item.quantity:  # these units have used up their share
+            early = _add_refund(early, share_of(item.quantity), sign=-1)
+            kept_units -= item.quantity
+        else:
+            early = _add_refund(early, pricing.Refund(item.refund, item.taxes), sign=1)
     return share_of(quantity)
+
+
+def _add_refund(total: pricing.Refund, part: pricing.Refund, *, sign: int) -> pricing.Refund:
+    """Return a total with a part added, or with `sign` -1 subtracted. It keeps the tax codes of the total."""
+    taxes = {code: tax + sign * part.taxes.get(code, ZERO) for code, tax in total.taxes.items()}
+    return pricing.Refund(total.amount + sign * part.amount, taxes)
 
 
 def _find_refundable(order: Order) -> dict[int, pricing.Refund]:
     """Return what can still be paid back for each line. A gift card is paid out by its own balance instead."""
-    lines = [line for line in order.present_lines if line.row.quantity and not line.pricing.card_id]
+    lines = _list_lines_with_goods(order)
     left = {line.row.line: pricing.Refund(line.payable, line.pricing.taxes) for line in lines}
     for handover in order.returns:
         for item in handover.items:

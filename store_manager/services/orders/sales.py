@@ -187,22 +187,34 @@ def book_offline(sale: offline.OfflineSale, key: IdempotencyKey | None = None) -
 
     The key may be that of an online attempt whose response was lost. If that attempt sold the same, it is the sale.
     """
-    first_id = key.resource_id if key else None
-    first = skip_failed_attempts(key) if key else None
-    if key and first_id and key.resource_id != first_id and upgrades.TO_1_1.is_finished():
-        sale = replace(sale, slip_number=number_of(first_id))  # a till derives the number on its slip from the key
+    earlier = None
+    if key:
+        printed_id = key.resource_id  # a till derives the number on its slip from the key
+        earlier = skip_failed_attempts(key)
+        if key.resource_id != printed_id and upgrades.TO_1_1.is_finished():
+            sale = replace(sale, slip_number=number_of(printed_id))
     try:
-        if key and first and not first.terms.received_at and offline.has_same_content(sale, first):
-            key.digest = first.head.request_digest  # the bodies may differ; the key still checks the caller
-            return _settle(pending.resume_first_call(first, key, _decide))
+        if key and earlier and _is_online_attempt_of(sale, earlier):
+            key.digest = earlier.head.request_digest  # the bodies may differ; the key still checks the caller
+            return _settle(pending.resume_first_call(earlier, key, _decide))
         return _settle(_submit_offline(sale, key))
     except (StockShort, InsufficientBalance, KeySpent) as error:
         raise Contended("An earlier attempt has failed just now; send the sale again.") from error
     except KeyReused as error:
-        if first and (first.head.status != OrderStatus.PENDING or first.terms.received_at):
+        if earlier and not _may_still_be_rejected(earlier):
             raise
         # The online attempt may still be rejected. After a final refusal, the till would drop this sale as well.
         raise Contended("An earlier attempt with this key is not decided yet; send the sale again.") from error
+
+
+def _is_online_attempt_of(sale: offline.OfflineSale, order: Order) -> bool:
+    """Tell whether an order was sent online, and has sold the same as an offline sale."""
+    return not order.terms.received_at and offline.has_same_content(sale, order)
+
+
+def _may_still_be_rejected(order: Order) -> bool:
+    """Tell whether an order is an online attempt that is not decided yet."""
+    return order.head.status == OrderStatus.PENDING and not order.terms.received_at
 
 
 def _submit_offline(sale: offline.OfflineSale, key: IdempotencyKey | None) -> Order:

@@ -51,7 +51,8 @@ def apply_orders(place: StockPlace, oldest_first: list[Order], *, is_from_till: 
 
     An order that `is_from_till` comes late, so the stock may have been counted since.
     """
-    product_id, applied = place.product_id, AppliedOrders()
+    product_id = place.product_id
+    applied = AppliedOrders()
     wanted = {reservations.operation_id_of(order.head.order_id, product_id): order for order in oldest_first}
     found = stock_rows.find_operations(place.stock_id, wanted)
     # A reservation has no row if it was not made yet, or if it ended long ago. Only the movements tell which.
@@ -101,24 +102,55 @@ def store_values(order: Order, taken: list[Taken]) -> Order:
 def _replay_reservation(
     order: Order, product_id: UUID, stored: StockOperation | None, applied: AppliedOrders, *, is_from_till: bool
 ) -> None:
-    """Take a reservation through the moves of its order. It ignores the moves of versions that it has seen."""
-    held, seen = (stored.held, stored.order_version or 0) if stored else (None, 0)
-    for move in (one.only({product_id}) for one in effects.moves_of(order)):
-        units = move.units.get(product_id)
-        if units is None or move.action is Action.RETURN:
+    """Take a reservation through the moves of its order, except returns, and note the outcome in `applied`.
+
+    `stored` is the reservation as the stock has it, or None if it was not made yet.
+    The stock ignores the moves of versions that it has seen.
+    """
+    held = stored.held if stored else None
+    seen_version = (stored.order_version or 0) if stored else 0
+    for move_of_order in effects.moves_of(order):
+        move = move_of_order.only({product_id})
+        if product_id not in move.units or move.action is Action.RETURN:
             continue
         is_placing = move.action is Action.CHANGE and move.handover is None
-        if is_placing and is_from_till and (held is None or not order.handovers):
-            stock = Balance.of(balances.find(product_id, order.location, serial=True))
-            applied.was_short |= units - (held or 0) > stock.available
-        if is_placing and held is None and units:
-            applied.was_short |= _reserve(order, move.units, is_late=is_from_till or bool(order.terms.received_at))
-        elif not is_placing or held != units:
-            left = replace(move, is_known=False).apply()
-            # A partial fulfilment that the stock has seen returns the value of the last one. The order has its own.
-            if left and not (move.handover and move.handover.version <= seen):
-                version = move.handover.version if move.handover else FULFILMENT
-                applied.values.append(Taken(order.head.order_id, version, product_id, left[product_id]))
+        if is_placing:
+            applied.was_short |= _replay_placing(move, product_id, held, is_from_till=is_from_till)
+        else:
+            applied.values += _replay_later_move(move, product_id, seen_version)
+
+
+def _replay_placing(move: effects.Move, product_id: UUID, held: int | None, *, is_from_till: bool) -> bool:
+    """Let a reservation hold the ordered units, and tell whether the stock lacked some of a late order.
+
+    `held` is what the reservation holds now, or None if it was not made yet.
+    """
+    order = move.order
+    units = move.units[product_id]
+    was_short = False
+    # After a handover, a reservation rightly holds fewer units than were ordered.
+    may_need_units = held is None or not order.handovers
+    if is_from_till and may_need_units:
+        stock = Balance.of(balances.find(product_id, order.location, serial=True))
+        was_short = units - (held or 0) > stock.available
+    if held is None and units:
+        is_late = is_from_till or bool(order.terms.received_at)
+        was_short |= _reserve(order, move.units, is_late=is_late)
+    elif held != units:
+        move.apply()
+    return was_short
+
+
+def _replay_later_move(move: effects.Move, product_id: UUID, seen_version: int) -> list[Taken]:
+    """Hand over, give up, fulfil or release reserved units. Return the value that has left the stock, if known."""
+    values = replace(move, is_known=False).apply()
+    handover = move.handover
+    # A partial fulfilment that the stock has seen returns the value of the last one. The order has its own.
+    was_seen = handover is not None and handover.version <= seen_version
+    if not values or was_seen:
+        return []
+    version = handover.version if handover else FULFILMENT
+    return [Taken(move.order.head.order_id, version, product_id, values[product_id])]
 
 
 def _reserve(order: Order, units: dict[UUID, int], *, is_late: bool) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import TYPE_CHECKING
 
-from store_manager.models.order_money import Flag
+from store_manager.models.order_money import Flag, FlagKind
 from store_manager.money import ZERO
 from store_manager.services.money import methods
 from store_manager.services.shop import shop
@@ -20,12 +20,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
-
-UNPAID_LOAD = "UNPAID_LOAD"
-"""The kind of flag. `expected` is the load, and `actual` the part of it that was paid."""
-
-NO_METHOD = "NO_METHOD"
-"""The kind of flag for a payment without a method, in a sale whose seller may not load a gift card with it."""
 
 
 def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
@@ -39,14 +33,14 @@ def list_flags(order: Order, payments: Sequence[Entry]) -> list[Flag]:
     flags = []
     for line in loads:
         if held := min(unpaid, line.payable):
-            flags.append(Flag(UNPAID_LOAD, line.row.line, str(line.payable), str(line.payable - held)))
+            flags.append(Flag(FlagKind.UNPAID_LOAD, line.row.line, str(line.payable), str(line.payable - held)))
             unpaid -= held
     return flags
 
 
 def _counts(order: Order, payment: Entry) -> bool:
     if not methods.key(payment.method):
-        return all(flag.kind != NO_METHOD for flag in order.terms.flags)
+        return all(flag.kind != FlagKind.NO_METHOD for flag in order.terms.flags)
     return payment.card_id is not None or not methods.claims_card(payment.method)
 
 
@@ -57,5 +51,5 @@ def _most_rounding(payments: Sequence[Entry]) -> Decimal:
 
 def held_of(order: Order, line: int) -> Decimal:
     """Return the part of a line's load that was not paid."""
-    flags = (one for one in order.terms.flags if (one.kind, one.line) == (UNPAID_LOAD, line))
+    flags = (one for one in order.terms.flags if (one.kind, one.line) == (FlagKind.UNPAID_LOAD, line))
     return sum((Decimal(one.expected or 0) - Decimal(one.actual or 0) for one in flags), ZERO)

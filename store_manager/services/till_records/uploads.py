@@ -13,7 +13,7 @@ from store_manager.dao import shifts as shift_rows
 from store_manager.dao import till_records as till_record_rows
 from store_manager.errors import Conflict
 from store_manager.models.till_records import RecordOutcome, RestoredTill
-from store_manager.models.tills import Shift
+from store_manager.models.tills import Posting, Shift
 from store_manager.services.access import callers
 from store_manager.services.money import bookings
 from store_manager.services.shop import shop
@@ -24,6 +24,8 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+    from store_manager.models.orders import Order
 
 PARALLEL_WRITES = 8
 
@@ -69,33 +71,61 @@ def upload(texts: Sequence[str], till: str | None = None) -> Upload:
     moved_at = _find_end_of_move(restored_at)
     lost = {text: record for text, record in opened.items() if record and _may_be_lost(record, restored_at, moved_at)}
     unreadable = [text for text, record in opened.items() if record is None]
-    rows = [{"position": one.position, "sealed": text, **_describe(one)} for text, one in lost.items()]
-    rows += [
-        {"position": hashlib.sha256(text.encode()).hexdigest(), "outcome": RecordOutcome.UNREADABLE}
-        for text in unreadable
-    ]
-    write = partial(till_record_rows.write, restored_at)
-    parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
+    rows = _store_records(restored_at, lost, unreadable)
     if upgrades.TO_1_1.is_finished():  # a server of version 1.0.0 would not skip the numbers
         _reserve_numbers(restored_at, list(lost.values()))
-    tills, sender = till_record_rows.find_tills(restored_at), (callers.caller() or callers.SERVICE).key_id
-    latest_of = {row["till"] for row in rows if row.get("till") and _reaches_backups_end(row, tills.get(row["till"]))}
-    for code in sorted(latest_of):
-        till_record_rows.write_till(restored_at, code, latest_sender=sender)
-    known = tills.get(till or "") or RestoredTill()
-    is_complete = bool(known.uploaded_at or till in latest_of or known.latest_sender == sender)
-    if till and is_complete and not known.uploaded_at:
-        till_record_rows.write_till(restored_at, till, uploaded_at=clocks.now(), uploaded_by=callers.caller_name())
+    is_complete = _note_progress(restored_at, rows, till)
     return Upload(len(opened) - len(unreadable), len(unreadable), is_complete)
 
 
-def _reaches_backups_end(row: dict[str, Any], till: RestoredTill | None) -> bool:
+def _store_records(restored_at: datetime, lost: dict[str, Record], unreadable: list[str]) -> list[dict[str, Any]]:
+    """Write a row for each record that may be lost, by its sealed text, and for each unreadable text. Return them."""
+    rows = [{"position": record.position, "sealed": text, **_describe(record)} for text, record in lost.items()]
+    for text in unreadable:
+        digest = hashlib.sha256(text.encode()).hexdigest()
+        rows.append({"position": digest, "outcome": RecordOutcome.UNREADABLE})
+    write = partial(till_record_rows.write, restored_at)
+    parallel.run_each(lambda row: write(**row), rows, at_once=PARALLEL_WRITES, pool="till records")
+    return rows
+
+
+def _note_progress(restored_at: datetime, rows: list[dict[str, Any]], finished_till: str | None) -> bool:
+    """Note the caller as the sender of the tills' latest records. Tell whether the `finished_till` is complete.
+
+    A till is complete if it was before, or if this caller has sent its latest records, now or in an earlier upload.
+    """
+    tills = till_record_rows.find_tills(restored_at)
+    sender = (callers.caller() or callers.SERVICE).key_id
+    with_latest_records = {row["till"] for row in rows if _reaches_backups_end(row, tills)}
+    for till in sorted(with_latest_records):
+        till_record_rows.write_till(restored_at, till, latest_sender=sender)
+    before = tills.get(finished_till or "") or RestoredTill()
+    if before.uploaded_at:
+        return True
+    has_sent_latest = finished_till in with_latest_records or before.latest_sender == sender
+    if finished_till and has_sent_latest:
+        uploaded_by = callers.caller_name()
+        till_record_rows.write_till(restored_at, finished_till, uploaded_at=clocks.now(), uploaded_by=uploaded_by)
+    return bool(has_sent_latest)
+
+
+def _reaches_backups_end(row: dict[str, Any], tills: dict[str, RestoredTill]) -> bool:
     """Tell whether a record has its till's last receipt in the backup, or a later one.
 
     Only then was its browser that till at the time of the backup or after it. An iPad has two browsers, Safari and the
     installed app, and both may have sold on the first day.
     """
-    return bool((row.get("receipt_number") or row.get("last_number") or 0) >= ((till and till.last_number) or 0))
+    if not row.get("till"):
+        return False
+    number: int = row.get("receipt_number") or row.get("last_number") or 0
+    return number >= _last_number_in_backup(row["till"], tills)
+
+
+def _last_number_in_backup(till: str, tills: dict[str, RestoredTill]) -> int:
+    """Return the number of a till's last receipt in the backup, or 0 if it has none there."""
+    if till not in tills:
+        return 0
+    return tills[till].last_number or 0
 
 
 def _may_be_lost(record: Record, restored_at: datetime, moved_at: datetime) -> bool:
@@ -137,28 +167,38 @@ def waive(till: str) -> None:
 
 
 def _describe(record: Record) -> dict[str, Any]:
-    """Return what the report shows of a record."""
-    values: dict[str, Any] = {"at": record.at}
-    values["receipts"] = {f"{one.till}/{one.number}" for one in record.postings if one.number}
+    """Return the columns that the report shows of a record. If a till has posted its booking, that posting counts."""
+    receipts = {f"{posting.till}/{posting.number}" for posting in record.postings if posting.number}
+    values: dict[str, Any] = {"at": record.at, "receipts": receipts}
     if record.customer:
         return values | {"kind": "CUSTOMER", "reference": str(record.customer.user_id)}
     if closed := record.closed:
         values |= {"till": closed.till, "reference": str(closed.shift), "last_number": closed.last_number}
         return values | {"kind": "CLOSING", "amount": closed.counted}
-    own = list(record.postings)
-    if order := record.order:
-        values |= {"kind": "ORDER", "reference": order.number}
-        latest = bookings.of_order(order)[-1] if order.latest_entries else None
-        own = [one for one in own if latest and one.position == str(latest.position)]
-        if latest:
-            values |= {"kind": latest.kind, "amount": sum(entry.collected for entry in latest.entries)}
-    elif record.card:
+    if record.order:
+        return values | _describe_order(record.order, record.postings)
+    if record.card:
         values |= {"kind": "NEW_CARD", "reference": record.card.last4}
         if operation := record.operation:
             values |= {"kind": operation.kind or bookings.PAYOUT, "amount": operation.owed or None}
-    for one in own:
-        values |= {"kind": one.kind, "amount": one.amount, "till": one.till, "receipt_number": one.number}
-    return values
+    return values | _describe_last_posting(record.postings)
+
+
+def _describe_order(order: Order, postings: Sequence[Posting]) -> dict[str, Any]:
+    """Return the columns for the last change of an order. The postings of its earlier bookings do not count."""
+    if not order.latest_entries:
+        return {"kind": "ORDER", "reference": order.number}
+    booking = bookings.of_order(order)[-1]
+    amount = sum(entry.collected for entry in booking.entries)
+    of_booking = [posting for posting in postings if posting.position == str(booking.position)]
+    return {"kind": booking.kind, "reference": order.number, "amount": amount} | _describe_last_posting(of_booking)
+
+
+def _describe_last_posting(postings: Sequence[Posting]) -> dict[str, Any]:
+    if not postings:
+        return {}
+    last = postings[-1]
+    return {"kind": last.kind, "amount": last.amount, "till": last.till, "receipt_number": last.number}
 
 
 def _reserve_numbers(restored_at: datetime, lost: Sequence[Record]) -> None:
@@ -171,7 +211,7 @@ def _reserve_numbers(restored_at: datetime, lost: Sequence[Record]) -> None:
                 highest[till] = number, record
     tills = till_record_rows.find_tills(restored_at)
     for till, (number, record) in highest.items():
-        in_backup = (tills[till].last_number if till in tills else None) or 0
+        in_backup = _last_number_in_backup(till, tills)
         if number > in_backup:
             before = lost_postings.reserve_numbers(till, number, record)
             if (before.reserved_until or 0) <= in_backup < before.last_number:

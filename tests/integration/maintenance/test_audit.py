@@ -60,7 +60,9 @@ from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
 from store_manager.services.indexes import legacy_search, order_listings
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing, queries, settling
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.reports import sales
@@ -179,7 +181,7 @@ def find_about(
 
 def place(*items: tuple[UUID, int]) -> Order:
     wanted = [Item(product_id, quantity) for product_id, quantity in items]
-    return placing.place(shops.new_user().user_id, wanted, shops.CURRENCY)
+    return placing.place(Basket(wanted, shops.CURRENCY, user_id=shops.new_user().user_id))
 
 
 def place_one(quantity: int = 2, of: int = 5) -> tuple[UUID, UUID]:
@@ -423,7 +425,7 @@ def test_orders_of_a_hundred_lines_whose_products_are_retired_meanwhile_leave_no
     assert [field.param for field in refused.value.fields] == [
         f"items[{n}].product_id" for n in range(100) if n % 10 < 3
     ]
-    lifecycle.pay(fulfilled, None, None)
+    lifecycle.pay(fulfilled, Tender())
     assert lifecycle.fulfil(fulfilled).head.status == "FULFILLED"
     assert {balance(product_id) for product_id in ids} == {(10, 10)}
     with pytest.raises(CountBelowReserved) as held:
@@ -520,7 +522,7 @@ def test_what_an_order_needs_that_is_placed_while_a_repair_is_at_work_is_not_rel
     finish_placing = crash_recovery.finish_placing
 
     def place_first(order_id: UUID, *, pending_before: datetime) -> bool:
-        placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY, key)
+        placing.place(Basket([Item(product.product_id, 2)], shops.CURRENCY, user_id=user.user_id), key)
         return finish_placing(order_id, pending_before=pending_before)
 
     monkeypatch.setattr(crash_recovery, "finish_placing", place_first)
@@ -581,7 +583,7 @@ def test_what_is_held_again_for_an_order_that_was_fulfilled_long_ago_is_not_take
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     order_id, product_id = place_one(2)
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     lifecycle.fulfil(order_id)
     shops.drain(monkeypatch, product_id)
     on_hand, _ = balance(product_id)
@@ -595,7 +597,7 @@ def test_a_return_is_proven_by_its_row_or_else_by_its_movement(
     plants: Plants, monkeypatch: pytest.MonkeyPatch, *, is_moved: bool
 ) -> None:
     order_id, product_id = place_one(2)
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     lifecycle.fulfil(order_id)
     if not is_moved:
         monkeypatch.setattr(reservations, "return_items", lambda *_: None)
@@ -616,7 +618,7 @@ def test_a_fulfilment_long_ago_is_proven_by_its_movement_in_the_ledger(
     plants: Plants, monkeypatch: pytest.MonkeyPatch, quantity: int
 ) -> None:
     order_id, product_id = place_one(2)
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     lifecycle.fulfil(order_id)
     shops.drain(monkeypatch, product_id)
     assert codes(order_id, by=[Code.FULFILMENT_WRONG]) == set()
@@ -656,7 +658,7 @@ def test_an_order_that_is_not_as_it_was_placed_is_found(plants: Plants, change: 
 @pytest.mark.usefixtures("plants")
 def test_a_sale_without_a_customer_is_sound_and_one_that_lost_its_customer_is_not(plants: Plants) -> None:
     product = shops.new_product(5)
-    placing.place(None, [Item(product.product_id, 1)], shops.CURRENCY)
+    placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY))
     assert find(Code.ROW_INCOMPLETE, Code.LISTING_DEAD) == []
     plants.run("DELETE user_id FROM @orders WHERE order_id = %s", place((product.product_id, 1)).head.order_id)
     assert {one.code for one in find(Code.ROW_INCOMPLETE, Code.LISTING_DEAD)} == {Code.LISTING_DEAD}
@@ -685,7 +687,7 @@ def test_an_order_whose_stock_has_not_followed_is_finished(
     end: Callable[[UUID], object], left: tuple[int, int]
 ) -> None:
     order_id, product_id = place_one()
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     with crash_in(settling, "apply_effects"):
         end(order_id)
     assert {one.severity for one in find_about(order_id, by=[Code.ORDER_LEFT], limit=LONG)} == {Severity.IN_FLIGHT}
@@ -713,7 +715,7 @@ def test_an_order_that_has_left_a_status_is_taken_off_its_list(monkeypatch: pyte
     order_id, _ = place_one()
     with monkeypatch.context() as planted:
         planted.setattr(order_listings, "remove_from_statuses", lambda *_: None)
-        lifecycle.pay(order_id, None, None)
+        lifecycle.pay(order_id, Tender())
     assert {one.severity for one in find_about(order_id, by=[Code.LISTING_DEAD], limit=LONG)} == {Severity.IN_FLIGHT}
     is_mended(order_id, code=Code.LISTING_DEAD)
 
@@ -731,7 +733,7 @@ def test_a_number_of_no_order_or_of_another_one_is_removed() -> None:
 def test_orders_of_older_versions_are_found_after_the_migration(database: Database, plants: Plants) -> None:
     placed = [place_one()[0] for _ in range(4)]
     for order_id in placed[1:]:
-        lifecycle.pay(order_id, None, None)
+        lifecycle.pay(order_id, Tender())
     lifecycle.fulfil(placed[2])
     lifecycle.cancel(placed[3])
     for table in ("order_numbers", "open_order_listing", "open_order_listing_directory"):

@@ -45,6 +45,7 @@ from store_manager.services.orders import (
     sales,
 )
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.orders.offline import OfflineSale
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.refunds import ReturnedItem
@@ -91,7 +92,7 @@ class Shop:
         return sales.sell(Basket(self.items(units), "CAD"), [tender], self.till).head.order_id
 
     def place(self, units):
-        return placing.place(None, self.items(units), "CAD").head.order_id
+        return placing.place(Basket(self.items(units), "CAD")).head.order_id
 
     def sell_card(self, amount):
         _, code = gift_cards.issue()
@@ -163,8 +164,8 @@ def goods_are_sold_at_the_cost_of_a_delivery_that_the_backup_lacks(shop):
     balances.adjust(goods, balances.Adjustment(delta=10, reason="RECEIVED", unit_cost=Decimal("3.00")))
     sold = sales.sell(Basket([Item(goods, 3)], "CAD"), [CASH], shop.till).head.order_id
     fulfilments.return_items(sold, [ReturnedItem(goods, 1)], till=shop.till)
-    paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
-    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    paid = placing.place(Basket([Item(goods, 3)], "CAD")).head.order_id
+    lifecycle.pay(paid, Tender("CASH"), till=shop.till)
     fulfilments.hand_over(paid, [Item(goods, 2)])
     with crashes.crash_in(order_rows, "mark_settled"):
         fulfilments.hand_over(paid, [Item(goods, 1)])
@@ -190,8 +191,8 @@ def a_delivery_of_which_goods_were_sold_is_undone_after_its_stock_was_read(shop)
 @story
 def the_stock_has_some_hand_overs_of_an_order(shop):
     goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
-    paid = placing.place(None, [Item(goods, 10)], "CAD").head.order_id
-    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    paid = placing.place(Basket([Item(goods, 10)], "CAD")).head.order_id
+    lifecycle.pay(paid, Tender("CASH"), till=shop.till)
     for units in (1, 5):
         fulfilments.hand_over(paid, [Item(goods, units)])
     yield "orders"
@@ -206,8 +207,8 @@ def a_delivery_is_undone_after_its_sales_were_read(shop, undo=runs.undo):
     goods = shops.new_product(10, price=Decimal("10.00"), cost=Decimal("1.00")).product_id
     line = {"product_id": goods, "delta": 10, "reason": "RECEIVED", "unit_cost": Decimal("3.00")}
     batch_id = runs.run("adjustments", [line]).head.batch_id
-    paid = placing.place(None, [Item(goods, 3)], "CAD").head.order_id
-    lifecycle.pay(paid, "CASH", None, till=shop.till)
+    paid = placing.place(Basket([Item(goods, 3)], "CAD")).head.order_id
+    lifecycle.pay(paid, Tender("CASH"), till=shop.till)
     fulfilments.hand_over(paid, [Item(goods, 2)])
     yield AFTER_ORDERS
     undo(batch_id)
@@ -228,7 +229,7 @@ def an_undo_has_not_reached_a_partly_handed_over_order_when_the_backup_ends(shop
 @story
 def invoices_are_issued_between_the_reads(shop):
     def issue(order_id):
-        return invoices.issue(order_id, UTC, buyer=Party(**BUYER))[0]
+        return invoices.issue(order_id, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0]
 
     shop_settings.change(SELLER)
     saved, lost = shop.sell(), shop.sell()
@@ -325,7 +326,7 @@ def an_order_takes_many_steps_after_its_stock_was_read(shop):
     yield "orders"
     lifecycle.cancel(cancelled)
     items.change(order_id, shop.items(5))
-    lifecycle.pay(order_id, "CASH", None, till=shop.till)
+    lifecycle.pay(order_id, Tender("CASH"), till=shop.till)
     fulfilments.hand_over(order_id, shop.items(2))
     fulfilments.give_up(order_id, unit, till=shop.till)
     fulfilments.return_items(order_id, unit, till=shop.till)
@@ -340,7 +341,7 @@ def a_branch_sells_and_another_takes_back_after_the_stocks_were_read(shop):
     balances.count(shop.product, 9, None, location="quay")
     yield "orders"
     sale = sales.sell(Basket(shop.items(3), "CAD", location="quay"), [CASH])
-    placing.place(None, shop.items(2), "CAD", location="quay")
+    placing.place(Basket(shop.items(2), "CAD", location="quay"))
     fulfilments.return_items(sale.head.order_id, [ReturnedItem(shop.product, 1)], location="hill")
     yield RESTORED
     stocks = [balances.find(shop.product, code) for code in ("main", "quay", "hill")]
@@ -466,7 +467,7 @@ def shifts_close_and_a_payment_follows_the_last_read_of_its_till(shop):
     shop.deliver(1)
     order_id = shop.place(20)  # the stock falls short, so this order is read again in the second round
     yield SECOND_ROUND
-    lifecycle.pay(order_id, "CASH", None, till=shop.till)
+    lifecycle.pay(order_id, Tender("CASH"), till=shop.till)
     yield RESTORED
     assert shop.state() == (20, 20, Decimal("241.45"), 2)
     assert shifts.get(shop.till, 1).counted == UNIT

@@ -17,6 +17,7 @@ from store_manager.services.customers import erasures
 from store_manager.services.money import books, gift_cards, shifts
 from store_manager.services.orders import imported_sales, invoices, lifecycle, placing, sales
 from store_manager.services.orders.baskets import Basket, CardLoad, Item
+from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.printers import drawers
 from store_manager.services.shop import shop
@@ -55,7 +56,7 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     shop.change(SELLER)
     product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
     untouched, sold = sell(new_product(), counter), sell(product, counter)
-    placed = placing.place(user.user_id, [Item(product.product_id, 1)], "CAD").head.order_id
+    placed = placing.place(Basket([Item(product.product_id, 1)], "CAD", user_id=user.user_id)).head.order_id
     item = imported_sales.PastItem(product.sku, quantity=Decimal(1), price=Decimal(1))
     past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), (item,))
     imported_sales.add(imported := imported_sales.find(past)[0], past, "CAD")
@@ -63,10 +64,10 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
 
     lifecycle.cancel(placed)
     imported_sales.remove(imported)
-    placing.place(user.user_id, [Item(product.product_id, 1, note="Frame 7")], "CAD", reference="WEB-7")
+    placing.place(Basket([Item(product.product_id, 1, note="Frame 7")], "CAD", user_id=user.user_id, reference="WEB-7"))
     TillClient(app).call("PUT", f"/orders/{sold}/customer", user_id=user.user_id)
-    invoices.cancel(invoices.issue(sold, UTC, buyer=Party(**BUYER))[0].number, UTC)
-    invoices.issue(sold, UTC, buyer=Party(**BUYER))
+    invoices.cancel(invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0].number, UTC)
+    invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])
     offline = {"sold_at": (clocks.system_time() - timedelta(days=2)).isoformat(), "payments": [{"method": "CARD"}]}
     TillClient(app).post("/sales", {"items": [{"product_id": str(product.product_id), "quantity": 1}], **offline})

@@ -13,6 +13,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import DatabaseUnavailable, VersionStale
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import crash_recovery, lifecycle, payment_entries, refunds, settling, sold_units
+from store_manager.services.orders.payment_entries import Tender
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop.sale_items import CARD, as_clerk, balance_of, new_item, one, pick, stock_of
 from tests.support.shop.tills import configured_shop
@@ -39,9 +40,9 @@ def test_a_refused_payment_gives_the_debit_back_though_the_colleague_who_interru
     version = lifecycle.get(order_id).head.version
     before(payment_entries, "debit", lambda: order_rows.fence(lifecycle.get(order_id, serial=True)))
     with pytest.raises(VersionStale):
-        lifecycle.pay(order_id, None, None, version, gift_card=code)
+        lifecycle.pay(order_id, Tender(gift_card=code), version)
     assert balance_of(code) == 30
-    assert lifecycle.pay(order_id, None, None, gift_card=code).paid == 10
+    assert lifecycle.pay(order_id, Tender(gift_card=code)).paid == 10
     assert balance_of(code) == 20
 
 

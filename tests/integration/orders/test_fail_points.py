@@ -25,6 +25,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.stock import balances, ledger_archive, reservations
@@ -86,7 +87,7 @@ def test_paying_an_order_whose_items_were_being_changed(shop: Shop, monkeypatch:
                 planted.setattr(reservations, "change", reserve_and_crash)
                 with pytest.raises(CrashError):
                     change()
-            yield partial(lifecycle.pay, shop.last, None, None)
+            yield partial(lifecycle.pay, shop.last, Tender())
 
     shop.crash_at_each_write(paying())
     assert all(one.finished for one in recovery.recover(recovery.Limits(pending=AT_ONCE, unpaid=None)))
@@ -106,7 +107,7 @@ def test_whatever_becomes_of_orders_in_processes_that_die(shop: Shop, monkeypatc
         item, units = Item(product_id, 1), dice.randint(1, 4)
         acts: list[Callable[[], object]] = [
             partial(order_items.change, order_id, [Item(product_id, units)]),
-            partial(lifecycle.pay, order_id, None, None),
+            partial(lifecycle.pay, order_id, Tender()),
             *[partial(fulfilments.hand_over, order_id, [item])] * 2,
             *[partial(fulfilments.return_items, order_id, [ReturnedItem(product_id, 1)])] * 2,
         ]

@@ -18,6 +18,7 @@ from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.models.parties import Party
 from store_manager.services.mail.sending import Sender
 from store_manager.services.orders import invoices
+from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.system import restores
 from tests.support.crashes import crash_at_each_write, crash_in
 from tests.support.planted.planted_bugs import InProcess
@@ -52,7 +53,7 @@ def audit(series):
 
 
 def issue_directly(order):
-    return invoices.issue(UUID(order["order_id"]), UTC, buyer=Party(**BUYER))
+    return invoices.issue(UUID(order["order_id"]), UTC, details=ChosenDetails(buyer=Party(**BUYER)))
 
 
 def test_a_sale_has_one_invoice_that_never_changes(api, item):

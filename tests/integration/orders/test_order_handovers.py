@@ -21,7 +21,9 @@ from store_manager.errors import (
 )
 from store_manager.services.indexes import change_log
 from store_manager.services.orders import fulfilments, lifecycle, placing, settling
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
@@ -41,8 +43,8 @@ def sell(*items: tuple[Product, int], handed_over: bool = True) -> UUID:
     """Sell these products, and return the id of the paid order."""
     user_id = shops.new_user().user_id
     ordered = [Item(product.product_id, quantity) for product, quantity in items]
-    order_id = placing.place(user_id, ordered, shops.CURRENCY).head.order_id
-    lifecycle.pay(order_id, "CARD", None)
+    order_id = placing.place(Basket(ordered, shops.CURRENCY, user_id=user_id)).head.order_id
+    lifecycle.pay(order_id, Tender("CARD"))
     if handed_over:
         lifecycle.fulfil(order_id)
     return order_id
@@ -78,7 +80,9 @@ def test_what_is_left_of_an_order_is_handed_over_as_before() -> None:
 
 def test_only_a_paid_order_is_handed_over_in_parts() -> None:
     product = shops.new_product(5)
-    order_id = placing.place(shops.new_user().user_id, [Item(product.product_id, 2)], shops.CURRENCY).head.order_id
+    order_id = placing.place(
+        Basket([Item(product.product_id, 2)], shops.CURRENCY, user_id=shops.new_user().user_id)
+    ).head.order_id
     with pytest.raises(OrderStateConflict, match="CONFIRMED"):
         fulfilments.hand_over(order_id, [Item(product.product_id, 1)])
 
@@ -125,7 +129,7 @@ def test_returned_units_go_back_into_the_stock_unless_they_are_written_off() -> 
 def test_never_more_comes_back_than_was_handed_over() -> None:
     product = shops.new_product(5)
     user_id = shops.new_user().user_id
-    open_order = placing.place(user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id
+    open_order = placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user_id)).head.order_id
     with pytest.raises(OrderStateConflict, match="Only 0 of product"):
         fulfilments.return_items(open_order, [ReturnedItem(product.product_id, 1)])
     order_id = sell((product, 2))

@@ -22,6 +22,8 @@ from store_manager.errors import (
 from store_manager.services.catalogue import products
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import Basket
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
@@ -38,7 +40,7 @@ pytestmark = pytest.mark.usefixtures("database")
 
 def place(*items: tuple[Product, int]) -> UUID:
     ordered = [Item(product.product_id, quantity) for product, quantity in items]
-    return placing.place(shops.new_user().user_id, ordered, shops.CURRENCY).head.order_id
+    return placing.place(Basket(ordered, shops.CURRENCY, user_id=shops.new_user().user_id)).head.order_id
 
 
 def lines_of(order: Order) -> list[tuple[UUID, int, Decimal]]:
@@ -71,7 +73,7 @@ def test_an_order_gets_exactly_the_wanted_items_and_keeps_the_prices_of_what_it_
 def test_a_discount_holds_for_the_units_that_were_ordered_with_it() -> None:
     lamp = shops.new_product(9, price=Decimal("30.00"))
     item = Item(lamp.product_id, 2, Decimal("25.00"))
-    order = placing.place(None, [item], shops.CURRENCY)
+    order = placing.place(Basket([item], shops.CURRENCY))
     assert order.head.order_total == Decimal("50.00")
     changed = order_items.change(order.head.order_id, [Item(lamp.product_id, 3)])
     assert lines_of(changed) == [(lamp.product_id, 2, Decimal("25.00")), (lamp.product_id, 1, Decimal("30.00"))]
@@ -86,7 +88,7 @@ def test_a_product_is_taken_off_and_comes_back_and_the_order_ends_as_any_other()
         order_items.change(order_id, [Item(mouse.product_id, 1)])
         assert len(lifecycle.get(order_id).lines) == 2
         if end is lifecycle.fulfil:
-            lifecycle.pay(order_id, None, None)
+            lifecycle.pay(order_id, Tender())
         end(order_id)
         assert (balance(mouse.product_id), balance(keys.product_id)) == ((left, 0), (9, 0))
 
@@ -116,7 +118,7 @@ def test_only_what_is_on_sale_is_added_and_only_while_the_order_is_confirmed() -
     order_items.change(order_id, [Item(retired.product_id, 1)], version)
     with pytest.raises(VersionStale):
         order_items.change(order_id, [Item(mouse.product_id, 1)], version)
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     with pytest.raises(OrderStateConflict, match="PAID"):
         order_items.change(order_id, [Item(mouse.product_id, 1)])
 
@@ -127,7 +129,7 @@ def test_many_change_pay_and_cancel_at_once_and_the_order_holds_what_its_lines_s
 
     def act(number: int) -> Order:
         if number == 4:
-            return lifecycle.pay(order_id, None, None)
+            return lifecycle.pay(order_id, Tender())
         return order_items.change(order_id, [Item(one.product_id, 1 + number) for one in products_of[: 1 + number % 3]])
 
     outcomes = shops.at_once(6, act)
@@ -153,7 +155,7 @@ def test_a_payment_ends_a_change_that_sleeps_and_what_that_asks_for_later_has_no
         planted.setattr(reservations, "change", sleep)
         with pytest.raises(OutcomeUnknown):
             order_items.change(order_id, [Item(mouse.product_id, 3), Item(keys.product_id, 2)])
-    assert lifecycle.pay(order_id, None, None).head.status == "PAID"
+    assert lifecycle.pay(order_id, Tender()).head.status == "PAID"
     [asked] = late
     assert change(*asked) == []
     assert order_rows.change_lines(asked[0], asked[0].lines, at=clocks.now()) is None

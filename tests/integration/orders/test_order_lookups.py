@@ -7,6 +7,7 @@ import pytest
 from store_manager.dao import indexes as index_rows
 from store_manager.services.indexes import order_search
 from store_manager.services.orders import lifecycle
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.system import upgrades
 from tests.support import audits
 from tests.support.shop.sale_items import CARD, new_item, stock_of
@@ -105,7 +106,7 @@ def test_a_clerk_cancels_only_her_own_order_without_a_payment(app, monkeypatch):
         cancel = lifecycle.cancel
 
         def pay_first(order_id, version):
-            lifecycle.pay(order_id, "CARD", None)
+            lifecycle.pay(order_id, Tender("CARD"))
             return cancel(order_id, version)
 
         monkeypatch.setattr(lifecycle, "cancel", pay_first)

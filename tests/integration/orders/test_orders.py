@@ -39,7 +39,9 @@ from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, pending, placing, queries
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.items import change as change_items
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import DayRange
@@ -56,7 +58,9 @@ pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("database")]
 
 
 def place(user_id: UUID, *items: tuple[UUID, int]) -> Order:
-    return placing.place(user_id, [Item(product_id, quantity) for product_id, quantity in items], shops.CURRENCY)
+    return placing.place(
+        Basket([Item(product_id, quantity) for product_id, quantity in items], shops.CURRENCY, user_id=user_id)
+    )
 
 
 def test_an_order_holds_its_lines_prices_and_total() -> None:
@@ -137,7 +141,7 @@ def test_a_cancelled_order_gives_its_units_back_exactly_once() -> None:
 def test_a_fulfilled_order_takes_its_units_from_hand_and_cannot_be_cancelled() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 3)).head.order_id
-    lifecycle.pay(order_id, "CARD", "ref-1")
+    lifecycle.pay(order_id, Tender("CARD", "ref-1"))
     assert lifecycle.fulfil(order_id).head.payment_method == "CARD"
     assert balance(product.product_id) == (2, 0)
     with pytest.raises(OrderStateConflict):
@@ -150,15 +154,15 @@ def test_an_order_that_is_not_paid_cannot_be_fulfilled_and_is_paid_only_once() -
     order_id = place(user.user_id, (product.product_id, 1)).head.order_id
     with pytest.raises(OrderStateConflict):
         lifecycle.fulfil(order_id)
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     with pytest.raises(OrderStateConflict):
-        lifecycle.pay(order_id, None, None)
+        lifecycle.pay(order_id, Tender())
 
 
 def test_when_one_cancels_and_another_fulfils_only_one_of_them_does() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order_id = place(user.user_id, (product.product_id, 2)).head.order_id
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     acts = (lifecycle.cancel, lifecycle.fulfil)
     outcomes = shops.at_once(2, lambda number: acts[number](order_id))
     assert sorted(type(outcome).__name__ for outcome in outcomes) == ["Order", "OrderStateConflict"]
@@ -170,7 +174,7 @@ def test_when_one_cancels_and_another_fulfils_only_one_of_them_does() -> None:
 def test_an_order_changed_since_it_was_read_is_left_alone() -> None:
     product, user = shops.new_product(5), shops.new_user()
     order = place(user.user_id, (product.product_id, 1))
-    lifecycle.pay(order.head.order_id, None, None)
+    lifecycle.pay(order.head.order_id, Tender())
     with pytest.raises(VersionStale):
         lifecycle.cancel(order.head.order_id, version=order.head.version)
 
@@ -203,7 +207,7 @@ def test_unknown_outcome_returns_order_location(monkeypatch: pytest.MonkeyPatch,
 
     monkeypatch.setattr(where, name, lose_the_answer)
     with pytest.raises(OutcomeUnknown) as unknown, outcomes.deciding():
-        placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY, key)
+        placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id), key)
     assert unknown.value.details["location"] == f"/orders/{key.resource_id}"
 
 
@@ -280,7 +284,7 @@ def test_an_order_is_listed_with_its_status_for_as_long_as_it_is_open(long_ago: 
     product, user = shops.new_product(3), shops.new_user()
     sold, cancelled = (place(user.user_id, (product.product_id, 1)).head.order_id for _ in range(2))
     assert (ids_with("CONFIRMED", long_ago), ids_with("PAID", long_ago)) == ([cancelled, sold], [])
-    lifecycle.pay(sold, None, None)
+    lifecycle.pay(sold, Tender())
     assert (ids_with("CONFIRMED", long_ago), ids_with("PAID", long_ago)) == ([cancelled], [sold])
     lifecycle.fulfil(sold)
     lifecycle.cancel(cancelled)
@@ -293,7 +297,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
     """Newer orders wait for their payment, and the days before and after are done."""
     product, user = shops.new_product(9), shops.new_user()
     waiting = place(user.user_id, (product.product_id, 1)).head.order_id
-    lifecycle.pay(waiting, None, None)
+    lifecycle.pay(waiting, Tender())
     for _ in range(3):
         place(user.user_id, (product.product_id, 1))
     table = listing_rows.OPEN_ORDERS
@@ -442,7 +446,7 @@ def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_l
     product, user = shops.new_product(1), shops.new_user()
     monkeypatch.setattr(reservations, "prefetch_stocks", lambda *_: True)
     with pytest.raises(StockShort):
-        placing.place(user.user_id, [Item(product.product_id, 2)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 2)], shops.CURRENCY, user_id=user.user_id))
     assert queries.find_page(user_id=user.user_id, limit=5, cursor=None).items == []
     assert balance(product.product_id) == (1, 0)
 
@@ -450,7 +454,10 @@ def test_an_order_for_which_there_only_seemed_to_be_enough_is_rejected_and_not_l
 def test_an_order_is_placed_though_its_stock_could_not_be_looked_at(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = shops.new_product(1), shops.new_user()
     monkeypatch.setattr(stock_rows, "find_many", Mock(side_effect=DatabaseUnavailable("planted")))
-    assert placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.status == "CONFIRMED"
+    assert (
+        placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)).head.status
+        == "CONFIRMED"
+    )
 
 
 def test_a_listing_row_without_its_order_is_left_out() -> None:
@@ -497,7 +504,7 @@ def test_payment_and_handover_of_an_unchanged_order_need_no_serial_read(monkeypa
 
     monkeypatch.setattr(PreparingSession, "execute", note_read)
     with counted():
-        lifecycle.pay(order_id, "CASH", None)
+        lifecycle.pay(order_id, Tender("CASH"))
         lifecycle.fulfil(order_id)
     assert reads == [None] * 3, "the order twice, and all its stocks at once"
     assert [balance(product_id) for product_id, _ in items] == [(4999, 0), (4998, 0), (4997, 0)]
@@ -512,9 +519,9 @@ def test_an_outdated_plain_read_neither_refuses_nor_repeats_a_step(monkeypatch: 
         order_rows, "find", lambda key, *, serial=False: find(key, serial=True) if serial else outdated[-1]
     )
 
-    assert lifecycle.pay(order_id, "CASH", None).paid == Decimal("59.98")
+    assert lifecycle.pay(order_id, Tender("CASH")).paid == Decimal("59.98")
     with pytest.raises(OrderStateConflict, match="PAID"):
-        lifecycle.pay(order_id, "CASH", None)
+        lifecycle.pay(order_id, Tender("CASH"))
     paid = find(order_id)
     assert lifecycle.fulfil(order_id).head.status == "FULFILLED"
     outdated.append(paid)

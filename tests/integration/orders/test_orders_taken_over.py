@@ -13,6 +13,8 @@ from store_manager.dao import orders as order_rows
 from store_manager.errors import StockShort
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.orders import lifecycle, pending, placing
+from store_manager.services.orders.baskets import Basket
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, reservations
@@ -37,7 +39,9 @@ class Placing:
         self._key = IdempotencyKey(uuid4(), "digest", lease=timedelta(0))
 
     def place(self) -> Order:
-        return placing.place(self._user_id, [Item(key, 1) for key in self.product_ids], shops.CURRENCY, self._key)
+        return placing.place(
+            Basket([Item(key, 1) for key in self.product_ids], shops.CURRENCY, user_id=self._user_id), self._key
+        )
 
     def stop_at(self, where: object, name: str) -> None:
         """Call, and stop at this function."""
@@ -166,7 +170,7 @@ def test_what_a_call_reserves_after_so_long_a_sleep_that_the_order_was_handed_ov
     ) -> list[reservations.ShortProduct]:
         monkeypatch.setattr(reservations, "reserve", reserve)
         placing.place()
-        lifecycle.pay(order_id, None, None)
+        lifecycle.pay(order_id, Tender())
         lifecycle.fulfil(order_id)
         shops.drain(monkeypatch, product_id)
         return reserve(order_id, demand, made_by)

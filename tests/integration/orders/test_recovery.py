@@ -23,6 +23,8 @@ from store_manager.models.intents import Scope
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import order_listings
 from store_manager.services.orders import lifecycle, placing, queries, settling
+from store_manager.services.orders.baskets import Basket
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -57,7 +59,7 @@ def place_and_die(where: object, name: str) -> UUID:
     """Place an order of 3 of 5 units in a process that dies at this function; return the product."""
     product, user = shops.new_product(5), shops.new_user()
     with crash_in(where, name):
-        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     return UUID(str(product.product_id))
 
 
@@ -79,8 +81,8 @@ def test_an_order_whose_placing_died_gives_everything_back(where: object, name: 
 @pytest.mark.parametrize(("end", "left"), [(lifecycle.cancel, (5, 0)), (lifecycle.fulfil, (2, 0))])
 def test_an_end_that_was_decided_is_finished(end: Callable[[UUID], object], left: tuple[int, int]) -> None:
     product, user = shops.new_product(5), shops.new_user()
-    order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
-    lifecycle.pay(order_id, None, None)
+    order_id = placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id)).head.order_id
+    lifecycle.pay(order_id, Tender())
     with crash_in(settling, "apply_effects"):
         end(order_id)
     assert balance(product.product_id) == (5, 3)
@@ -102,7 +104,7 @@ def test_a_worker_that_wakes_up_late_cannot_confirm_what_was_given_up(monkeypatc
 
     monkeypatch.setattr(order_rows, "change_status", sleep_first)
     with pytest.raises(OrderGivenUp):
-        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     assert lifecycle.get(seen[0]).head.status == "REJECTED"
     assert balance(product.product_id) == (5, 0)
 
@@ -122,7 +124,7 @@ def test_an_order_that_is_listed_after_it_was_given_up_stays_off_the_list_of_ope
     with monkeypatch.context() as planted:
         planted.setattr(order_listings, "add", sleep_first)
         with pytest.raises(OrderGivenUp):
-            placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+            placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     listed = listing_rows.walk(listing_rows.OPEN_ORDERS, "CONFIRMED", limit=100)
     assert seen
     assert seen[0] not in {entry.key for entry in listed.entries}
@@ -140,7 +142,7 @@ def test_a_reservation_that_comes_after_its_order_was_given_up_is_refused(monkey
 
     monkeypatch.setattr(reservations, "reserve", sleep_first)
     with pytest.raises(OrderGivenUp):
-        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     assert balance(product.product_id) == (5, 0)
 
 
@@ -161,7 +163,7 @@ def test_a_reservation_after_so_long_a_sleep_that_the_stock_has_forgotten_its_en
 
     monkeypatch.setattr(reservations, "reserve", sleep_long)
     with pytest.raises(OrderGivenUp):
-        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     assert balances.get(product.product_id).reserved == 0
 
 
@@ -178,7 +180,7 @@ def test_an_order_that_was_never_written_can_never_be_written(monkeypatch: pytes
 
     monkeypatch.setattr(order_rows, "insert", sleep_first)
     with pytest.raises(OrderGivenUp):
-        placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+        placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     with pytest.raises(OrderNotFound):
         lifecycle.get(seen[0])
     assert balance(product.product_id) == (5, 0)
@@ -186,7 +188,7 @@ def test_an_order_that_was_never_written_can_never_be_written(monkeypatch: pytes
 
 def test_a_cancellation_still_on_its_way_is_put_out_of_reach() -> None:
     product, user = shops.new_product(5), shops.new_user()
-    order_id = placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY).head.order_id
+    order_id = placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id)).head.order_id
     late = lifecycle.get(order_id)
     with crash_in(order_rows, "change_status"):
         lifecycle.cancel(order_id)
@@ -217,7 +219,7 @@ def test_an_order_that_was_refused_at_once_leaves_recovery_nothing_to_do(monkeyp
     key, before = IdempotencyKey(uuid4(), "digest", timedelta(0)), listing_rows.time_of(clocks.now())
     monkeypatch.setattr(parallel, "run_in_background", lambda what: what())
     with pytest.raises(ReferenceInvalid):
-        placing.place(shops.new_user().user_id, [Item(uuid4(), 1)], shops.CURRENCY, key)
+        placing.place(Basket([Item(uuid4(), 1)], shops.CURRENCY, user_id=shops.new_user().user_id), key)
     assert key.resource_id not in recover()
     shard = key.resource_id.int % intent_rows.INTENTS.shards
     assert checkpoint_rows.find_checkpoint(checkpoint_rows.PENDING, shard) > before, (
@@ -235,23 +237,26 @@ def test_an_order_that_the_database_kept_from_being_placed_can_be_placed_later(m
         planted.setattr(parallel, "run_in_background", lambda what: what())
         planted.setattr(user_rows, "find", lose_the_database)
         with pytest.raises(DatabaseUnavailable):
-            placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY, key)
+            placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id), key)
     recover()
-    assert placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY, key).head.status == "CONFIRMED"
+    assert (
+        placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id), key).head.status
+        == "CONFIRMED"
+    )
 
 
 def test_an_order_is_found_again_under_its_key_while_nothing_can_be_written(monkeypatch: pytest.MonkeyPatch) -> None:
     user, product, key = shops.new_user(), shops.new_product(5), IdempotencyKey(uuid4(), "digest", timedelta(0))
-    wanted = (user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
-    order = placing.place(*wanted, key)
+    wanted = Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)
+    order = placing.place(wanted, key)
 
     def refuse(*_: object, **__: object) -> None:
         raise DatabaseUnavailable("planted")
 
     monkeypatch.setattr(intent_rows, "note_intent", refuse)
-    assert placing.place(*wanted, replace(key)).head.order_id == order.head.order_id
+    assert placing.place(wanted, replace(key)).head.order_id == order.head.order_id
     with pytest.raises(DatabaseUnavailable):
-        placing.place(*wanted, IdempotencyKey(uuid4(), "digest", timedelta(0)))
+        placing.place(wanted, IdempotencyKey(uuid4(), "digest", timedelta(0)))
 
 
 def test_a_call_that_forgets_its_intent_leaves_that_of_another_under_the_same_key() -> None:
@@ -288,9 +293,10 @@ def test_what_could_not_be_finished_is_met_again(monkeypatch: pytest.MonkeyPatch
 def test_an_order_that_is_not_paid_in_time_expires_and_a_paid_one_does_not() -> None:
     product, user = shops.new_product(5), shops.new_user()
     unpaid, paid = (
-        placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id for _ in range(2)
+        placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)).head.order_id
+        for _ in range(2)
     )
-    lifecycle.pay(paid, None, None)
+    lifecycle.pay(paid, Tender())
     recover(EXPIRED)
     assert [(one.status, one.by) for one in lifecycle.get(unpaid).history][-1] == ("CANCELLED", "store-manager")
     assert lifecycle.get(paid).head.status == "PAID"
@@ -299,12 +305,12 @@ def test_an_order_that_is_not_paid_in_time_expires_and_a_paid_one_does_not() -> 
 
 def test_an_order_that_is_paid_while_it_expires_stays_paid(monkeypatch: pytest.MonkeyPatch) -> None:
     product, user = shops.new_product(5), shops.new_user()
-    order_id = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id
+    order_id = placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)).head.order_id
     cancel = lifecycle.cancel
 
     def pay_first(expired_id: UUID, version: int | None = None) -> Order:
         if expired_id == order_id:
-            lifecycle.pay(order_id, None, None)
+            lifecycle.pay(order_id, Tender())
         return cancel(expired_id, version)
 
     monkeypatch.setattr(lifecycle, "cancel", pay_first)
@@ -326,7 +332,9 @@ def test_an_order_that_was_still_being_placed_when_others_expired_expires_later(
 
     with monkeypatch.context() as planted:
         planted.setattr(order_rows, "change_status", expire_first)
-        order_id = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY).head.order_id
+        order_id = placing.place(
+            Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id)
+        ).head.order_id
     recover(EXPIRED)
     assert lifecycle.get(order_id).head.status == "CANCELLED"
 

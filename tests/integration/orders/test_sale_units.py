@@ -238,8 +238,8 @@ def test_an_order_keeps_the_value_that_left_although_its_calls_die():
     product_id = new_product(None)
     deliver(product_id, 10, "1.00")
     sale = Sale(product_id).die_in(order_rows, "complete_sale")
-    order_id = placing.place(None, [Item(product_id, 1), Item(product_id, 3)], "CAD").head.order_id
-    lifecycle.pay(order_id, "CARD", None)
+    order_id = placing.place(Basket([Item(product_id, 1), Item(product_id, 3)], "CAD")).head.order_id
+    lifecycle.pay(order_id, Tender("CARD"))
     with crash_in(order_rows, "mark_settled"):
         fulfilments.hand_over(order_id, [Item(product_id, 2)])
     deliver(product_id, 6, "3.00")

@@ -28,7 +28,9 @@ from store_manager.services.indexes.periods import Length
 from store_manager.services.indexes.sales_sums import Subject
 from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import accounting, sales
 from store_manager.services.reports.sales import DayRange
@@ -55,7 +57,7 @@ def year() -> int:
 
 def sell(moment: datetime, user_id: UUID | None, *items: tuple[UUID, int]) -> Order:
     with at(moment):
-        return placing.place(user_id, [Item(*item) for item in items], shops.CURRENCY)
+        return placing.place(Basket([Item(*item) for item in items], shops.CURRENCY, user_id=user_id))
 
 
 def whole(year: int, timezone: Any = UTC) -> DayRange:
@@ -102,7 +104,7 @@ def test_a_day_is_one_of_the_store(year: int) -> None:
 def test_an_order_of_a_moment_ago_is_in_the_next_report(today) -> None:
     product, user = shops.new_product(9), shops.new_user()
     for number in (1, 2):
-        order = placing.place(user.user_id, [Item(product.product_id, 1)], shops.CURRENCY)
+        order = placing.place(Basket([Item(product.product_id, 1)], shops.CURRENCY, user_id=user.user_id))
         sold = sales.sum_sales(Dimension.PRODUCT, DayRange(today, today, UTC))
         assert sold[product.product_id.hex].units == number
     lifecycle.cancel(order.head.order_id)
@@ -185,7 +187,7 @@ def test_whatever_happens_in_whichever_order_reports_are_right(year: int) -> Non
                 lifecycle.cancel(order_id)
                 sold[product] -= quantity
             else:
-                order = placing.place(user.user_id, [Item(product, quantity)], shops.CURRENCY)
+                order = placing.place(Basket([Item(product, quantity)], shops.CURRENCY, user_id=user.user_id))
                 placed.append((order.head.order_id, product, quantity))
                 sold[product] += quantity
             assert units_of(whole(year)) == +sold
@@ -274,9 +276,9 @@ def test_takings_count_on_the_day_on_which_money_changed_hands(year: int) -> Non
     first, second = datetime(year, 5, 1, 12), datetime(year, 5, 2, 12)
     kept, cancelled, unpaid = (sell(first, None, (product.product_id, 2)).head.order_id for _ in range(3))
     with at(first):
-        lifecycle.pay(cancelled, "CARD", None)
+        lifecycle.pay(cancelled, Tender("CARD"))
     with at(second):
-        lifecycle.pay(kept, "CASH", None)
+        lifecycle.pay(kept, Tender("CASH"))
         lifecycle.fulfil(kept)
         fulfilments.return_items(kept, [ReturnedItem(product.product_id, 1)])
         lifecycle.cancel(cancelled)

@@ -15,6 +15,7 @@ from store_manager.database import context
 from store_manager.services.catalogue import low_stock, products
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders import lifecycle, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances, reservations, stock_lists
 from store_manager.services.system import upgrades
@@ -46,7 +47,7 @@ def lists_of(product: Product) -> set[str]:
 
 
 def sell(product: Product, quantity: int) -> Order:
-    return placing.place(None, [Item(product.product_id, quantity)], shops.CURRENCY)
+    return placing.place(Basket([Item(product.product_id, quantity)], shops.CURRENCY))
 
 
 def find_low(below: int | None = None) -> set[UUID]:

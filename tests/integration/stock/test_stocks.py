@@ -24,6 +24,7 @@ from store_manager.models.claims import KEY, SKU
 from store_manager.models.stocks import DONE_TTL_S, Stock, StockMovement
 from store_manager.services.catalogue import products
 from store_manager.services.orders import placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, group_commit, ledger_archive, reservations, stock_lists
@@ -350,6 +351,6 @@ def test_a_stock_is_low_by_the_minimum_of_its_product() -> None:
 
 def test_low_stock_counts_what_is_available_not_what_is_on_hand() -> None:
     product, user = shops.new_product(3), shops.new_user()
-    placing.place(user.user_id, [Item(product.product_id, 3)], shops.CURRENCY)
+    placing.place(Basket([Item(product.product_id, 3)], shops.CURRENCY, user_id=user.user_id))
     low = {line.product.product_id for line in stock_lists.find_low(below=1, limit=100, cursor=None).items}
     assert product.product_id in low

@@ -27,7 +27,7 @@ from store_manager.database.context import deadline, statements
 from store_manager.errors import StoreError
 from store_manager.services.orders import placing
 from store_manager.services.stock import balances
-from store_manager.services.orders.placing import Item
+from store_manager.services.orders.baskets import Basket, Item
 from store_manager.settings import Settings
 
 def attempt(act):
@@ -43,7 +43,7 @@ own = Settings(**{name: tuple(one) if isinstance(one, list) else one for name, o
 product_id, user_id, wanted = UUID(sys.argv[2]), UUID(sys.argv[3]), int(sys.argv[4])
 database = connections.connect(own)
 database.prepare()
-buy = lambda: placing.place(user_id, [Item(product_id, 1)], "CAD").head.status
+buy = lambda: placing.place(Basket([Item(product_id, 1)], "CAD", user_id=user_id)).head.status
 sold = [attempt(buy) for _ in range(wanted)]
 available = attempt(lambda: balances.get(product_id).available)
 with statements(read_level=ConsistencyLevel.ONE):

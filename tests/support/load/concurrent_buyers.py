@@ -13,7 +13,9 @@ from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
 from store_manager.services.orders import fulfilments, lifecycle, placing
 from store_manager.services.orders import items as order_items
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import balances
 from tests.support.shop import shops
@@ -50,12 +52,12 @@ class Rounds:
 
 
 def fulfil(order_id: UUID) -> None:
-    lifecycle.pay(order_id, None, None)
+    lifecycle.pay(order_id, Tender())
     lifecycle.fulfil(order_id)
 
 
 def pay(order_id: UUID) -> None:
-    lifecycle.pay(order_id, "CARD", None)
+    lifecycle.pay(order_id, Tender("CARD"))
 
 
 def hand_over_and_take_back(order_id: UUID) -> None:
@@ -90,7 +92,7 @@ def audit_while_many_buy(audits: int) -> list[Finding]:
             if not rounds.await_next(number):
                 return
             items = [Item(hot.product_id, 1 + number % 2), Item(spare.product_id, 1)]
-            end(placing.place(user.user_id, items, shops.CURRENCY).head.order_id)
+            end(placing.place(Basket(items, shops.CURRENCY, user_id=user.user_id)).head.order_id)
             done[number] += 1
 
     def administer(number: int) -> None:

@@ -15,6 +15,7 @@ from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.findings import Code, Finding, GracePeriod
 from store_manager.models.orders import OPEN_STATUSES
 from store_manager.services.orders import placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.recovery import recovery
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
@@ -55,7 +56,7 @@ class Shop:
         key = IdempotencyKey(uuid4(), "digest", lease=timedelta(0))
         self._order_ids.append(key.resource_id)
         items = [Item(product_id, 1) for product_id in product_ids or (self.mouse, self.keys, self.mouse)]
-        return partial(placing.place, self._user_id, items, shops.CURRENCY, key)
+        return partial(placing.place, Basket(items, shops.CURRENCY, user_id=self._user_id), key)
 
     def place(self) -> UUID:
         self.placing()()

@@ -234,7 +234,7 @@ def test_only_a_role_that_may_change_prices_sells_at_another_one(app: Flask, mon
         return app.test_client().post("/orders", json=body, headers=bearer(SECRETS[role])).status_code
 
     assert [sell("clerk"), sell("clerk", unit_price="5"), sell("manager", unit_price="5")] == [201, 403, 201]
-    assert [call.args[1][0].price for call in place.call_args_list] == [None, Decimal(5)]
+    assert [call.args[0].items[0].price for call in place.call_args_list] == [None, Decimal(5)]
 
 
 def test_a_key_that_another_process_has_just_made_is_looked_for(read: Mock) -> None:

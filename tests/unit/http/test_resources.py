@@ -20,6 +20,7 @@ from store_manager.services.customers import erasures, users
 from store_manager.services.orders import fulfilments, lifecycle, placing
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.reports import sales
 from store_manager.services.reports.sales import Spender
@@ -126,7 +127,8 @@ def test_placing_an_order_answers_201_with_its_lines_its_address_and_its_version
     assert response.json["number"] == "1Y7T-TPYS"
     assert (response.json["total"], response.json["lines"][0]["total"]) == ("59.98", "59.98")
     assert response.json["history"] == [{"status": "CONFIRMED", "at": "2026-11-22T12:00:00.000Z", "by": None}]
-    assert (place.call_args.args, place.call_args.kwargs["currency"]) == ((ID, [Item(ID, 2)]), "CAD")
+    basket = place.call_args.args[0]
+    assert (basket.user_id, basket.items, basket.currency) == (ID, [Item(ID, 2)], "CAD")
 
 
 def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -135,7 +137,7 @@ def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkey
     offsets = ("2026-11-22T07:00-05:00", "2026-11-22T17:30:00+0530", "2026-11-22 13:00:00+01")
     for given in (*offsets, "2026-11-22t12:00:00.0009z", " 2026-11-22 12:00:00Z"):
         assert client.patch(f"/orders/{ID}", json={"pickup_at": given}).status_code == 200
-        change.assert_called_with(ID, {"pickup_at": NOW}, None, clear_line_notes=False)
+        change.assert_called_with(ID, lifecycle.DetailsChange({"pickup_at": NOW}, clear_line_notes=False), None)
 
 
 def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_of_the_store(
@@ -182,7 +184,7 @@ def test_the_body_of_a_payment_is_optional(
     pay = serve(monkeypatch, lifecycle, "pay", ORDER)
 
     assert client.post(f"/orders/{ID}/payment", **options).status_code == 200
-    pay.assert_called_once_with(ID, method, reference, None, None)
+    pay.assert_called_once_with(ID, Tender(method, reference), None, None, till=None)
 
 
 def test_an_order_gets_these_items(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -23,6 +23,7 @@ from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import crash_recovery, fulfilments, lifecycle
 from store_manager.services.orders import items as order_items
 from store_manager.services.orders.fulfilments import ReturnedItem
+from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.orders.placing import Item
 from store_manager.services.stock import reservations
 from tests.support.crashes import CrashError
@@ -74,7 +75,7 @@ class Shop(MemoryStore):
         returned = ReturnedItem(ordered, self.dice.randint(1, 2), self.dice.random() < 0.7)
         refund = self.dice.choice([None, Decimal(1)])
         acts: list[Callable[[], object]] = [
-            *[lambda: lifecycle.pay(order_id, None, None)] * 3,
+            *[lambda: lifecycle.pay(order_id, Tender())] * 3,
             *[lambda: order_items.change(order_id, items)] * 4,
             *[lambda: fulfilments.hand_over(order_id, [Item(ordered, 1)])] * 4,
             *[lambda: fulfilments.return_items(order_id, [returned], refund=refund)] * 4,

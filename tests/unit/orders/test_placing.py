@@ -9,6 +9,7 @@ from store_manager import clocks
 from store_manager.errors import StockShort
 from store_manager.models.orders import OrderStatus
 from store_manager.services.orders import crash_recovery, placing
+from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import reservations
@@ -29,7 +30,7 @@ def store(monkeypatch):
 
 def place(store, *quantities):
     items = list(map(Item, store.products, quantities))
-    return placing.place(None, items, "CAD", IdempotencyKey(ORDER_ID, "digest", lease=timedelta(0)))
+    return placing.place(Basket(items, "CAD"), IdempotencyKey(ORDER_ID, "digest", lease=timedelta(0)))
 
 
 def place_and_crash(store, point, *quantities):
