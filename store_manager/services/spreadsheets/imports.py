@@ -180,7 +180,7 @@ def confirm_layout(sheet: Sheet) -> None:
     """
     layout = sheet.layout
     if not sheet.accepted:
-        layout.notes.append(Fault("not_remembered"))
+        sheet.layout = layout.with_notes(Fault("not_remembered"))
         return
     takes_advice = any(field == "price" and _is_advised(sheet, column) for column, field in layout.assigned.items())
     if layout.header.names[0] != "@A" and not takes_advice:

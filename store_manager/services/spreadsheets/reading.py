@@ -1,7 +1,7 @@
 """Reads a spreadsheet file: what it is, and its rows as lines for `/batches`.
 
 1. `headers` finds the sheet or separator, and the row with the names of the columns.
-2. `columns` decides which column is which field, and what the file is. `confirmation` has a person check that.
+2. `steps` decides which column is which field, and what the file is. `confirmation` has a person check that.
 3. All rows are copied to a temporary file. This checks the limits, and finds the decimal sign.
 4. A reader for that kind of file makes a line of each row, or skips the row with a reason.
 """
@@ -96,7 +96,7 @@ def read(
             header, notes = _join(header, orders, hints, limits, target.currency)
         layout = confirmation.find_layout(header, hints, target)
         with _explained(layout):
-            confirmation.require_decisions(layout, hints, target)
+            layout = confirmation.require_decisions(layout, hints, target)
         with ExitStack() as on_failure:
             sheet = on_failure.enter_context(Sheet(layout, encoding, language))
             values = ValueReader(layout, target, hints)
@@ -110,7 +110,7 @@ def read(
                     sheet.add(line)
                 invoiced_goods.require_answer(sheet, hints, target)
             sheet.reference = hints.reference
-            layout.notes += [*notes, *reader.locations.list_notes()]
+            sheet.layout = layout.with_notes(*notes, *reader.locations.list_notes())
             sheet.new_locations = reader.locations.list_missing()
             on_failure.pop_all()
     except Fault as fault:

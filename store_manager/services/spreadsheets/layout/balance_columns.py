@@ -65,25 +65,42 @@ def recognise(header: HeaderRow, assigned: Mapping[int, str], kind: str | None) 
     Raises Fault if it is not clear whose the balances are.
     """
     headers = Headers(header, assigned)
-    balance = [one for one in headers.find(_BALANCE) if "points" not in words_of(header.names[one])][:1]
+    balance = [column for column in headers.find(_BALANCE) if "points" not in header.words[column]][:1]
     kind = kind or _find_kind(headers, balance)
-    if kind == CUSTOMERS and (balance or "opening_balance" in headers.usual):
+    if kind == GIFT_CARDS:
+        return Program("", (), _declare_columns_of_cards(headers, balance), kind=GIFT_CARDS)
+    if kind == CUSTOMERS and _has_balance(headers, balance):
         return Program("", (), {"opening_balance": headers.declare(balance)}, kind=CUSTOMERS)
+    if kind is None and _has_customer_accounts(headers):  # else its amounts pass for prices
+        return Program("", (), {"debt": headers.declare(headers.find(_DEBT)[:1])}, kind=CUSTOMERS)
+    return None
+
+
+def _has_balance(headers: Headers, balance: list[int]) -> bool:
+    """Tell whether a column is named as a balance, or the user has assigned one."""
+    return bool(balance) or "opening_balance" in headers.usual
+
+
+def _has_customer_accounts(headers: Headers) -> bool:
+    """Tell whether a file has debts or credit limits, and is not about goods, suppliers or sales."""
+    has_account = "debt" in headers.usual or headers.find(f"{_DEBT}, {_OF_CUSTOMERS['credit_limit']}")
     is_of_goods = headers.usual.keys() & {*_OF_GOODS, "sku"} or headers.find(SUPPLIER)
     is_of_sales = "order" in headers.usual and not headers.find(_OF_CUSTOMERS["due_on"])
-    has_account = "debt" in headers.usual or headers.find(f"{_DEBT}, {_OF_CUSTOMERS['credit_limit']}")
-    if kind is None and has_account and not (is_of_goods or is_of_sales):  # else its amounts pass for prices
-        return Program("", (), {"debt": headers.declare(headers.find(_DEBT)[:1])}, kind=CUSTOMERS)
-    if kind != GIFT_CARDS:
-        return None
+    return bool(has_account) and not is_of_goods and not is_of_sales
+
+
+def _declare_columns_of_cards(headers: Headers, balance: list[int]) -> dict[str, str]:
+    """Return the columns of gift cards. An amount stands for a missing balance, unless a column has what was spent."""
+    if not balance and not headers.find(_SPENT):
+        balance = headers.find(_AMOUNT)
     found = {
-        "card_code": headers.find(_ANY_CODE)[:1],
-        "opening_balance": balance or ([] if headers.find(_SPENT) else headers.find(_AMOUNT)[:1]),
-        "card_status": headers.find(_STATUS)[:1],
-        "cancelled_at": headers.find(_DISABLED)[:1],
-        "expires_at": headers.find(_EXPIRY)[:1],
+        "card_code": headers.find(_ANY_CODE),
+        "opening_balance": balance,
+        "card_status": headers.find(_STATUS),
+        "cancelled_at": headers.find(_DISABLED),
+        "expires_at": headers.find(_EXPIRY),
     }
-    return Program("", (), {field: headers.declare(columns) for field, columns in found.items()}, kind=GIFT_CARDS)
+    return {field: headers.declare(columns[:1]) for field, columns in found.items()}
 
 
 def find_customer_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict[str, list[int]]:
@@ -95,33 +112,78 @@ def find_customer_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dic
 
 
 def _find_kind(headers: Headers, balance: list[int]) -> str | None:
-    usual = headers.usual.keys()
-    has_balance, has_contact = bool(balance or "opening_balance" in usual), bool(usual & {"email", "phone"})
-    is_of_cards = bool("card_code" in usual or _find_codes(headers, _SURE_CODE))
-    if is_of_cards and (has_balance or (headers.find(_AMOUNT) and not usual & {*_OF_GOODS, "order"})):
+    """Return whether the file has gift cards or customers with balances; None if it has neither. Raises Fault.
+
+    | The headers                   | The kind                                      |
+    |-------------------------------|-----------------------------------------------|
+    | Gift card code, Amount        | gift cards                                    |
+    | Code, Balance, Expiry date    | gift cards                                    |
+    | Email, Balance                | customers                                     |
+    | Email, Card number, Balance   | a question: the card may be one of loyalty    |
+    | Code, Balance                 | a question                                    |
+    | Last characters, Balance      | the fault `no_card_codes`                     |
+    | Date, Balance                 | None: the statement of an account             |
+    | Name, Price, Balance          | None: goods                                   |
+    """
+    has_balance = _has_balance(headers, balance)
+    has_gift_card_codes = "card_code" in headers.usual or _find_codes(headers, _SURE_CODE)
+    if has_gift_card_codes and (has_balance or _has_amounts_without_goods(headers)):
         return GIFT_CARDS
     if not has_balance:
         _require_no_cards(headers)
-    if not has_balance or usual & _OF_GOODS or headers.find(SUPPLIER):
         return None
-    code, has_lifetime = headers.find(_ANY_CODE), bool(headers.find(f"{_EXPIRY}, {_FIRST_VALUE}"))
-    if code and not has_contact and (has_lifetime or headers.find(_CARD_NUMBER)):
+    if headers.usual.keys() & _OF_GOODS or headers.find(SUPPLIER):
+        return None
+    return _find_holders_of_balances(headers, balance)
+
+
+def _has_amounts_without_goods(headers: Headers) -> bool:
+    """Tell whether a file has a column such as `Amount`, and no prices, quantities or orders."""
+    return bool(headers.find(_AMOUNT)) and not headers.usual.keys() & {*_OF_GOODS, "order"}
+
+
+def _find_holders_of_balances(headers: Headers, balance: list[int]) -> str | None:
+    """Return whether balances without a sure code of gift cards are those of cards or of customers. Raises Fault."""
+    usual = headers.usual.keys()
+    may_be_cards = bool(headers.find(_CARD_NUMBER)) or _has_codes_with_lifetime(headers)
+    if may_be_cards and not _has_contact(headers):
         return GIFT_CARDS
-    may_be_cards = headers.find(_CARD_NUMBER) or (code and has_lifetime)
     if headers.find(_LAST_CHARACTERS) and not may_be_cards:
         raise Fault("no_card_codes")
-    is_dated = "order" in usual or ("sold_at" in usual and not (has_contact or code))
-    if is_dated and not headers.find(_OF_CUSTOMERS["due_on"]):
-        return None  # sales, or the statement of an account
-    if not may_be_cards and (has_contact or usual & {"full_name", "first_name", "last_name"}):
-        return CUSTOMERS
-    if not code and usual & {"sku", "barcode"}:
+    if _is_sales_or_statement(headers):
         return None
-    choices = [Choice("as_gift_cards", GIFT_CARDS)] if code else []
+    names_people = _has_contact(headers) or usual & {"full_name", "first_name", "last_name"}
+    if names_people and not may_be_cards:
+        return CUSTOMERS
+    if usual & {"sku", "barcode"} and not headers.find(_ANY_CODE):
+        return None
+    raise _holders_question(headers, balance)
+
+
+def _has_contact(headers: Headers) -> bool:
+    return "email" in headers.usual or "phone" in headers.usual
+
+
+def _has_codes_with_lifetime(headers: Headers) -> bool:
+    """Tell whether a file has codes with an expiry or a first value, as gift cards do."""
+    return bool(headers.find(_ANY_CODE) and headers.find(f"{_EXPIRY}, {_FIRST_VALUE}"))
+
+
+def _is_sales_or_statement(headers: Headers) -> bool:
+    """Tell whether the rows have orders, or dates without a holder. With a due date they are open invoices."""
+    if headers.find(_OF_CUSTOMERS["due_on"]):
+        return False
+    has_holder = _has_contact(headers) or headers.find(_ANY_CODE)
+    return "order" in headers.usual or ("sold_at" in headers.usual and not has_holder)
+
+
+def _holders_question(headers: Headers, balance: list[int]) -> Question:
+    """Return the question whose balances these are. Cards need a code, and stock needs a SKU."""
+    choices = [Choice("as_gift_cards", GIFT_CARDS)] if headers.find(_ANY_CODE) else []
     choices.append(Choice("as_customers", CUSTOMERS))
-    if balance and "sku" in usual:
+    if balance and "sku" in headers.usual:
         choices.append(Choice("as_stock", STOCK, {f"@{letter_of(balance[0])}": "on_hand"}))
-    raise _ask(choices)
+    return _ask(choices)
 
 
 def _require_no_cards(headers: Headers) -> None:
@@ -129,12 +191,10 @@ def _require_no_cards(headers: Headers) -> None:
     usual = headers.usual
     if usual.keys() & {*_OF_GOODS, "order", "category", "barcode"} - {"price"}:
         return
-    has_lifetime = headers.find(_ANY_CODE) and headers.find(f"{_EXPIRY}, {_FIRST_VALUE}")
-    has_cards = has_lifetime or _find_codes(headers, f"{_CARD_NUMBER}, {_GIFT_CARD}")
+    has_cards = _has_codes_with_lifetime(headers) or _find_codes(headers, f"{_CARD_NUMBER}, {_GIFT_CARD}")
     if "card_code" in usual or (has_cards and headers.find(_AMOUNT) and "price" not in usual):
         price = {f"@{letter_of(usual['price'])}": "opening_balance"} if "price" in usual else {}
-        is_of_people = usual.keys() & {"email", "phone"}
-        other = Choice("as_contacts", CUSTOMERS) if is_of_people else Choice("as_products", PRODUCTS)
+        other = Choice("as_contacts", CUSTOMERS) if _has_contact(headers) else Choice("as_products", PRODUCTS)
         raise _ask([Choice("as_gift_cards", GIFT_CARDS, price), other])
 
 

@@ -8,14 +8,16 @@ Two suppliers may write the same headers. So whose codes a column has is remembe
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
-from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import kinds, programs, unread
-from store_manager.services.spreadsheets.layout.columns import CODES, Layout, Remembered
-from store_manager.services.spreadsheets.layout.names import letter_of, read_header
+from store_manager.services.spreadsheets.layout.columns import CODES, Layout
+from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.layout.own_exports import is_own_export
+from store_manager.services.spreadsheets.layout.questions import assign_columns
+from store_manager.services.spreadsheets.layout.steps import Remembered, build_layout
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.headers import HeaderRow
@@ -30,7 +32,8 @@ def find_layout(header: HeaderRow, hints: Hints, target: Target) -> Layout:
         if codes and codes != layout.assigned_codes:
             layout = _recall_layout(header, hints, target, codes)
         # A choice without any record of its supplier holds for the files that name none.
-        layout.knows_whose_codes = bool(codes) or (codes is None and not layout.supplier)
+        holds_without_supplier = codes is None and not layout.supplier
+        layout = replace(layout, knows_whose_codes=bool(codes) or holds_without_supplier)
     return layout
 
 
@@ -44,44 +47,60 @@ def _recall_layout(header: HeaderRow, hints: Hints, target: Target, codes: dict[
     recalled = with_codes(target.recall(header.names))
     kind = hints.kind or _recall_kind(header, list(confirmed))
     if kind is None:
-        layout = Layout(header, hints, target, Remembered(None, recalled))
+        layout = build_layout(header, hints, target, Remembered(None, recalled))
         if layout.kind.name not in confirmed:
             return layout
         kind = layout.kind.name
     if kind in confirmed:
-        return Layout(header, hints, target, Remembered(kind, confirmed[kind]))
+        return build_layout(header, hints, target, Remembered(kind, confirmed[kind]))
     fields = kinds.KINDS[kind].fields  # such as the column of costs in a delivery, when its costs are taken
     fitting = {column: field for one in confirmed.values() for column, field in one.items() if field in fields}
-    return Layout(header, hints, target, Remembered(None, fitting | recalled))
+    return build_layout(header, hints, target, Remembered(None, fitting | recalled))
 
 
 def _recall_kind(header: HeaderRow, confirmed: list[str]) -> str | None:
     """Return the kind that these headers always had, unless the file tells its own."""
-    is_export = is_own_export(header.names) or programs.recognise(list(map(fold_name, header.names))).name
+    is_export = is_own_export(header.names) or programs.recognise(header.folded).name
     # A delivery has the same headers. Read as counts, it would replace the stock.
     may_be_delivery = confirmed == [kinds.STOCK] and any(read_header(one).field == "quantity" for one in header.names)
     return confirmed[0] if len(confirmed) == 1 and not (is_export or may_be_delivery) else None
 
 
-def require_decisions(layout: Layout, hints: Hints, target: Target) -> None:
-    """Raise Fault if a person has to confirm the layout or decide on a column. Otherwise note what is not read."""
-    undecided, describe = layout.list_undecided(), layout.header.describe
-    if hints.can_confirm and (undecided or not (layout.is_confirmed or layout.is_export)):
+def require_decisions(layout: Layout, hints: Hints, target: Target) -> Layout:
+    """Return the layout with a note on each column of numbers or units that is not read.
+
+    Raises Fault if a person has to confirm the layout or decide on a column.
+    """
+    undecided = layout.list_undecided()
+    is_trusted = layout.is_confirmed or layout.is_export
+    if hints.can_confirm and (undecided or not is_trusted):
         raise Fault("unconfirmed")
-    likely = {one: fields for one in undecided if (fields := unread.find_likely_fields(layout, one, target.currency))}
+    possible = {column: unread.find_likely_fields(layout, column, target.currency) for column in undecided}
+    likely = {column: fields for column, fields in possible.items() if fields}
     if likely and hints.is_unattended:
-        units = {column: fields for column, fields in likely.items() if fields == ["unit"]}
-        likely = units or likely
-        choices = [
-            Choice(
-                "is_field" if field else "is_not_read",
-                None,
-                {f"@{letter_of(column)}": field},
-                {"columns": describe(column), "field": field},
-            )
-            for column, fields in likely.items()
-            for field in (*fields, "")
-        ]
-        raise Question("unread_units" if units else "unread_numbers", choices, columns=describe(*likely))
-    layout.notes += [Fault(f"may_be_{fields[0]}", columns=describe(column)) for column, fields in likely.items()]
-    layout.notes += [Fault("numbers_not_read", columns=describe(one)) for one in undecided if one not in likely]
+        raise _unread_question(layout.header, likely)
+    return layout.with_notes(*_list_notes_on_undecided(layout.header, undecided, likely))
+
+
+def _unread_question(header: HeaderRow, likely: dict[int, list[str]]) -> Question:
+    """Return the question whether each column is one of its likely fields, or is not read. Units are asked first."""
+    units = {column: fields for column, fields in likely.items() if fields == ["unit"]}
+    asked = units or likely
+    choices = [
+        Choice(
+            "is_field" if field else "is_not_read",
+            None,
+            assign_columns([column], field),
+            {"columns": header.describe(column), "field": field},
+        )
+        for column, fields in asked.items()
+        for field in (*fields, "")
+    ]
+    return Question("unread_units" if units else "unread_numbers", choices, columns=header.describe(*asked))
+
+
+def _list_notes_on_undecided(header: HeaderRow, undecided: list[int], likely: dict[int, list[str]]) -> list[Fault]:
+    """Return a note for each column: first for those with a likely field, then for the others."""
+    notes = [Fault(f"may_be_{fields[0]}", columns=header.describe(column)) for column, fields in likely.items()]
+    others = [column for column in undecided if column not in likely]
+    return notes + [Fault("numbers_not_read", columns=header.describe(column)) for column in others]

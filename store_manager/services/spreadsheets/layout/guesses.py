@@ -31,27 +31,68 @@ _AMOUNT = re.compile(r"\D{0,5}\d[\d.,'\s]*(?:[^\d.,'\s]\D{0,8})?")
 
 
 def correct(field: str, header: str, values: list[Cell]) -> str:
-    """Return the field of a column with a known name: another one, or none, if its values contradict the name."""
+    """Return the field of a column with a known name: another one, or an empty text, if its values contradict the name.
+
+    | The header | Its usual field | The values       | The result |
+    |------------|-----------------|------------------|------------|
+    | Type       | category        | simple, variable | goods_type |
+    | Nombre     | quantity        | Café, Pan        | name       |
+    | Item       | name            | A-100, A-101     | sku        |
+    | Stock      | on_hand         | many, few        | none       |
+    | Case size  | case_size       | 6 x 75 cl        | none       |
+    | Status     | active          | new, used        | none       |
+    | Retail     | price           | yes, no          | none       |
+    | PVC        | advised_price   | rigid, soft      | none       |
+    | Stock      | on_hand         | 12, few          | on_hand    |
+    """
     words = {fold_name(str(value)[:50]) for value in values}
     if not words:
         return field
-    has_digits = any(word[:1].isdigit() for word in words)
-    if (
-        field == "category"
-        and "type" in header.lower()
-        and all(word.partition(" ")[0] in _GOODS_TYPES for word in words)
-    ):
+    if field == "category" and _names_types_of_goods(header, words):
         return "goods_type"
-    if field == "quantity" and fold_name(header).startswith("nombre") and not all(word[:1].isdigit() for word in words):
-        return "name"  # Spanish, not French
-    if field == "name" and fold_name(header) in ("item", "article") and all(_is_code(str(one)) for one in values):
+    if field == "quantity" and _is_spanish_name(header, words):
+        return "name"
+    if field == "name" and _has_codes_of_items(header, values):
         return "sku"
-    is_no_count = field in ("on_hand", "quantity", "cases", "case_size") and not has_digits
-    is_no_count |= field == "case_size" and not all(word.replace(" ", "").isdigit() for word in words)  # `6 x 75 cl`
-    is_no_flag = field in ("active", "archived", "on_sale") and not words & (YES | NO)
-    is_no_price = field in (*PRICES, "sale_price", "cost") and are_flags(values)
-    is_no_price |= fold_name(header) in ("trade", "wholesale", "pvc") and not are_amounts(values)
-    return "" if is_no_count or is_no_flag or is_no_price else field
+    if _lacks_counts(field, words) or _lacks_flags(field, words) or _lacks_prices(field, header, values):
+        return ""
+    return field
+
+
+def _names_types_of_goods(header: str, words: set[str]) -> bool:
+    """Tell whether a column `Type` has only a web shop's words for types, such as `simple` and `variable`."""
+    return "type" in header.lower() and all(word.partition(" ")[0] in _GOODS_TYPES for word in words)
+
+
+def _is_spanish_name(header: str, words: set[str]) -> bool:
+    """Tell whether `Nombre` has texts. It is then Spanish for a name, and not French for a number."""
+    return fold_name(header).startswith("nombre") and not all(word[:1].isdigit() for word in words)
+
+
+def _has_codes_of_items(header: str, values: list[Cell]) -> bool:
+    """Tell whether a column `Item` or `Article` has only single words with a digit."""
+    return fold_name(header) in ("item", "article") and all(_is_code(str(value)) for value in values)
+
+
+def _lacks_counts(field: str, words: set[str]) -> bool:
+    """Tell whether no value of a count begins with a digit, or any case size is more than a number."""
+    if field not in ("on_hand", "quantity", "cases", "case_size"):
+        return False
+    if field == "case_size":
+        return not all(word.replace(" ", "").isdigit() for word in words)
+    return not any(word[:1].isdigit() for word in words)
+
+
+def _lacks_flags(field: str, words: set[str]) -> bool:
+    """Tell whether a field that is yes or no has no word for either."""
+    return field in ("active", "archived", "on_sale") and not words & (YES | NO)
+
+
+def _lacks_prices(field: str, header: str, values: list[Cell]) -> bool:
+    """Tell whether a price or a cost has only yes and no, or a header with other meanings has few amounts."""
+    if field in (*PRICES, "sale_price", "cost") and are_flags(values):
+        return True
+    return fold_name(header) in ("trade", "wholesale", "pvc") and not are_amounts(values)
 
 
 def guess(values: list[Cell]) -> str:
@@ -64,6 +105,11 @@ def guess(values: list[Cell]) -> str:
     if len(set(texts)) == len(texts) and all(map(_is_gtin, texts)):
         return "barcode"
     return next((field for field, form in _FORMS.items() if all(map(form.fullmatch, texts))), "")
+
+
+def are_most(answers: list[bool]) -> bool:
+    """Tell whether more than half of these answers are yes."""
+    return answers.count(True) > answers.count(False)
 
 
 def are_flags(values: list[Cell]) -> bool:

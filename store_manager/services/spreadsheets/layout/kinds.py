@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout.fields import FIELDS
 
 if TYPE_CHECKING:
@@ -19,6 +18,9 @@ SUPPLIERS, PURCHASES = "suppliers", "purchases"
 
 FROM_SUPPLIERS = (COSTS, DELIVERY, SUPPLIERS, PURCHASES)
 """The kinds of files whose price is what the shop pays."""
+
+OF_ITEMS = (COSTS, DELIVERY, PURCHASES)
+"""The kinds of files whose description names an item, if nothing else does."""
 
 PACK_FIELDS = ("pack_of", "pack_units")
 BUYING_FIELDS = ("supplier_sku", "pack_size", "purchase_cost", "prices", "reorder_points", "reorder_targets")
@@ -70,26 +72,58 @@ KINDS = {
 ARRIVAL = Kind(DELIVERY, "arrivals", KINDS[DELIVERY].needs)
 """A delivery against a purchase order."""
 
+UNKNOWN = Kind("", "", ())
+"""The kind of a file until it is decided. It reads no field."""
 
-def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind:
-    """Return what a file with these fields, and this many numbers of orders, is. Raises Fault if it is not clear."""
-    if fields & {"email", "phone"} and not fields & {"price", "cost", "on_hand", "received", "quantity"}:
+
+def find_kind(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind | None:
+    """Return what a file with these fields, and this many numbers of orders, is; None if its quantity is unclear.
+
+    | The fields                           | The kind                                          |
+    |--------------------------------------|---------------------------------------------------|
+    | name, email                          | customers                                         |
+    | sku, received                        | delivery                                          |
+    | order, sku, quantity, price          | history with several orders; None with one        |
+    | sku, name, quantity, price           | None: it may be a count, a delivery or products   |
+    | sku, name, quantity, price, category | products                                          |
+    | sku, price                           | prices                                            |
+    | sku, price, on_hand                  | products                                          |
+    | sku, on_hand                         | stock                                             |
+    | sku, name                            | products                                          |
+    """
+    has_goods = fields & {"price", "cost", "on_hand", "received", "quantity"}
+    if fields & {"email", "phone"} and not has_goods:
         return KINDS[CUSTOMERS]
-    if "received" in fields or ("cases" in fields and "on_hand" not in fields):
+    has_delivered_cases = "cases" in fields and "on_hand" not in fields
+    if "received" in fields or has_delivered_cases:
         return KINDS[DELIVERY]
-    if {"quantity", "price"} <= fields and fields & {"order", "sold_at"}:
-        if orders > 1 and "supplier" not in fields:
-            return KINDS[HISTORY]
-        raise Fault("unclear_kind")  # it may be a supplier's invoice
-    # A delivery note has names, prices and quantities too. It has a code, and rarely a category.
-    is_catalogue = {"name", "price"} <= fields and (
-        (has_pictures and "description" in fields)
-        or fields & {"category", "low_stock_at", "on_hand", "cost"}
-        or not fields & {"sku", "barcode"}
-    )
-    if "quantity" in fields and not is_catalogue:
-        raise Fault("unclear_kind")
+    if "quantity" in fields:
+        return _find_kind_with_quantity(fields, orders=orders, has_pictures=has_pictures)
     if "price" in fields:
-        is_more = fields & {"name", "description"} or ("sku" in fields and fields & {"on_hand", "cost", "sale_price"})
-        return KINDS[PRODUCTS if is_more else PRICES]
+        return KINDS[PRODUCTS if _has_more_than_prices(fields) else PRICES]
     return KINDS[STOCK if "on_hand" in fields else PRODUCTS]
+
+
+def _find_kind_with_quantity(fields: KeysView[str], *, orders: int, has_pictures: bool) -> Kind | None:
+    """Return the kind of a file with a quantity, if it is surely past sales or a catalogue."""
+    is_document = "price" in fields and fields & {"order", "sold_at"}
+    if is_document:
+        may_be_supplier_s_invoice = orders <= 1 or "supplier" in fields
+        return None if may_be_supplier_s_invoice else KINDS[HISTORY]
+    return KINDS[PRODUCTS] if _is_catalogue(fields, has_pictures=has_pictures) else None
+
+
+def _is_catalogue(fields: KeysView[str], *, has_pictures: bool) -> bool:
+    """Tell whether names and prices are a catalogue. A delivery note has them too, with a code and little else."""
+    if not {"name", "price"} <= fields:
+        return False
+    is_of_web_shop = has_pictures and "description" in fields
+    has_details_of_shop = bool(fields & {"category", "low_stock_at", "on_hand", "cost"})
+    has_code = bool(fields & {"sku", "barcode"})
+    return is_of_web_shop or has_details_of_shop or not has_code
+
+
+def _has_more_than_prices(fields: KeysView[str]) -> bool:
+    """Tell whether a file with prices also names products, or changes more than the price of a SKU."""
+    changes_more = "sku" in fields and fields & {"on_hand", "cost", "sale_price"}
+    return bool(fields & {"name", "description"} or changes_more)

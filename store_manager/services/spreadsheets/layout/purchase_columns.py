@@ -12,7 +12,7 @@ from store_manager.services.spreadsheets.layout.names import read_header
 from store_manager.services.spreadsheets.layout.programs import Program
 
 if TYPE_CHECKING:
-    from collections.abc import Container, KeysView, Mapping
+    from collections.abc import KeysView, Mapping
 
     from store_manager.services.spreadsheets.layout.headers import HeaderRow
 
@@ -94,12 +94,12 @@ def find_arrival_columns(header: HeaderRow, assigned: Mapping[int, str]) -> dict
     return {field: found[:1] for field, patterns in _OF_ARRIVALS.items() if (found := headers.find(patterns))}
 
 
-def find_discount(header: HeaderRow, assigned: Mapping[int, str], fields: Container[str]) -> dict[str, list[int]]:
+def find_discount(header: HeaderRow, assigned: Mapping[int, str]) -> dict[str, list[int]]:
     """Return the column of a delivery's discount, if its name says that it is a percentage."""
     headers = Headers(header, assigned)
     signed = [column for column in headers.find("discount|remise") if "%" in header.names[column]]
     found = headers.find(_OF_ARRIVALS["discount_rate"]) or signed
-    return {"discount_rate": found[:1]} if found and "discount_rate" not in fields else {}
+    return {"discount_rate": found[:1]} if found else {}
 
 
 def find_amounts(

@@ -1,4 +1,4 @@
-"""Finds the columns of numbers or units that are not read, and what each of them could be."""
+"""Names the columns that are not read, and finds what those with numbers or units could be."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ import re
 from typing import TYPE_CHECKING
 
 from store_manager.money import decimal_places
+from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout import guesses, kinds
+from store_manager.services.spreadsheets.layout.columns import NOT_KEPT
 from store_manager.services.spreadsheets.layout.names import names_other_amount, read_header, words_of
 from store_manager.services.spreadsheets.layout.questions import is_selling
 
@@ -24,50 +26,158 @@ _NOT_MONEY_OR_STOCK = re.compile(
 )
 """Words that rule a column out. One that is missing here costs a question, and never a wrong value."""
 
+_MAY_MATTER = {
+    kinds.HISTORY: re.compile(r"\b(refund|rembours|return|retour|cancel|annul|void)"),
+    kinds.COSTS: re.compile(r"^(price unit|per)$"),
+    kinds.DELIVERY: re.compile(r"\b(reject|refus|damaged|return|back ?order|reliquat|cancel|annul)|^(price unit|per)$"),
+    kinds.PURCHASES: re.compile(r"\b(return|back ?order|reliquat|cancel|annul)"),
+}
+"""By kind of file: the names of columns that may change its amounts or quantities, also without any number."""
+
+
+def list_notes(layout: Layout) -> list[Fault]:
+    """Return the notes on an invoice's charges, and on the unread columns that people may expect to count."""
+    notes = []
+    if layout.invoice and layout.invoice.spread:
+        notes.append(Fault("spread", amount=f"{layout.invoice.spread:f}"))
+    columns_by_reason = {
+        "assigned_unused": _list_assigned_in_vain(layout),
+        "nameless": _list_nameless(layout),
+        "not_kept": _list_details_not_kept(layout),
+        "may_matter": _list_possible_corrections(layout),
+    }
+    for reason, columns in columns_by_reason.items():
+        if columns:
+            notes.append(Fault(reason, columns=layout.header.describe(*columns)))
+    return notes
+
+
+def _list_assigned_in_vain(layout: Layout) -> list[int]:
+    """Return the columns to which the user has given a field, and that are still not read."""
+    return [column for column, field in layout.assigned.items() if field and column not in layout.read_columns]
+
+
+def _list_nameless(layout: Layout) -> list[int]:
+    """Return the filled columns without a header that are not read. Those of numbers or units get their own note."""
+    header = layout.header
+    nameless = [column for column, name in enumerate(header.names) if not name and header.values_of(column)]
+    undecided = layout.list_undecided()
+    return [column for column in nameless if not layout.is_decided(column) and column not in undecided]
+
+
+def _list_details_not_kept(layout: Layout) -> list[int]:
+    """Return the filled, unread columns of a catalogue that have weights, pictures, taxes or discounts."""
+    if layout.kind.name != kinds.PRODUCTS:
+        return []
+    header = layout.header
+    return [
+        column
+        for column in layout.unread_columns
+        if NOT_KEPT.search(header.folded[column]) and header.values_of(column)
+    ]
+
+
+def _list_possible_corrections(layout: Layout) -> list[int]:
+    """Return the unread columns such as `Returned` that have more than 0 and no. A recognised program has none."""
+    pattern = _MAY_MATTER.get(layout.kind.name)
+    if pattern is None or layout.program.name:
+        return []
+    header = layout.header
+    named = [column for column in layout.unread_columns if pattern.search(header.words[column])]
+    return [column for column in named if not all(map(guesses.is_nothing, header.values_of(column)))]
+
 
 def find_likely_fields(layout: Layout, column: int, currency: str) -> list[str]:
-    """Return which price, cost, stock, discount or unit an unread column could be, if the file lacks that."""
+    """Return which price, cost, stock, discount or unit an unread column could be, if the file lacks that.
+
+    In a file of products, in euros:
+
+    | The file reads                  | The unread column | It could be |
+    |---------------------------------|-------------------|-------------|
+    | SKU, Name                       | Foo: 4.50         | price, cost |
+    | SKU, Name, Price: 9.00          | Foo: 4.50         | price, cost |
+    | SKU, Name, Selling price: 9.00  | Foo: 4.50         | cost        |
+    | SKU, Name, Selling price: 9.00  | Foo: 12.50        | nothing     |
+    | SKU, Name, Price: 9.00          | Foo: 12           | on_hand     |
+    | SKU, Name, Price: 9.00          | Width: 4.50       | nothing     |
+    | SKU, Name, Price: 9.00          | Foo: kg           | unit        |
+    """
     if layout.may_be_unit(column):
         return ["unit"]
-    name, fields, kind = layout.header.names[column], layout.fields.keys(), layout.kind
+    name = layout.header.names[column]
+    if _DISCOUNT.search(words_of(name)) and layout.kind.name != kinds.PRODUCTS:
+        return _list_missing_discounts(layout)
     texts = [str(value).strip() for value in layout.header.first_values_of(column)]
-    if _DISCOUNT.search(words_of(name)) and kind.name != kinds.PRODUCTS:
-        lacks_it = not (fields & {"row_total", "row_discount", "discount_rate"} or layout.has_net_cost)
-        is_priced = fields & {"price", "cost", "case_cost"}
-        return [one for one in ("discount_rate", "row_discount") if one in kind.fields and lacks_it and is_priced]
-    if _is_ruled_out(name, texts) or kind.name == kinds.HISTORY:
+    if _is_ruled_out(name, texts) or layout.kind.name == kinds.HISTORY:
         return []
-    names_money = read_header(name).may_be_price or _OF_MONEY.search(words_of(name))
-    are_counts = not names_money and all(map(_COUNT.fullmatch, texts))
-    are_amounts = not (are_counts and decimal_places(currency))
-    lacks_cost = "cost" in kind.fields and not fields & {"cost", "case_cost", "purchase_cost"}
+    are_counts = _are_counts(name, texts)
+    are_amounts = not are_counts or decimal_places(currency) == 0
     could_be = {
-        "price": kind.name == kinds.PRODUCTS and "name" in fields and "price" not in fields,
-        "cost": are_amounts and lacks_cost,
-        "on_hand": are_counts and kind.name == kinds.PRODUCTS and "on_hand" not in fields and "price" in fields,
+        "price": _could_be_price(layout, are_amounts=are_amounts),
+        "cost": are_amounts and _could_be_cost(layout, column),
+        "on_hand": are_counts and _lacks_stock(layout),
     }
-    if "price" in fields:
-        price = layout.fields["price"][0]
-        is_sure = price in layout.assigned or is_selling(layout.header.names[price])
-        is_guessed = not read_header(layout.header.names[price]).field
-        could_be["price"] = are_amounts and not is_sure and (is_guessed or "cost" not in fields)
-        could_be["cost"] &= _is_mostly_below(layout, column, price)
     return [field for field, is_likely in could_be.items() if is_likely]
+
+
+def _list_missing_discounts(layout: Layout) -> list[str]:
+    """Return the discounts that this kind reads, if the file has a price or a cost from which none is taken yet."""
+    is_discount_taken = layout.has_any("row_total", "row_discount", "discount_rate") or layout.has_net_cost
+    if is_discount_taken or not layout.has_any("price", "cost", "case_cost"):
+        return []
+    return [field for field in ("discount_rate", "row_discount") if field in layout.kind.fields]
 
 
 def _is_ruled_out(name: str, texts: list[str]) -> bool:
     """Tell whether a column is known to be something else, or has codes, percentages, flags or numbers of rows."""
+    is_percentage = "%" in name or "%" in texts[0]
+    are_flags = set(texts) <= {"0", "1"}
+    are_codes = all(map(_CODE.fullmatch, texts))
+    return _names_something_else(name) or is_percentage or are_flags or are_codes or _are_row_numbers(texts)
+
+
+def _names_something_else(name: str) -> bool:
+    """Tell whether a header names a field, another amount, a discount, or something that is not money or stock."""
     words = words_of(name)
-    if read_header(name).field or names_other_amount(name) or "%" in name + texts[0]:
+    if read_header(name).field or names_other_amount(name) or _DISCOUNT.search(words):
         return True
-    if _DISCOUNT.search(words) or (_NOT_MONEY_OR_STOCK.search(words) and not _OF_MONEY.search(words)):
-        return True
-    counts_rows = len(texts) > 1 and any(texts == [str(one + start) for one in range(len(texts))] for start in (0, 1))
-    return counts_rows or set(texts) <= {"0", "1"} or all(map(_CODE.fullmatch, texts))
+    return bool(_NOT_MONEY_OR_STOCK.search(words)) and not _OF_MONEY.search(words)
 
 
-def _is_mostly_below(layout: Layout, column: int, other: int) -> bool:
-    rows = [cells for cells in layout.header.sample if len(cells) > max(column, other)]
-    pairs = [(guesses.estimate_amount(cells[column]), guesses.estimate_amount(cells[other])) for cells in rows]
-    below = [one < price for one, price in pairs if one]
-    return not below or 2 * sum(below) > len(below)
+def _are_row_numbers(texts: list[str]) -> bool:
+    """Tell whether several texts count up from 0 or from 1."""
+    numbers = [str(number) for number in range(len(texts) + 1)]
+    return len(texts) > 1 and texts in (numbers[:-1], numbers[1:])
+
+
+def _are_counts(name: str, texts: list[str]) -> bool:
+    """Tell whether a column has only whole numbers, under a header that names no money."""
+    names_money = read_header(name).may_be_price or _OF_MONEY.search(words_of(name))
+    return not names_money and all(map(_COUNT.fullmatch, texts))
+
+
+def _could_be_price(layout: Layout, *, are_amounts: bool) -> bool:
+    """Tell whether named products lack a price, or amounts could replace a price that may be something else."""
+    if "price" not in layout.fields:
+        return layout.kind.name == kinds.PRODUCTS and "name" in layout.fields
+    price = layout.fields["price"][0]
+    price_name = layout.header.names[price]
+    is_sure = price in layout.assigned or is_selling(price_name)
+    is_guessed = not read_header(price_name).field
+    may_be_the_cost = "cost" not in layout.fields
+    return are_amounts and not is_sure and (is_guessed or may_be_the_cost)
+
+
+def _could_be_cost(layout: Layout, column: int) -> bool:
+    """Tell whether the file lacks a cost that its kind reads, and a column is mostly below any price."""
+    if "cost" not in layout.kind.fields or layout.has_any("cost", "case_cost", "purchase_cost"):
+        return False
+    if "price" not in layout.fields:
+        return True
+    are_below = [amount < price for amount, price in layout.header.pair_amounts(column, layout.fields["price"][0])]
+    return not are_below or guesses.are_most(are_below)
+
+
+def _lacks_stock(layout: Layout) -> bool:
+    """Tell whether a catalogue has its price, and no stock."""
+    return layout.kind.name == kinds.PRODUCTS and "price" in layout.fields and "on_hand" not in layout.fields

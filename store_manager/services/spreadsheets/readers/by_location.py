@@ -34,7 +34,7 @@ class ValuesByLocation:
         """Return the columns of the locations, and leave a row only the price and the minimum of the whole chain."""
         located: Columns = {}
         for field in ("price", "low_stock_at"):
-            columns = self._layout.fields.get(field, [])
+            columns = self._layout.fields.get(field, ())
             if field not in row.filled or not any(map(self._locations.is_named, columns)):
                 continue
             general = [one for one in row.filled[field] if not self._locations.is_named(one)]

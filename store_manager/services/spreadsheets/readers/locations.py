@@ -54,7 +54,7 @@ class FileLocations:
 
     def _choose_column(self) -> int | None:
         """Of several columns, such as a shop and a shelf, take the first that names a location of the store."""
-        columns, values_of = self._layout.fields.get("location", []), self._layout.header.values_of
+        columns, values_of = self._layout.fields.get("location", ()), self._layout.header.values_of
         known = (one for one in columns if any(_key_of(estimate_code(cell)) in self._known for cell in values_of(one)))
         return next(known, columns[0] if columns else None)
 
