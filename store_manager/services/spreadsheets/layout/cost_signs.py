@@ -7,9 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.formats.name_folding import fold_name
 from store_manager.services.spreadsheets.layout import guesses
-from store_manager.services.spreadsheets.layout.questions import (
-    is_selling,
-)
+from store_manager.services.spreadsheets.layout.questions import is_selling
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.columns import Layout

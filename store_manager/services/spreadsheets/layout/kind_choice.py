@@ -11,11 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.services.spreadsheets.faults import Choice, Question
 from store_manager.services.spreadsheets.layout import cost_signs, guesses, kinds
 from store_manager.services.spreadsheets.layout.names import read_header
-from store_manager.services.spreadsheets.layout.questions import (
-    DOCUMENT_KINDS,
-    assign_columns,
-    kind_question,
-)
+from store_manager.services.spreadsheets.layout.questions import DOCUMENT_KINDS, assign_columns, kind_question
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -217,8 +213,8 @@ def _choose_kind_with_costs(layout: Layout, known: KnownProducts, guessed: kinds
             raise kind_question([kinds.SUPPLIERS, kinds.COSTS])
         return kinds.KINDS[kinds.COSTS] if is_of_supplier or "sku" not in layout.fields else guessed
     would_rename = guessed.name == kinds.PRODUCTS and known.are_any_renamed()
-    would_take_over_supplier_s_values = is_of_supplier and (known.rows or guessed.name == kinds.STOCK)
-    if would_rename or would_take_over_supplier_s_values:
+    would_overwrite_shop = is_of_supplier and (known.rows or guessed.name == kinds.STOCK)
+    if would_rename or would_overwrite_shop:
         raise kind_question([kinds.COSTS, guessed.name])
     return guessed
 

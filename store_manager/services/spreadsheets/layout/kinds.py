@@ -108,8 +108,8 @@ def _find_kind_with_quantity(fields: KeysView[str], *, orders: int, has_pictures
     """Return the kind of a file with a quantity, if it is surely past sales or a catalogue."""
     is_document = "price" in fields and fields & {"order", "sold_at"}
     if is_document:
-        may_be_supplier_s_invoice = orders <= 1 or "supplier" in fields
-        return None if may_be_supplier_s_invoice else KINDS[HISTORY]
+        may_be_purchase = orders <= 1 or "supplier" in fields
+        return None if may_be_purchase else KINDS[HISTORY]
     return KINDS[PRODUCTS] if _is_catalogue(fields, has_pictures=has_pictures) else None
 
 

@@ -8,9 +8,7 @@ from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout import cost_signs, kinds
 from store_manager.services.spreadsheets.layout.columns import SEVERAL, Layout
 from store_manager.services.spreadsheets.layout.names import read_header
-from store_manager.services.spreadsheets.layout.questions import (
-    column_question,
-)
+from store_manager.services.spreadsheets.layout.questions import column_question
 
 if TYPE_CHECKING:
     from store_manager.services.spreadsheets.layout.headers import HeaderRow

@@ -8,11 +8,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.services.spreadsheets.faults import Choice, Fault, Question
 from store_manager.services.spreadsheets.layout import cost_signs, guesses, kinds, purchase_columns
-from store_manager.services.spreadsheets.layout.questions import (
-    assign_columns,
-    column_question,
-    names_pieces,
-)
+from store_manager.services.spreadsheets.layout.questions import assign_columns, column_question, names_pieces
 from store_manager.services.spreadsheets.options import ARRIVED
 
 if TYPE_CHECKING:

@@ -61,7 +61,7 @@ def _list_nameless(layout: Layout) -> list[int]:
     """Return the filled columns without a header that are not read. Those of numbers or units get their own note."""
     header = layout.header
     nameless = [column for column, name in enumerate(header.names) if not name and header.values_of(column)]
-    undecided = layout.list_undecided()
+    undecided = set(layout.list_undecided())
     return [column for column in nameless if not layout.is_decided(column) and column not in undecided]
 
 

@@ -140,7 +140,7 @@ def _group_unread_by_guess(layout: Layout) -> dict[str, list[int]]:
 
 
 def _guess_field(layout: Layout, column: int) -> str:
-    """Return the field that a column's values look like, or else `name` if its header suggests that, or no text."""
+    """Return the field that a column's values look like, or `name` if its header suggests that, or an empty text."""
     if field := guesses.guess(layout.header.values_of(column)):
         return field
     folded = layout.header.folded[column]
