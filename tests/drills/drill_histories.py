@@ -17,6 +17,7 @@ from benchmarks.histories.stockrooms import LINES_PER_IMPORT
 from store_manager.app import create_app
 from store_manager.errors import DatabaseUnavailable
 from store_manager.services.catalogue.products import PRODUCTS
+from store_manager.services.unique_values import locks
 from tests.support.database.keyspaces import own_keyspace, used
 from tests.support.load import concurrent_buyers
 from tests.support.planted import planted_goods_bugs as goods
@@ -82,8 +83,8 @@ def test_competing_clerks_and_cashiers_keep_every_rule(app, tmp_path):
 
 def test_an_import_that_was_given_up_leaves_no_draft_once_it_is_repeated(app, tmp_path):
     def give_up_and_repeat(checkout, new_client):
-        for step in ("claim_or_refuse", "activate"):
-            with patch.object(type(PRODUCTS), step, side_effect=DatabaseUnavailable("No node responds.")):
+        for owner, step in ((locks, "claim_or_refuse"), (type(PRODUCTS), "activate")):
+            with patch.object(owner, step, side_effect=DatabaseUnavailable("No node responds.")):
                 checkout.stockroom.import_products(new_client(retry_timeout_s=0.0), Random(step))
         assert len(checkout.stockroom.unfinished_imports) == 2
         checkout.stockroom.finish_imports(new_client())

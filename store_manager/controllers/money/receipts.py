@@ -45,6 +45,8 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.services.shop.values import Shop
+
 ns = Namespace("receipts", path="/orders", description="Receipts")
 
 TEXTS = read_texts("receipt")
@@ -256,7 +258,7 @@ def respond_with_page(receipt: receipts.Receipt, query: dict[str, Any]) -> Respo
     return Response(_render(receipts.add_order(receipt), language, query), headers=headers, mimetype="text/html")
 
 
-def name_method(method: str | None, settings: shop.Shop, language: str) -> str | None:
+def name_method(method: str | None, settings: Shop, language: str) -> str | None:
     """Return a payment method as papers name it. One that was added after these settings has its present name."""
     code, own = methods.key(method), (*settings.payment_methods, *shop.current().payment_methods)
     return next((one.name for one in own if one.method == code), TEXTS[language].get(f"method_{code}", method))

@@ -21,8 +21,8 @@ from store_manager.models.products import Product
 from store_manager.models.users import User
 from store_manager.services.catalogue import products
 from store_manager.services.customers import erasures, users
-from store_manager.services.unique_values import claims
-from store_manager.services.unique_values.resources import ClaimKey
+from store_manager.services.unique_values import claims, locks, lookups
+from store_manager.services.unique_values.columns import ClaimKey
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -166,12 +166,12 @@ class HolderCheck(Check[Any, UUID]):
         value = next((key.value for key in reversed(resource.claims_of(row))), "all that it needs")
         # An import writes its drafts at timestamp 1, so only `updated_at` tells their age.
         severity = self.grace.judge_severity(resource.indexed.find_change_time(holders.id_of(row)), row.updated_at)
-        if resource.has_claims(row):
+        if locks.has_claims(resource, row):
             text = f"It has the claim of {value}, but its creation was not finished"
-            finish = partial(resource.find, holders.id_of(row))
+            finish = partial(lookups.find, resource, holders.id_of(row))
             return Finding(Code.DRAFT_UNFINISHED, text, holders.name(row), severity, finish)
         text = f"Its creation was not finished, and it does not have the claim of {value}"
-        return Finding(Code.DRAFT_ORPHANED, text, holders.name(row), severity, partial(resource.refuse, row))
+        return Finding(Code.DRAFT_ORPHANED, text, holders.name(row), severity, partial(locks.refuse, resource, row))
 
     def _judge_claims(self, row: UniqueModel) -> Iterator[Finding]:
         holders = self._holders
@@ -201,7 +201,7 @@ class HolderCheck(Check[Any, UUID]):
     def _claim_again(self, holder_id: UUID, key: ClaimKey) -> None:
         """Claim a value for its holder, unless another one has it too; release it if the holder has ended meanwhile."""
         holders = self._holders
-        holders.resource.claim(key, holder_id)
+        locks.claim(holders.resource, key, holder_id)
         holder = holders.find(holder_id)
         if holder is None or not holders.resource.wants(holder, key):
             claims.release(claims.find_held(*key, holder_id))
@@ -216,7 +216,7 @@ class HolderCheck(Check[Any, UUID]):
             f"{text}, was not finished",
             holders.name(row),
             self.grace.judge_severity(holders.resource.indexed.find_change_time(holder_id)),
-            repair=partial(resource.finish_change, row)
+            repair=partial(locks.finish_change, resource, row)
             if is_claimed
             else partial(resource.rows.change, row, {column.pending: None}),
         )

@@ -1,4 +1,4 @@
-"""Creates the new products of a batch together, by the steps of `services.unique_values.resources` (ADR 006).
+"""Creates the new products of a batch together, by the steps of `services.unique_values.creation` (ADR 006).
 
 1. Write each draft with its first stock at the main location, by one plain write (`store_manager.dao.drafts`).
 2. Claim its values. The last claim commits.
@@ -26,6 +26,7 @@ from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.indexes import change_log
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
+from store_manager.services.unique_values import creation, locks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -102,8 +103,8 @@ def _write_and_claim(batch: Batch, line: Line) -> _Claimed | None:
     count = None if units is None else stock_lines.build_first_count(batch, line, draft, counted_at, units)
     # Also if the draft was found, because it may be on only one replica.
     draft = draft_rows.write(draft, None if count is None else (count.head, count.change))
-    if not (line.was_tried and PRODUCTS.has_claims(draft)):
-        PRODUCTS.claim_or_refuse(draft)
+    if not (line.was_tried and locks.has_claims(PRODUCTS, draft)):
+        locks.claim_or_refuse(PRODUCTS, draft)
     return _Claimed(draft, count)
 
 
@@ -119,5 +120,5 @@ def _activate(draft: Product) -> str:
     # A draft has the time of its batch. Tills no longer look for changes of that time if the batch is repeated late.
     is_late = clocks.now() > draft.created_at + copies.OVERLAP / 2
     if not (is_late and PRODUCTS.update(draft, {"state": ResourceState.ACTIVE})):
-        PRODUCTS.require_created(PRODUCTS.activate(draft))
+        creation.require_created(PRODUCTS.activate(draft))
     return LineOutcome.CREATED

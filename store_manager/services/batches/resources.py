@@ -15,6 +15,7 @@ from store_manager.services.batches.lines import VALUES
 from store_manager.services.batches.previews import require_as_previewed
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
+from store_manager.services.unique_values import creation, lookups, row_changes
 from store_manager.services.unique_values.resources import RowT
 
 if TYPE_CHECKING:
@@ -56,7 +57,7 @@ class ResourceKind(Kind, Generic[RowT]):
         possible = [line for line in lines if line.problem is None]
         id_column = self.resource.indexed.id_column
         wanted = [self.resource.model(**line.after or {}, **{id_column: line.planned_id}) for line in possible]
-        for line, taken in zip(possible, self.resource.find_taken(wanted), strict=True):
+        for line, taken in zip(possible, lookups.find_taken(self.resource, wanted), strict=True):
             if taken is not None:
                 line.note_error(taken)
 
@@ -64,7 +65,7 @@ class ResourceKind(Kind, Generic[RowT]):
         """Return the row that each line names, or None."""
         column = next(column for column in self.resource.unique if column.name == self.named_by)
         names = [line.given.get(self.named_by) for line in lines]
-        return self.resource.find_each([[column.key_of(name)] if name else [] for name in names])
+        return lookups.find_each(self.resource, [[column.key_of(name)] if name else [] for name in names])
 
     def check(self, line: Line, row: RowT | None) -> None:  # noqa: ARG002 - products need the row
         """Raise what the single call would raise for the values of a line. `row` is None for a new one."""
@@ -127,11 +128,12 @@ class ResourceKind(Kind, Generic[RowT]):
 
     def find_created(self, line: Line) -> RowT | None:
         """Return the active row of a line, or None. An unfinished creation is first decided for good."""
-        return (self.resource.abandon if line.was_tried else self.resource.find)(line.planned_id)
+        find = creation.abandon if line.was_tried else lookups.find
+        return find(self.resource, line.planned_id)
 
     def end(self, row: RowT) -> None:
         """End a row that a line created."""
-        self.resource.end(self.resource.id_of(row), row.version)
+        row_changes.end(self.resource, self.resource.id_of(row), row.version)
 
 
 def compare_values(resource: UniqueResource[RowT], line: Line, row: RowT, given: Mapping[str, object]) -> None:
@@ -178,13 +180,13 @@ def _replace(resource: UniqueResource[RowT], row_id: UUID, before: dict[str, Any
     """
     shop.require_known(after)  # a tax class may have been removed since
     for _ in conditional.attempts():
-        row = resource.get(row_id)
+        row = lookups.get(resource, row_id)
         if has_values(row, after):
             return False
         if not has_values(row, before):
             raise changed_since_error()
         with suppress(VersionStale):  # other values were changed at this moment
-            resource.change(row_id, after, row.version)
+            row_changes.change(resource, row_id, after, row.version)
             return True
     raise Contended(f"Other requests keep changing this {resource.noun}; nothing was changed.")
 

@@ -21,6 +21,7 @@ from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances
 from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
+from store_manager.services.unique_values import lookups
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -77,7 +78,7 @@ def plan(line: Line, product: Product) -> None:
         upgrades.TO_1_4.require_finished("Restoring a retired product by an import")
     except (OperationNotAllowed, UpgradeUnfinished) as error:
         line.note_error(error)
-    if taken := products.PRODUCTS.find_taken([product.replace(**line.after)])[0]:
+    if taken := lookups.find_taken(products.PRODUCTS, [product.replace(**line.after)])[0]:
         line.note_error(taken)
 
 

@@ -15,6 +15,7 @@ from store_manager.services.batches.resources import refuse_changed_since_previe
 from store_manager.services.catalogue import products
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
+from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -76,7 +77,7 @@ class RetirementKind(Kind):
 
     def undo(self, batch: Batch, line: Line) -> str:  # noqa: ARG002 - as other kinds
         """Put a retired product on sale again."""
-        if products.PRODUCTS.find(line.planned_id) is not None:
+        if lookups.find(products.PRODUCTS, line.planned_id) is not None:
             return LineOutcome.UNCHANGED
         locations.require_everywhere()
         products.restore(line.planned_id)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.services.catalogue import packs, products
 from store_manager.services.requests.paging import MAX_EXAMINED, Page, decode_cursor, encode_cursor
+from store_manager.services.unique_values import lookups
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
@@ -32,7 +33,7 @@ def find_page(*, limit: int, cursor: str | None) -> Page[Product]:
 
 def _find_members(names: list[CategoryName]) -> list[Product]:
     """Return a product of each category that has one. Usually the last one that joined is still there."""
-    joined = packs.drop_unsellable(products.PRODUCTS.find_many(name.key for name in names).values())
+    joined = packs.drop_unsellable(lookups.find_many(products.PRODUCTS, [name.key for name in names]).values())
     members = {products.category_scopes(one.category)[0]: [one] for one in joined if one.category}
     members.update(parallel.read_each(_find_newest, [name.category for name in names if name.category not in members]))
     return [product for name in names for product in members[name.category]]

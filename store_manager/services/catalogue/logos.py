@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from base64 import b64encode
 from dataclasses import replace
+from typing import TYPE_CHECKING
 from uuid import UUID, uuid4
 
 from store_manager.dao import photos as photo_rows
@@ -17,6 +18,9 @@ from store_manager.services.catalogue import photos
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from store_manager.services.shop.values import Shop
 
 MAX_SIDE = 480
 """In pixels. Each paper and each mail carries the whole logo."""
@@ -37,7 +41,7 @@ def embed(logo_id: UUID) -> str | None:
     return f"data:image/jpeg;base64,{b64encode(logo.jpeg).decode()}" if logo else None
 
 
-def store(file: bytes) -> shop.Shop:
+def store(file: bytes) -> Shop:
     """Make an image the logo of all later papers. Raises `RequestInvalid`, `UpgradeUnfinished`."""
     upgrades.TO_1_3.require_finished("A logo")
     logo = ProductPhoto(photo_id=uuid4(), jpeg=photos.resize(file, MAX_SIDE))
@@ -46,6 +50,6 @@ def store(file: bytes) -> shop.Shop:
     return assign(logo.photo_id)
 
 
-def assign(logo_id: UUID | None) -> shop.Shop:
+def assign(logo_id: UUID | None) -> Shop:
     """Let the settings name a stored logo, or none."""
     return shop.update(lambda before: replace(before, logo_id=logo_id))

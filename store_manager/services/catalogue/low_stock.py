@@ -46,6 +46,7 @@ if TYPE_CHECKING:
 
     from store_manager.database.queries import BatchPart
     from store_manager.models.stocks import Stock
+    from store_manager.services.shop.values import Shop
 
 DEFAULT_LOW = 10
 """The minimum of a product without its own, in the quantity that its price is for: 10 pieces, or 10 kilograms."""
@@ -90,7 +91,7 @@ def _lists_at(location: str) -> tuple[str, ...]:
     return (OWN, *(STEPS if location == MAIN else BRANCH_STEPS))
 
 
-def _branches_of(settings: shop.Shop) -> list[str]:
+def _branches_of(settings: Shop) -> list[str]:
     return [one.location for one in settings.all_locations if one.location != MAIN]
 
 

@@ -34,14 +34,9 @@ from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import currencies, shop
 from store_manager.services.text import barcodes, normalization, words
-from store_manager.services.unique_values import several_claims
-from store_manager.services.unique_values.resources import (
-    NOBODY,
-    ClaimKey,
-    UniqueColumn,
-    UniqueResource,
-    declare_indexed,
-)
+from store_manager.services.unique_values import creation, lookups, row_changes, several_claims
+from store_manager.services.unique_values.columns import ClaimKey, UniqueColumn
+from store_manager.services.unique_values.resources import UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -119,19 +114,22 @@ class _Products(UniqueResource[Product]):
     unique, changeable = (_BARCODE, *_UNIQUE_DETAILS, _SKU, _SKU_AS_WRITTEN), _BARCODE
     label = "sku"
     ended = ResourceState.RETIRED
-    details, confidential = ("photo_id",), ("cost", "purchase_cost")
+    also_listed = ("photo_id",)
+    confidential = ("cost", "purchase_cost")
 
     def requested_by(self, row: Product, /) -> list[ClaimKey]:
         """Return what an unfinished change of a product is claiming."""
         return [ClaimKey(*key) for key in row.requested_claims or ()]
 
-    def _change(self, row: Product, changes: dict[str, Any]) -> bool:
+    def check_change(self, row: Product, changes: dict[str, Any], /) -> None:
+        """Raise `RequestInvalid` if the changed product would contradict itself."""
+        rules.check(row.replace(**changes), row)
+
+    def needs_several_claims(self, row: Product, changes: dict[str, Any], /) -> bool:
+        """Tell whether the SKU or the state changes, or the product has unique details before or afterwards."""
         after = row.replace(**changes)
-        rules.check(after, row)
-        has_unique_details = any(column.texts_in(one) for column in _UNIQUE_DETAILS for one in (row, after))
-        if has_unique_details or (after.sku, after.state) != (row.sku, row.state):
-            return several_claims.change(self, row, changes)
-        return super()._change(row, changes)
+        has_unique_details = any(column.texts_in(product) for column in _UNIQUE_DETAILS for product in (row, after))
+        return has_unique_details or (after.sku, after.state) != (row.sku, row.state)
 
     def not_found_error(self, resource_id: UUID) -> ProductNotFound:
         """Return the error for an id without a product on sale."""
@@ -200,12 +198,12 @@ def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = N
     shop.require_known(values)
     values = rules.complete(values, is_new=True) | {"currency": currency}
     rules.check(Product(**values))
-    return PRODUCTS.create(values, key)
+    return creation.create(PRODUCTS, values, key)
 
 
 def get(product_id: UUID) -> Product:
     """Return a product that is on sale. Raises `ProductNotFound`."""
-    return PRODUCTS.get(product_id)
+    return lookups.get(PRODUCTS, product_id)
 
 
 def is_on_sale(product: Product | None) -> bool:
@@ -267,7 +265,7 @@ def _find_by_code(sku: str | None, barcode: str | None) -> list[Product]:
     if not keys:
         message = "must be the digits of a barcode, such as 4006381333931, or a GS1 label"
         raise RequestInvalid("This is not a barcode.", [FieldError("barcode", message)])
-    found = PRODUCTS.find_by(*keys)
+    found = lookups.find_by(PRODUCTS, *keys)
     # A SKU may contain a comma, so the text counts as a list only if it names several products.
     if not found and sku and "," in sku and len(_find_several(map(normalization.trim, sku.split(",")))) > 1:
         raise field_error("sku", "takes one SKU: send several as `skus`")
@@ -284,11 +282,11 @@ def find_named(names: list[dict[str, Any]]) -> list[list[Product]]:
 
     They are several if these contradict each other.
     """
-    by_id = PRODUCTS.find_many(name["product_id"] for name in names if name.get("product_id"))
-    by_sku = PRODUCTS.find_each([_claims_of_sku(name["sku"]) if name.get("sku") else [] for name in names])
-    by_barcode = PRODUCTS.find_each([_claims_of_scan(name.get("barcode") or "") for name in names])
+    by_id = lookups.find_many(PRODUCTS, [name["product_id"] for name in names if name.get("product_id")])
+    by_sku = lookups.find_each(PRODUCTS, [_claims_of_sku(name["sku"]) if name.get("sku") else [] for name in names])
+    by_barcode = lookups.find_each(PRODUCTS, [_claims_of_scan(name.get("barcode") or "") for name in names])
     found = [
-        (by_id.get(name.get("product_id") or NOBODY), *others)
+        (by_id.get(name["product_id"]) if name.get("product_id") else None, *others)
         for name, *others in zip(names, by_sku, by_barcode, strict=True)
     ]
     return [list({row.product_id: row for row in of_name if row is not None}.values()) for of_name in found]
@@ -317,7 +315,7 @@ def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Pr
     Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `UpgradeUnfinished`.
     """
     shop.require_known(changes)
-    return PRODUCTS.change(product_id, rules.complete(changes, is_new=False), version)
+    return row_changes.change(PRODUCTS, product_id, rules.complete(changes, is_new=False), version)
 
 
 def prepare_change(product: Product, changes: dict[str, Any]) -> PreparedChange[bool] | None:
@@ -336,7 +334,7 @@ def retire(product_id: UUID, version: int | None) -> None:
 
     Raises `ProductNotFound`, `VersionStale`.
     """
-    PRODUCTS.end(product_id, version)
+    row_changes.end(PRODUCTS, product_id, version)
 
 
 def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:

@@ -15,7 +15,8 @@ from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import packs, products
 from store_manager.services.shop import shop
 from store_manager.services.text import scale_labels
-from store_manager.services.unique_values.resources import ClaimKey
+from store_manager.services.unique_values import lookups
+from store_manager.services.unique_values.columns import ClaimKey
 
 if TYPE_CHECKING:
     from store_manager.models.products import Product
@@ -37,7 +38,7 @@ def read(code: str, location: str = MAIN) -> Scan:
             return Scan(product, scale_labels.read_gs1_quantity(code, product.unit) if product.unit else 1)
     settings = shop.current()
     if label := scale_labels.read(code, settings.scale_label_layout):
-        for product in products.PRODUCTS.find_by(ClaimKey(SCALE_CODE, label.scale_code)):
+        for product in lookups.find_by(products.PRODUCTS, ClaimKey(SCALE_CODE, label.scale_code)):
             if not label.is_valid:
                 raise ProductNotFound(
                     f"The verifier digit of the label {code} is wrong: scan it again, or check `scale_label_layout` "

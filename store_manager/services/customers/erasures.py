@@ -28,6 +28,7 @@ from store_manager.services.money import accounts
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
 from store_manager.services.system import upgrades
+from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -55,7 +56,7 @@ def _mark(user_id: UUID, version: int | None) -> None:
     for _ in conditional.attempts():
         if is_unfinished(user_id):
             return
-        user = USERS.get(user_id)
+        user = lookups.get(USERS, user_id)
         check_version(user.version, version)
         accounts.require_settled(accounts.find(user_id, serial=True))
         if upgrades.TO_1_3.is_finished():

@@ -11,7 +11,7 @@ from store_manager.dao import users as user_rows
 from store_manager.models.claims import ResourceState
 from store_manager.services.customers.users import INDEXED, USERS
 from store_manager.services.mail import outbox
-from store_manager.services.unique_values import claims
+from store_manager.services.unique_values import claims, locks
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -24,7 +24,7 @@ def _remove_from_indexes(user: User) -> None:
 
 
 def _release_addresses(user: User) -> None:
-    for claim in USERS.find_held(user, [*USERS.claims_of(user), USERS.pending_claim_of(user)]):
+    for claim in locks.find_held(USERS, user, [*USERS.claims_of(user), USERS.pending_claim_of(user)]):
         claims.release(claim)
 
 

@@ -17,7 +17,9 @@ from store_manager.services.indexes.search import Search
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import shop
 from store_manager.services.text import normalization, phones, words
-from store_manager.services.unique_values.resources import UniqueColumn, UniqueResource, declare_indexed
+from store_manager.services.unique_values import creation, lookups, row_changes
+from store_manager.services.unique_values.columns import UniqueColumn
+from store_manager.services.unique_values.resources import UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -65,12 +67,12 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> User:
     Raises `EmailTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
     shop.require_known(values)
-    return USERS.create(values, key)
+    return creation.create(USERS, values, key)
 
 
 def get(user_id: UUID) -> User:
     """Return a user. Raises `UserNotFound`."""
-    return USERS.get(user_id)
+    return lookups.get(USERS, user_id)
 
 
 def find_page(*, limit: int, cursor: str | None, search: str | None = None, email: str | None = None) -> Page[User]:
@@ -83,7 +85,7 @@ def find_page(*, limit: int, cursor: str | None, search: str | None = None, emai
         if search is not None:
             message = "can't be combined with `search`"
             raise RequestInvalid("These filters can't be combined.", [FieldError("email", message)])
-        return Page(USERS.find_by(_EMAIL.key_of(email)), None)
+        return Page(lookups.find_by(USERS, _EMAIL.key_of(email)), None)
     if search is not None:
         return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep)
     walk = partial(listing_rows.walk, listing_rows.USERS, listing_rows.ALL)
@@ -130,4 +132,4 @@ def change(user_id: UUID, changes: dict[str, Any], version: int | None) -> User:
     Raises `UserNotFound`, `VersionStale`, `EmailTaken`.
     """
     shop.require_known(changes)
-    return USERS.change(user_id, changes, version)
+    return row_changes.change(USERS, user_id, changes, version)

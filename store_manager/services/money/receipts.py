@@ -37,6 +37,7 @@ from store_manager.services.money import (
 )
 from store_manager.services.money.bookings import DEPOSIT, SALE
 from store_manager.services.shop import shop
+from store_manager.services.shop.values import Shop, Tax
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -64,7 +65,7 @@ class ReceiptLine(NamedTuple):
 class ReceiptTax(NamedTuple):
     """A tax, and the amount without tax to which it applies."""
 
-    tax: shop.Tax
+    tax: Tax
     percent: Decimal
     base: Decimal
     amount: Decimal
@@ -106,7 +107,7 @@ class Receipt:
     reference: str
     currency: str
     terms: Terms
-    shop: shop.Shop
+    shop: Shop
     entry: int
     at: datetime
     till: str | None
@@ -284,7 +285,7 @@ def _build_for_card(card: Card, debit: CardOperation, reference: str, currency: 
     )
 
 
-def _find_settings(version: int, booking: bookings.Booking) -> shop.Shop:
+def _find_settings(version: int, booking: bookings.Booking) -> Shop:
     """Return a version of the settings as it applies at the location that took or paid the money."""
     settings, location = shop.at_version(version), booking.figures.location
     if settings.find_location(location) is None:  # it was opened after the sale
@@ -345,12 +346,12 @@ def _build_line(order: Order, kind: str, item: bookings.Item) -> ReceiptLine:
     return ReceiptLine(row, quantity, amount, list(item.taxes), pricing.measure)
 
 
-def list_taxes(order: Order, settings: shop.Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
+def list_taxes(order: Order, settings: Shop, items: tuple[bookings.Item, ...]) -> list[ReceiptTax]:
     """Return each tax of these items, with its name in these settings."""
     known, terms = {tax.code: tax for tax in settings.taxes}, order.terms
     return [
         ReceiptTax(
-            known.get(code, shop.Tax(code, ())),
+            known.get(code, Tax(code, ())),
             terms.rates[code],
             bookings.tax_base(items, code),
             amount,

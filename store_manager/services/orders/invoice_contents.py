@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
     from store_manager.services.money.bookings import Item
+    from store_manager.services.shop.values import Shop
 
 CHOSEN = ("buyer", "buyer_order_number", "exemption_kind")
 """The columns that a caller chooses, and that a credit note takes from its invoice."""
@@ -68,7 +69,7 @@ def party_of(source: object) -> Party:
     return Party(**{name: " ".join((getattr(source, name) or "").split()) or None for name in ("name", *DETAILS)})
 
 
-def seller_of(settings: shop.Shop) -> Party:
+def seller_of(settings: Shop) -> Party:
     """Return the shop as a party. Without a tax number of its own, it has that of its first tax with one."""
     seller = party_of(settings)
     seller.tax_number = seller.tax_number or next((tax.number for tax in settings.taxes if tax.number), None)
@@ -133,7 +134,7 @@ def _list_missing_vat_numbers(draft: Invoice) -> list[str]:
     return missing
 
 
-def describe_letterhead(seller: Party, buyer: Party, settings: shop.Shop) -> dict[str, Any]:
+def describe_letterhead(seller: Party, buyer: Party, settings: Shop) -> dict[str, Any]:
     """Return the columns for the logo and both addresses, which name their countries if these differ."""
     return {
         "logo_id": settings.logo_id,
@@ -142,7 +143,7 @@ def describe_letterhead(seller: Party, buyer: Party, settings: shop.Shop) -> dic
     }
 
 
-def describe(order: Order, items: Sequence[Item], settings: shop.Shop) -> dict[str, Any]:
+def describe(order: Order, items: Sequence[Item], settings: Shop) -> dict[str, Any]:
     """Return the columns for these items of an order, and for the shop with these settings."""
     terms, numbers = order.terms, {tax.code: tax.number for tax in settings.taxes}
     shown = tuple(item for item in items if item.quantity or item.amount)

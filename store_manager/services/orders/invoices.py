@@ -48,6 +48,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.orders import Order
+    from store_manager.services.shop.values import Shop
 
 _NUMBER = re.compile(r"(\d{4}-\d\d(?:-R\d{10})?)-(\d{1,9})", re.ASCII)
 _CURSOR = re.compile(r"\d{6}(R\d{10})?/\d{1,9}")
@@ -216,7 +217,7 @@ def _as_first_edition(draft: Invoice) -> Invoice:
 
 
 def _as_present_edition(
-    draft: Invoice, order: Order, settlement: _Settlement, settings: shop.Shop, timezone: tzinfo
+    draft: Invoice, order: Order, settlement: _Settlement, settings: Shop, timezone: tzinfo
 ) -> Invoice:
     """Return a draft with its letterhead, its days of delivery and payment, and what a till took beyond its total.
 

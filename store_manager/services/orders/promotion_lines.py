@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from store_manager.models.products import Product
     from store_manager.models.shop import Promotion
     from store_manager.services.shop.savings import Offer
-    from store_manager.services.shop.shop import Shop
+    from store_manager.services.shop.values import Shop
 
     _Price = Callable[[Sequence[OrderRow], Terms, str], Order]
 

@@ -12,6 +12,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.models.claims import ResourceState
 from store_manager.models.stocks import StockPlace
 from store_manager.services.stock import balances
+from store_manager.services.unique_values import lookups
 
 if TYPE_CHECKING:
     from store_manager.models.orders import OrderIntent
@@ -29,7 +30,7 @@ def fence_resources(resource: UniqueResource[RowT], found: list[OrderIntent]) ->
         if row is None or row.version > intent.version:
             continue
         if row.state == ResourceState.DRAFT:  # its intent was written after its last claim, so this finishes it
-            resource.find(intent.key)
+            lookups.find(resource, intent.key)
         else:
             resource.rows.change(row, {})
 

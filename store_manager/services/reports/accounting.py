@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from datetime import date, datetime
 
     from store_manager.services.reports.sales import DayRange
+    from store_manager.services.shop.values import Shop
 
 MAX_DOCUMENTS = 10_000
 MAX_DAYS = 400
@@ -174,7 +175,7 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     return {account: amount for account, amount in debits.items() if amount}
 
 
-def account_numbers_of(settings: shop.Shop) -> dict[str, str]:
+def account_numbers_of(settings: Shop) -> dict[str, str]:
     """Return the numbers by account. Without a number of its own, the initial stock has that of the surpluses."""
     numbers = {one.account: one.number for one in settings.accounts}
     if "stock_surpluses" in numbers:

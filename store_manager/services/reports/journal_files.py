@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from store_manager.services.reports.accounting import JournalLine
     from store_manager.services.reports.sales import DayRange
-    from store_manager.services.shop.shop import Shop
+    from store_manager.services.shop.values import Shop
 
 _TEXTS = Path(__file__).parents[2] / "web" / "texts" / "areas"
 

@@ -19,6 +19,7 @@ from store_manager.services.purchasing import purchases, transfers
 from store_manager.services.purchasing.steps import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, derive_id
 from store_manager.services.shop import locations, shop
+from store_manager.services.shop.values import Shop, Till
 from store_manager.services.stock import balances
 from store_manager.utils import parallel
 
@@ -73,8 +74,8 @@ def send_transfer(found: Mapping[str, Product], currency: str) -> str:
     return f"a transfer on its way to {BRANCHES[destination]['name']}"
 
 
-def _add_till(location: str, before: shop.Shop) -> shop.Shop:
-    till = shop.Till(location, f"{BRANCHES[location]['name']} till", location)
+def _add_till(location: str, before: Shop) -> Shop:
+    till = Till(location, f"{BRANCHES[location]['name']} till", location)
     return replace(before, tills=(*before.tills, till))
 
 

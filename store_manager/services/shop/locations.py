@@ -10,8 +10,8 @@ from store_manager.database import context
 from store_manager.errors import Conflict, FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.access import callers
-from store_manager.services.shop import shop
-from store_manager.services.shop.shop import Location, Shop
+from store_manager.services.shop import shop, validation
+from store_manager.services.shop.values import Location, Shop
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
@@ -153,7 +153,7 @@ def _with_location(settings: Shop, location: Location) -> Shop:
         normalization.normalize_category(one.name) == normalization.normalize_category(location.name) for one in others
     ):
         raise field_error("name", "is the name of another location")
-    if errors := list(shop.find_class_errors(settings, location)):
+    if errors := list(validation.find_class_errors(settings, location)):
         raise RequestInvalid("The taxes of this location are not valid.", errors)
     by_code = {one.location: one for one in (*settings.all_locations, location)}
     return replace(settings, locations=tuple(by_code.values()))

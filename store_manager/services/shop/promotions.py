@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
     from store_manager.services.shop.savings import Offer
-    from store_manager.services.shop.shop import Shop
+    from store_manager.services.shop.values import Shop
 
 MAX_BYTES = 100_000
 """Of all promotions as JSON. Each change stores them all, and each till keeps a copy."""

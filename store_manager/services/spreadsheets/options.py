@@ -8,7 +8,7 @@ from datetime import UTC, datetime, tzinfo
 from typing import TYPE_CHECKING, Any
 
 from store_manager.models.locations import MAIN
-from store_manager.services.shop.shop import Location
+from store_manager.services.shop.values import Location
 
 if TYPE_CHECKING:
     from decimal import Decimal

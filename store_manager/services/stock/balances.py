@@ -66,6 +66,7 @@ from store_manager.services.stock.group_commit import (
 from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
 from store_manager.services.system import upgrades
+from store_manager.services.unique_values import locks
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -170,7 +171,7 @@ def _was_not_created(product: Product | None) -> bool:
     if product is None:
         return False
     if product.state == ResourceState.DRAFT:
-        return not PRODUCTS.has_claims(product)
+        return not locks.has_claims(PRODUCTS, product)
     return bool(product.state == ResourceState.REFUSED)
 
 

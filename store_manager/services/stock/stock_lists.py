@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from uuid import UUID
 
-    from store_manager.services.shop.shop import Location
+    from store_manager.services.shop.values import Location
 
 
 VERSION = re.compile(r"[1-9]\d{0,17}")

@@ -14,6 +14,7 @@ from store_manager.errors import EmailTaken
 from store_manager.models.claims import ResourceState
 from store_manager.models.till_records import Remark
 from store_manager.services.customers.users import USERS
+from store_manager.services.unique_values import creation, locks
 from store_manager.services.unique_values.resources import time_next_change
 
 if TYPE_CHECKING:
@@ -53,6 +54,6 @@ def _create(lost: User) -> User:
         user_rows.change(stored, values | {"state": ResourceState.DRAFT, "updated_at": time_next_change(stored)})
     stored = USERS.read(lost.user_id)
     if stored.state == ResourceState.DRAFT:
-        USERS.claim_or_refuse(stored)
+        locks.claim_or_refuse(USERS, stored)
         stored = USERS.finish(stored)
-    return USERS.require_created(stored)
+    return creation.require_created(stored)

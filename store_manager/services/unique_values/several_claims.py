@@ -10,9 +10,13 @@ before step 3 changes nothing and blocks no value.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from store_manager.services.unique_values.resources import ClaimKey, RowT, UniqueResource, release_all
+from store_manager.services.unique_values import locks
+from store_manager.services.unique_values.columns import ClaimKey
+
+if TYPE_CHECKING:
+    from store_manager.services.unique_values.resources import RowT, UniqueResource
 
 
 def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -> bool:
@@ -21,7 +25,7 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
     had, needed = ({} if one.state == resource.ended else resource.claims_of(one) for one in (row, after))
     new = [key for key in needed if key not in had]
     for key in new:
-        if (holder_id := resource.find_holder(key)) and holder_id != row_id:
+        if (holder_id := locks.find_holder(resource, key)) and holder_id != row_id:
             raise resource.taken_error(after, key, holder_id)
     if new:
         request = {"requested_claims": [list(key) for key in new]}
@@ -29,15 +33,15 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
             return False
         row = row.replace(version=row.version + 1, **request)
     for key in new:
-        if (holder_id := resource.claim(key, row_id)) != row_id:
+        if (holder_id := locks.claim(resource, key, row_id)) != row_id:
             resource.rows.change(row, {"requested_claims": None})
             _release_unwanted(resource, row, new)
             raise resource.taken_error(after, key, holder_id)
     former = [*had, *resource.requested_by(row), resource.pending_claim_of(row)]
-    held = resource.find_held(row, [key for key in former if key not in needed])
+    held = locks.find_held(resource, row, [key for key in former if key not in needed])
     is_changed = resource.update(row, changes | {"requested_claims": None, resource.changeable.pending: None})
     if is_changed:
-        release_all(held)
+        locks.release_all(held)
     else:
         _release_unwanted(resource, row, new)
     return is_changed
@@ -45,6 +49,6 @@ def change(resource: UniqueResource[RowT], row: RowT, changes: dict[str, Any]) -
 
 def _release_unwanted(resource: UniqueResource[RowT], row: RowT, keys: list[ClaimKey]) -> None:
     # The claims are read before the row: one that is requested again meanwhile gets a new id, and stays.
-    if held := resource.find_held(row, keys):
+    if held := locks.find_held(resource, row, keys):
         present = resource.read(resource.id_of(row))
-        release_all(claim for claim in held if not resource.wants(present, ClaimKey(claim.kind, claim.value)))
+        locks.release_all(claim for claim in held if not resource.wants(present, ClaimKey(claim.kind, claim.value)))

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.models import Product
+    from store_manager.services.shop.values import Shop
     from store_manager.settings import Settings
 
 
@@ -60,7 +61,7 @@ def prepare(settings: Settings) -> None:
     raise _contended_error()
 
 
-def choose(currency: str, settings: shop.Shop) -> None:
+def choose(currency: str, settings: Shop) -> None:
     """Give the store this currency. Idempotent.
 
     Raises `Conflict` if a price exists, `RequestInvalid` if an amount of the settings is none in this

@@ -13,6 +13,7 @@ from store_manager.services.batches import history_lines, records, runs
 from store_manager.services.catalogue import products
 from store_manager.services.orders import imported_sales
 from store_manager.services.stock import balances
+from store_manager.services.unique_values import lookups
 from tests.support.database.statements import counted
 from tests.support.shop import shops
 
@@ -76,7 +77,7 @@ def test_a_new_product_that_was_ordered_keeps_its_stock(settings, database):
 def test_a_new_product_is_not_left_on_sale_without_its_units_if_a_colleague_edits_it_during_the_undo(before):
     batch, mug = create(initial_quantity=5)
     before(balances, "change_units", lambda: products.change(mug.product_id, {"name": "Cup"}, None))
-    assert (undo(batch), products.PRODUCTS.find(mug.product_id)) == (["changed"], None)
+    assert (undo(batch), lookups.find(products.PRODUCTS, mug.product_id)) == (["changed"], None)
 
 
 def run_twice_at_once(before, kind, line):

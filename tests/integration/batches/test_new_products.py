@@ -26,6 +26,7 @@ from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import copies, low_stock, products
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.stock import balances, stock_lists
+from store_manager.services.unique_values import locks, lookups
 from tests.support.crashes import crash_at_each_write, crash_in
 from tests.support.shop import shops
 from tests.support.shop.shops import find_product, is_sold
@@ -132,7 +133,7 @@ def test_all_copies_of_the_first_write_are_equal_and_double_no_list(sent, monkey
         "sale_price": Decimal(8),
         "sale_until": datetime.fromisoformat("2099-01-01 10:00:00.250"),
     }
-    with crash_in(PRODUCTS, "claim_or_refuse"):
+    with crash_in(locks, "claim_or_refuse"):
         bring(sku, **details)
     monkeypatch.setattr(callers, "caller_name", lambda: "a colleague")
     product_id = bring(sku, **details).product_id
@@ -160,7 +161,7 @@ def test_a_late_copy_undoes_no_change_no_drain_and_no_retirement(sent):
     require_whole(product_id)
     products.retire(product_id, None)
     draft_rows.run_batch(sent[0])
-    assert PRODUCTS.find(product_id) is None
+    assert lookups.find(PRODUCTS, product_id) is None
 
 
 def test_a_repeat_after_a_restore_brings_back_nothing_that_was_deleted(monkeypatch):
@@ -192,8 +193,8 @@ def test_the_stock_of_a_draft_is_shown_only_once_its_product_exists(settings, da
         path = f"/stocks/{runs.get(batch_id_of(sku)).lines[0].product_id}"
         return [client.get(one).status_code for one in (path, f"{path}/movements")]
 
-    for sku, step in ((refused, "claim_or_refuse"), (claimed, "activate")):
-        with crash_in(PRODUCTS, step):
+    for sku, owner, step in ((refused, locks, "claim_or_refuse"), (claimed, PRODUCTS, "activate")):
+        with crash_in(owner, step):
             bring(sku)
     assert (read_stock(refused), read_stock(claimed)) == ([404, 404], [200, 200])
     runs.undo(batch_id_of(refused))
@@ -202,7 +203,7 @@ def test_the_stock_of_a_draft_is_shown_only_once_its_product_exists(settings, da
 
 def test_the_audit_leaves_the_draft_of_a_running_import_alone():
     sku = new_sku()
-    with crash_in(PRODUCTS, "claim_or_refuse"):
+    with crash_in(locks, "claim_or_refuse"):
         bring(sku)
     product_id = runs.get(batch_id_of(sku)).lines[0].product_id
     [finding] = claim_checks.HolderCheck(A_MINUTE, claim_checks.PRODUCTS).inspect(product_id)

@@ -5,6 +5,7 @@ import pytest
 from store_manager.errors import UpgradeUnfinished
 from store_manager.services.batches import records, runs
 from store_manager.services.catalogue import products
+from store_manager.services.unique_values import lookups
 from tests.support.shop import shops
 
 pytestmark = pytest.mark.usefixtures("database")
@@ -19,7 +20,7 @@ def run(*lines, **options):
 
 
 def are_on_sale(*some):
-    return [products.PRODUCTS.find(one.product_id) is not None for one in some]
+    return [lookups.find(products.PRODUCTS, one.product_id) is not None for one in some]
 
 
 def test_a_batch_retires_what_its_preview_saw_and_its_undo_restores_only_that():

@@ -20,6 +20,7 @@ from store_manager.services.indexes import busy_days, change_plans, order_listin
 from store_manager.services.money import books
 from store_manager.services.orders import lifecycle, waiting
 from store_manager.services.shop import shop as shop_settings
+from store_manager.services.shop.values import Shop
 from store_manager.services.stock import balances, reservations, rules
 from store_manager.services.stock.group_commit import CompletedOperation
 from store_manager.services.stock.operations import Action, Balance, Operation, Reservation
@@ -60,7 +61,7 @@ class MemoryStore:
             planted.setattr(order_listings, name, lambda *_, **__: None)
         planted.setattr(sales_sums, "note_change", lambda _: None)
         planted.setattr(books, "record_booking", lambda _: None)
-        planted.setattr(shop_settings, "current", lambda **_: shop_settings.Shop())
+        planted.setattr(shop_settings, "current", lambda **_: Shop())
         planted.setattr(change_plans, "make_edit", lambda _change, _former_id, write: write(None))
         planted.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
         planted.setattr(conditional, "FIRST_PAUSE_S", 0.0)

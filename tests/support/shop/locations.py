@@ -8,6 +8,7 @@ import pytest
 
 from store_manager.services.access import callers
 from store_manager.services.shop import locations, shop
+from store_manager.services.shop.values import Till
 
 NORTH, SOUTH = "north", "south"
 
@@ -59,7 +60,7 @@ def _one_time_zone_without_database(request, monkeypatch):
 
 def add_till(location):
     """Return the code of a new till at a location."""
-    till = shop.Till(uuid4().hex, location=location)
+    till = Till(uuid4().hex, location=location)
     shop.update(lambda before: replace(before, tills=(*before.tills, till)))
     return till.till
 

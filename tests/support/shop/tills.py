@@ -8,6 +8,7 @@ from uuid import uuid4
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.services.money import gift_cards
 from store_manager.services.shop import presets, shop
+from store_manager.services.shop.values import Shop
 from tests.support.shop import shops
 from tests.support.shop.sale_items import CARD
 
@@ -21,7 +22,7 @@ def configured_shop(preset="quebec", **settings):
     try:
         yield till
     finally:  # not by `change`, which keeps the tax classes that products have
-        empty = shop.Shop(version=shop.read().version + 1, locations=locations)
+        empty = Shop(version=shop.read().version + 1, locations=locations)
         assert shop_version_rows.insert(empty.version, empty.encode())
         shop.read()
 

@@ -20,6 +20,7 @@ from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.reports import accounting
 from store_manager.services.shop import presets, shop
+from store_manager.services.shop.values import Rate, Shop, Tax, TaxClass
 
 CENT = Decimal("0.01")
 CUSTOMER = User(user_id=UUID(int=7))
@@ -65,9 +66,9 @@ def customer(monkeypatch):
 
 
 def test_points_follow_the_net_amount_and_go_back_in_whole_steps(customer):
-    customer.settings = shop.Shop(
-        taxes=(shop.Tax("TAX", (shop.Rate(Decimal("6.625")),)),),
-        tax_classes=(shop.TaxClass("standard", ("TAX",)),),
+    customer.settings = Shop(
+        taxes=(Tax("TAX", (Rate(Decimal("6.625")),)),),
+        tax_classes=(TaxClass("standard", ("TAX",)),),
         default_tax_class="standard",
         loyalty=LoyaltyRule(points=1, per=Decimal(10)),
     )
@@ -87,7 +88,7 @@ def test_a_customer_who_returns_everything_has_gained_nothing(customer, includes
     for seed in range(100):
         dice = random.Random(seed)
         settings = presets.expand({"preset": "quebec", "prices_include_tax": includes_tax}, "CAD")
-        customer.settings = shop.Shop.from_json(settings)
+        customer.settings = Shop.from_json(settings)
         customer.settings.loyalty = LoyaltyRule(points=dice.choice([1, 5, 20]), per=Decimal(dice.choice([1, 10])))
         customer.value = had = CENT * dice.randint(1, 3000)
 

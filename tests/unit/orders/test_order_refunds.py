@@ -20,13 +20,14 @@ from store_manager.services.orders import baskets, payment_entries, refunds, sal
 from store_manager.services.orders.baskets import Basket, Item
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.shop import presets, shop
+from store_manager.services.shop.values import Shop
 
 CENT = Decimal("0.01")
 
 
 @pytest.fixture(autouse=True, params=[False, True], ids=["taxes on top", "taxes included"])
 def _quebec(request, monkeypatch):
-    settings = shop.Shop.from_json(presets.expand({"preset": "quebec", "prices_include_tax": request.param}, "CAD"))
+    settings = Shop.from_json(presets.expand({"preset": "quebec", "prices_include_tax": request.param}, "CAD"))
     monkeypatch.setattr(shop, "current", lambda **_: settings)
     monkeypatch.setattr(conditional, "apply", lambda *_: True)
 

@@ -13,7 +13,7 @@ from store_manager.errors import RequestInvalid
 from store_manager.services.reports.accounting import DOCUMENTS, FIXED_ACCOUNTS, JournalLine
 from store_manager.services.reports.journal_files import Choices, write
 from store_manager.services.reports.sales import DayRange
-from store_manager.services.shop.shop import Account, Shop
+from store_manager.services.shop.values import Account, Shop
 
 DAY = date(2026, 3, 2)
 MARCH = DayRange(date(2026, 3, 1), date(2026, 3, 31), UTC)

@@ -14,7 +14,8 @@ from store_manager.models.order_money import JsonValue
 from store_manager.services.batches.lines import Problem
 from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import pending
-from store_manager.services.shop import shop
+from store_manager.services.shop import storage
+from store_manager.services.shop.storage import FOR_INVOICES, FOR_PAPERS
 from store_manager.services.stock.reservations import ShortProduct
 from tests.support.shipped import MODELS
 
@@ -71,7 +72,7 @@ def with_own_names(value_type, **values):
 
 def test_no_json_object_gains_or_loses_a_field():
     found = {one.__name__: set(one.__annotations__) for one in subclasses_of(JsonValue)} | {"Figure": set(Figure)}
-    found["Shop"] -= {*shop._IN_COLUMNS, *shop.FOR_INVOICES, *shop.FOR_PAPERS, "promotions_id", "payment_methods"}
+    found["Shop"] -= {*storage._IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
     assert found == {name.rstrip(":"): set(names) for name, *names in map(str.split, FIELDS.split(";"))}, ADVICE
 
     order = SimpleNamespace(lines=[SimpleNamespace(line=1, product_id="product_id")])

@@ -8,7 +8,7 @@ import pytest
 from store_manager.controllers.batches.line_checks import check_line
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
-from store_manager.services.shop.shop import Location
+from store_manager.services.shop.values import Location
 from store_manager.services.spreadsheets import reading
 from tests.support.spreadsheets import read, store_of, values_of, wrong_of
 

@@ -8,7 +8,7 @@ import pytest
 from store_manager.controllers.batches.line_checks import read_lines
 from store_manager.errors import SpreadsheetUnreadable
 from store_manager.models.products import Product
-from store_manager.services.shop.shop import Location
+from store_manager.services.shop.values import Location
 from store_manager.services.spreadsheets import imports, reading
 from store_manager.services.spreadsheets.layout import own_exports
 from store_manager.services.spreadsheets.layout.kinds import KINDS

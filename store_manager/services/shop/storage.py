@@ -1,0 +1,76 @@
+"""How a version of the shop's settings is stored: as JSON, with the newer settings in columns of their own."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+from uuid import uuid4
+
+from store_manager.dao import shop_versions as shop_version_rows
+from store_manager.services.indexes import change_plans
+from store_manager.services.shop.values import Shop
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from store_manager.models.changes import Change
+    from store_manager.models.shop import Promotion, ShopVersion
+
+_IN_COLUMNS = {
+    "promotions": "A promotion",
+    "loyalty": "A rule for loyalty points",
+    "favourites": "A choice of favourites",
+    "saved_discounts": "A saved discount",
+}
+"""The settings that are not in the JSON, and their names in a message. A server of version 1.0.0 would drop them."""
+
+FOR_INVOICES = ("street", "postcode", "city", "country", "tax_number", "invoice_note")
+"""These have columns too. A server of version 1.1.0 would drop them."""
+
+FOR_PAPERS = {"province": "A province", "iban": "An IBAN", "logo_id": "A logo"}
+"""Further columns, and their names in a message. A server of version 1.2.0 would drop them."""
+
+
+def from_row(row: ShopVersion, known: Shop) -> Shop:
+    """Return the settings of a stored version. Its promotions are read, unless `known` has the same ones."""
+    return replace(
+        Shop.decode(row.document),
+        promotions=_read_promotions(row, known),
+        promotions_id=row.promotions_id,
+        loyalty=row.loyalty,
+        favourites=tuple(row.favourites),
+        saved_discounts=tuple(row.saved_discounts),
+        payment_methods=tuple(row.payment_methods),
+        **{name: row[name] for name in (*FOR_INVOICES, *FOR_PAPERS)},
+    )
+
+
+def _read_promotions(row: ShopVersion, known: Shop) -> tuple[Promotion, ...]:
+    if row.promotions_id == known.promotions_id:
+        return known.promotions
+    return shop_version_rows.read_promotions(row.promotions_id) if row.promotions_id else ()
+
+
+def insert(shop: Shop, listed: Change | None) -> bool:
+    """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
+    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
+    defaults = {name: getattr(Shop, name) for name in names}
+    document = replace(shop, **defaults).encode()  # the JSON leaves defaults out
+    columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
+    change_id = uuid4()
+    write = partial(shop_version_rows.insert, shop.version, document or "{}", change_id=change_id, **columns)
+    return change_plans.make(listed, write, plan_id=change_id, shop_version=shop.version)
+
+
+def require_upgrades(before: Shop, after: Shop) -> None:
+    """Raise `UpgradeUnfinished` for a change that an older server would drop."""
+    for name, what in _IN_COLUMNS.items():
+        if getattr(after, name) != getattr(before, name):
+            upgrades.TO_1_1.require_finished(what)
+    if any(getattr(after, name) != getattr(before, name) for name in FOR_INVOICES):
+        upgrades.TO_1_2.require_finished("A detail for invoices")
+    for name, what in FOR_PAPERS.items():
+        if getattr(after, name) != getattr(before, name):
+            upgrades.TO_1_3.require_finished(what)
+    if after.payment_methods != before.payment_methods:
+        upgrades.TO_1_4.require_finished("A payment method")

@@ -1,0 +1,51 @@
+"""A column whose values are unique, and the claims that its values need."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from store_manager.errors import Conflict
+    from store_manager.models.base import UniqueModel
+
+
+class ClaimKey(NamedTuple):
+    """What a claim is for: a value, in the form in which values of its kind are compared."""
+
+    kind: str
+    value: str
+
+
+@dataclass(frozen=True)
+class UniqueColumn:
+    """A column whose values are unique: no two rows have values with the same normalized form (`normalize`).
+
+    `pending` is the column that has a new value until it is claimed; empty if the value can't change. `title` and
+    `error` tell callers that another row has the value.
+    """
+
+    name: str
+    kind: str
+    normalize: Callable[[str], str]
+    title: str
+    error: type[Conflict]
+    pending: str = ""
+    read: Callable[[Any], list[str]] | None = None
+    """Returns the texts of a row, where they are not just the one in the column."""
+
+    def texts_in(self, row: UniqueModel) -> dict[ClaimKey, str]:
+        """Return the values of a row by their claims, in the order in which every row claims them."""
+        given = self.read(row) if self.read else [getattr(row, self.name)]
+        return dict(sorted((self.key_of(text), text) for text in given if text is not None))
+
+    def key_of(self, text: str) -> ClaimKey:
+        """Return what the claim of a text is for."""
+        return ClaimKey(self.kind, self.normalize(text))
+
+    def key_in(self, row: UniqueModel) -> ClaimKey | None:
+        """Return what the claim of a row's value is for, or None if it has no value."""
+        text = getattr(row, self.name)
+        return None if text is None else self.key_of(text)
