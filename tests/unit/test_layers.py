@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import inspect
 import re
+import tomllib
 from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -33,6 +34,8 @@ SENDING = {"one", "all", "rows", "run", "execute", "run_batch", "apply"}
 """What sends a statement or is given one to send."""
 SHARED = {"conditional.py"}
 """What the DAOs share: it is given the statement by those who say how it is sent."""
+WITHOUT_TABLE = {"caches", "chunks", "commits", "conditional", "shared_writes", "versioned"}
+"""The helpers in `dao`, which are imported under their own names."""
 FACTS = (("Consistency: ",), ("Idempotent", "idempotent", "Safe to send again"), ("Partition",))
 
 
@@ -80,6 +83,14 @@ def test_only_daos_have_the_store_s_statements() -> None:
         if name.startswith(SENDING_MODULES) and not name.endswith((".Kind", ".BatchPart"))
     }
     assert not offenders
+
+
+def test_each_dao_has_an_alias_of_its_own_that_shows_its_layer() -> None:
+    project = tomllib.loads((PACKAGE.parent / "pyproject.toml").read_text(encoding="utf-8"))
+    aliases = project["tool"]["ruff"]["lint"]["flake8-import-conventions"]["extend-aliases"]
+    modules = {path.stem for path in (PACKAGE / "dao").glob("*.py") if not path.name.startswith(("__", "my_"))}
+    assert set(aliases) == {f"store_manager.dao.{name}" for name in modules - WITHOUT_TABLE}, "see pyproject.toml"
+    assert len({alias for alias in aliases.values() if alias.endswith("_rows")}) == len(aliases)
 
 
 def test_only_daos_have_querysets() -> None:

@@ -23,7 +23,7 @@ IMPORTS = {
     "clocks": "now",
     "dao.versioned": "VersionedRows",
     "database.queries": "param prepare",
-    "http.operations": "READS_OTHER Answer Contract StoreResource answer operation path_id",
+    "http.operations": "READS_OTHER Answer Contract StoreResource answer endpoint operation path_id",
     "http.pagination": "page_of page_query search_field",
     "http.representations": "Input Representation fields_on_create shown_fields",
     "models": "MODELS OrderRow Product Stock",

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs" / "contributing.md").read_text(encoding="utf-8")
 TUTORIAL = (ROOT / "docs" / "tutorials" / "first-hour.md").read_text(encoding="utf-8")
+VERSION_1_4 = "6ec018a6"
 COPIED = (
     *("store_manager", "tests", "migrations", "docs", "benchmarks"),
     *("pyproject.toml", "setup.cfg", "README.md", ".env.sample"),
@@ -95,7 +96,7 @@ from uuid import uuid4
 from store_manager.app import create_app
 from store_manager.maintenance.audit import runs
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
-from store_manager.dao import indexes
+from store_manager.dao import indexes as index_rows
 from store_manager.services.catalogue.aisles import INDEXED, Aisle
 
 
@@ -104,7 +105,7 @@ def test_an_aisle_is_found_and_its_index_is_repaired(settings, database):
     aisle = client.post("/aisles", json={"name": "Garden tools"}).json
     assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
     rows = INDEXED.rows_of(Aisle.get(aisle_id=aisle["aisle_id"]))
-    indexes.remove(rows)
+    index_rows.remove(rows)
     checks = [check for check in runs.plan(GracePeriod(timedelta(0))) if "aisles" in check.name]
     assert [one.code for one in runs.run(checks, repair=True) if isinstance(one, Finding)] == ["WORD_MISSING"]
     assert client.get("/aisles?search=tool").json["aisles"] == [aisle]
@@ -119,7 +120,7 @@ def test_the_endpoint_of_the_tutorial_stores_validates_and_lists(settings, datab
 """
 
 
-def copy_with_tutorial(copy: Path) -> Path:
+def copy_with_tutorial(copy: Path, tutorial: str = TUTORIAL) -> Path:
     ignored = shutil.ignore_patterns("node_modules")  # what is compiled saves seconds
     for name in COPIED:
         if (ROOT / name).is_dir():
@@ -127,7 +128,7 @@ def copy_with_tutorial(copy: Path) -> Path:
         else:
             shutil.copy(ROOT / name, copy / name)
     if not (copy / "store_manager" / "models" / "my_ratings.py").exists():  # its reader may be running this test
-        follow(TUTORIAL, copy)
+        follow(tutorial, copy)
     return copy
 
 
@@ -144,15 +145,18 @@ def follow(page: str, copy: Path) -> None:
 @pytest.fixture(scope="module")
 def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A copy of the project with all changes that the page and the developer's tutorial show."""
-    copy = copy_with_tutorial(tmp_path_factory.mktemp("project"))
-    follow(PAGE, copy)
+    return copy_with_all_changes(tmp_path_factory.mktemp("project"), TUTORIAL, PAGE)
+
+
+def copy_with_all_changes(copy: Path, tutorial: str, page: str) -> Path:
+    follow(page, copy_with_tutorial(copy, tutorial))
     for name, neighbour, entry, statement in REGISTERED:
         path = copy / "store_manager" / name
         text = path.read_text(encoding="utf-8").replace(neighbour, neighbour + entry)
         path.write_text(text.replace("\nfrom store_manager", f"\n{statement}\nfrom store_manager", 1), encoding="utf-8")
         run(copy, "-m", "ruff", "check", "--no-cache", "--select", "I", "--fix", str(path))
     (copy / "tests" / "integration" / "test_aisles.py").write_text(AISLES, encoding="utf-8")
-    for option, name in re.findall(r"store-manager settings (--\w+) > (\S+)", PAGE):
+    for option, name in re.findall(r"store-manager settings (--\w+) > (\S+)", page):
         (copy / name).write_bytes(run(copy, STORE_MANAGER, "settings", option))
     return copy
 
@@ -173,6 +177,24 @@ def run(copy: Path, *command: str, **variables: str) -> bytes:
 
 
 def test_the_changes_that_the_page_shows_pass_its_tests(project: Path, settings, database, cassandra) -> None:
+    run_tests_of_the_page(project, settings, database, cassandra)
+
+
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs a clone, not an archive")
+def test_the_files_that_the_pages_of_version_1_4_show_still_work(tmp_path, settings, database, cassandra) -> None:
+    tutorial, page = (
+        subprocess.check_output(["git", "show", f"{VERSION_1_4}:docs/{name}.md"], cwd=ROOT, encoding="utf-8")
+        for name in ("tutorials/first-hour", "contributing")
+    )
+    copy_with_all_changes(tmp_path, tutorial, page)
+    # The page added an endpoint to this file of the store, which no longer imports these names for itself.
+    patched = tmp_path / "store_manager/controllers/catalogue/products.py"
+    names = "from store_manager.http.operations import Contract, operation"
+    patched.write_text(patched.read_text(encoding="utf-8").replace("\nns = ", f"\n{names}\nns = "), encoding="utf-8")
+    run_tests_of_the_page(tmp_path, settings, database, cassandra)
+
+
+def run_tests_of_the_page(project: Path, settings, database, cassandra) -> None:
     (project / "tests" / "integration" / "conftest.py").write_text(EXISTING_STORE, encoding="utf-8")
     with own_keyspace(database, settings, kept=cassandra.temporary) as own:  # the changes add tables and a column
         run(project, "-m", "pytest", "-p", "no:cacheprovider", "-k", CHOSEN, *TESTS, **to_environment(own))
