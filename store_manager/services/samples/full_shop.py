@@ -97,6 +97,8 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     """
     if is_chain:
         upgrades.TO_1_1.require_finished("A sample chain")
+    allows_offers_and_purchases = upgrades.TO_1_1.is_finished()
+    allows_packs_and_accounts = upgrades.TO_1_2.is_finished()
     yield _set_up_shop(currency)
     yield from first_start.load(currency)
     _stock_electronics(currency)
@@ -107,7 +109,7 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     for start in range(0, len(articles), AT_ONCE):
         loads = (partial(_load_article, one, sold, currency) for one in articles[start : start + AT_ONCE])
         found |= {product.sku: product for product in parallel.run(*loads, pool="sample")}
-    if upgrades.TO_1_2.is_finished():
+    if allows_packs_and_accounts:
         pack = Article(PACK | {"pack_of": found[PACK_BASE].product_id}, None)
         found[PACK["sku"]] = _load_article(pack, sold, currency)
     yield f"catalogue of {len(found) + len(PRODUCTS)} products"
@@ -115,9 +117,9 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
     yield f"{len(customers) + 1} customers"
     now = clocks.now()
     # Points would also apply to an owner's products. After the first sale, what the owner switches off stays off.
-    if upgrades.TO_1_1.is_finished() and not _has_own_data(found):
+    if allows_offers_and_purchases and not _has_own_data(found):
         yield offers.switch_on(found, currency, now - timedelta(days=DAYS + 1))
-        if upgrades.TO_1_2.is_finished():
+        if allows_packs_and_accounts:
             accounts.set_terms(customers[-1], TRADE_LIMIT)
             yield f"an account for {CUSTOMERS[-1]['name']}"
     if is_chain:
@@ -125,11 +127,10 @@ def load(currency: str, timezone: tzinfo, *, is_chain: bool = False) -> Iterator
         yield supply.open_branches(_plan_branch_stocks(articles, at_branches), found)
         yield supply.send_transfer(found, currency)
         planned += at_branches
-    if upgrades.TO_1_1.is_finished():
+    if allows_offers_and_purchases:
         yield supply.order_goods(found, currency)
-    if order_rows.find(
-        derive_id("sample", "0")
-    ):  # version 1.0.0 has booked other sales, and counted the stock for those
+    if order_rows.find(derive_id("sample", "0")):
+        # Version 1.0.0 has booked other sales, and counted the stock for those.
         planned = [sale for sale in planned if sale.location != MAIN]
     book, booked = partial(_book, found, customers, currency, timezone), 0
     for start in range(0, len(planned), AT_ONCE):
