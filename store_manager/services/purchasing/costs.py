@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from decimal import Decimal
 from functools import cached_property
-from typing import TYPE_CHECKING
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import queries
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
+    from datetime import datetime
+    from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.consignments import Consignment
     from store_manager.models.products import Product
     from store_manager.models.stocks import Stock
     from store_manager.models.suppliers import Supplier
@@ -21,16 +24,21 @@ if TYPE_CHECKING:
 LATEST_ORDERS = 50
 """In how many of a supplier's orders the last price is looked for."""
 
+_COST_PLACES = 4
+
 
 class UsualCosts:
     """The costs of one supplier's goods for one location. It reads the supplier's orders at most once."""
 
     def __init__(self, supplier: Supplier | None, location: str) -> None:
-        self._supplier, self._location = supplier, location
+        self._supplier = supplier
+        self._location = location
 
     def is_own(self, product: Product) -> bool:
         """Tell whether a product's code, pack size and purchase cost hold for this supplier."""
-        return not (product.supplier and self._supplier) or suppliers.has_name(self._supplier, product.supplier)
+        if not product.supplier or not self._supplier:
+            return True
+        return suppliers.has_name(self._supplier, product.supplier)
 
     def find(self, product: Product, stocks: Mapping[UUID, Stock] | None = None) -> Decimal | None:
         """Return the first that is known of: `purchase_cost`, the last price paid, `cost`, the stock's average.
@@ -41,22 +49,50 @@ class UsualCosts:
         if cost is None:
             cost = self._last_paid.get((product.product_id, product.price_per), product.cost)
         if cost is None:
-            key = product.product_id
-            stock = balances.find(key, self._location) if stocks is None else stocks.get(key)
-            if stock and stock.value:
-                cost = (stock.value * product.price_per / stock.on_hand).quantize(Decimal("0.0001"))
+            cost = self._find_average(product, stocks)
         return cost
+
+    def _find_average(self, product: Product, stocks: Mapping[UUID, Stock] | None) -> Decimal | None:
+        """Return the stock's average cost of `price_per` units; None if the stock is worth nothing or unknown."""
+        product_id = product.product_id
+        stock = balances.find(product_id, self._location) if stocks is None else stocks.get(product_id)
+        if not stock or not stock.value:
+            return None
+        average: Decimal = stock.value * product.price_per / stock.on_hand
+        return round(average, _COST_PLACES)
 
     @cached_property
     def _last_paid(self) -> dict[tuple[UUID, int], Decimal]:
-        orders = queries.list_latest_orders(self._supplier.supplier_id, LATEST_ORDERS) if self._supplier else []
-        paid = [
-            (order.steps[item.step - 1].row.made_at, (key, line.row.price_per), item.unit_cost)
-            for order in orders
-            for key, line in order.lines.items()
-            if line.arrived.units > line.returned.units
-            for item, units in order.list_arrivals(key)
-            if item.unit_cost and units > (item.free or 0)
-        ]
-        latest = {key: cost for _, key, cost in sorted(paid, key=lambda one: one[0])}
-        return {key: cost if cost == round(cost, 4) else round(cost, 4) for key, cost in latest.items()}
+        """The unit cost of the latest arrival from this supplier, by product and `price_per`."""
+        if not self._supplier:
+            return {}
+        orders = queries.list_latest_orders(self._supplier.supplier_id, LATEST_ORDERS)
+        prices = [price for order in orders for price in _list_paid_prices(order)]
+        prices.sort(key=attrgetter("arrived_at"))
+        latest = {(price.product_id, price.price_per): price.unit_cost for price in prices}
+        return {key: _limit_places(unit_cost) for key, unit_cost in latest.items()}
+
+
+class _PaidPrice(NamedTuple):
+    arrived_at: datetime
+    product_id: UUID
+    price_per: int
+    unit_cost: Decimal
+
+
+def _list_paid_prices(order: Consignment) -> Iterator[_PaidPrice]:
+    """Yield the price of each arrival that cost something. A product whose units all went back has none."""
+    for product_id, line in order.lines.items():
+        if line.arrived.units <= line.returned.units:
+            continue
+        for item, units in order.list_arrivals(product_id):
+            has_paid_units = units > (item.free or 0)
+            if item.unit_cost and has_paid_units:
+                arrival = order.steps[item.step - 1]
+                yield _PaidPrice(arrival.row.made_at, product_id, line.row.price_per, item.unit_cost)
+
+
+def _limit_places(cost: Decimal) -> Decimal:
+    """Round a cost that has too many decimal places. 1.23456 becomes 1.2346, and 1.50 stays as it is written."""
+    rounded = round(cost, _COST_PLACES)
+    return cost if cost == rounded else rounded

@@ -46,9 +46,9 @@ def settle(consignment: Consignment) -> Consignment:
         moved = move_stock(last, consignment) if last else []
         consignment_listings.update_lists(consignment.with_rows(moved))
         # Only the stock knows what has left it, so callers then see other numbers, and get another ETag.
-        if settled := consignment_rows.mark_settled(
-            consignment, moved, is_visible=bool(moved and last and last.is_outflow)
-        ):
+        has_taken_units = bool(moved) and last is not None and last.is_outflow
+        settled = consignment_rows.mark_settled(consignment, moved, is_visible=has_taken_units)
+        if settled:
             return settled
         consignment = consignment_rows.find(consignment.head.consignment_id, serial=True) or consignment
     raise OutcomeUnknown("The step was made, but the stock may not have followed yet.")
@@ -56,57 +56,89 @@ def settle(consignment: Consignment) -> Consignment:
 
 def move_stock(step: Step, consignment: Consignment) -> list[ConsignmentRow]:
     """Apply a step to the stock, and return its items with what their movements say. Idempotent."""
-    row, items = step.row, step.moving
-    if not items:
+    if not step.moving:
         return []
-    if step.is_outflow:
-        wanted = {item.product_id: item.requested for item in items}
-        values = {item.product_id: item.value for item in items}
-        came_at = consignment.arrival_versions if row.action == StepAction.CORRECTION else {}
-        move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
-        moved = move(
-            row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
-        )
-        items = tuple(
-            one.replace(quantity=moved[one.product_id].units, value=_value_moved(row, one, moved[one.product_id]))
-            for one in items
-        )
-    else:
-        come = {item.product_id: (item.quantity, item.value) for item in items}
-        action = _ACTIONS_ON_VALUE.get(row.action, Action.RECEIVE)
-        is_late = action is not Action.RECEIVE and upgrades.TO_1_3.is_finished()
+    moved_by_product = _take_out(step, consignment) if step.is_outflow else _bring_in(step, consignment)
+    items = []
+    for item in step.moving:
+        moved = moved_by_product[item.product_id]
+        recorded = item.replace(stock_version=moved.version, moved_at=moved.at)
+        if step.is_outflow:  # only the stock knows how many units have left, and at what value
+            recorded = recorded.replace(quantity=moved.units, value=_value_moved(step.row, item, moved))
+        items.append(recorded)
+    return items
+
+
+def _take_out(step: Step, consignment: Consignment) -> dict[UUID, consignment_moves.Moved]:
+    """Take the requested units of a dispatch, a return or a reversal out of their stocks."""
+    row = step.row
+    wanted = {item.product_id: item.requested for item in step.moving}
+    values = {item.product_id: item.value for item in step.moving}
+    came_at = consignment.arrival_versions if row.action == StepAction.CORRECTION else {}
+    move = partial(consignment_moves.reverse, came_at=came_at) if step.is_reversal else consignment_moves.send
+    return move(
+        row.consignment_id, row.step, wanted, row.location, values=values, made_by=row.made_by, since=row.made_at
+    )
+
+
+def _bring_in(step: Step, consignment: Consignment) -> dict[UUID, consignment_moves.Moved]:
+    """Add the units of an arrival to their stocks, or only the value of late freight or of a corrected cost."""
+    row = step.row
+    action = _ACTIONS_ON_VALUE.get(row.action, Action.RECEIVE)
+    adjustments = None
+    if action is not Action.RECEIVE and upgrades.TO_1_3.is_finished():
         order = consignment.until(row.step)
-        adjustments = {one.product_id: tuple(_list_cost_adjustments(order, one)) for one in items} if is_late else None
-        receive = partial(
-            consignment_moves.receive, action=action, adjustments=adjustments, made_by=row.made_by, since=row.made_at
-        )
-        moved = receive(row.consignment_id, row.step, come, row.location)
-    return [
-        one.replace(stock_version=moved[one.product_id].version, moved_at=moved[one.product_id].at) for one in items
-    ]
+        adjustments = {item.product_id: tuple(_list_cost_adjustments(order, item)) for item in step.moving}
+    return consignment_moves.receive(
+        row.consignment_id,
+        row.step,
+        {item.product_id: (item.quantity, item.value) for item in step.moving},
+        row.location,
+        action=action,
+        adjustments=adjustments,
+        made_by=row.made_by,
+        since=row.made_at,
+    )
 
 
 def _list_cost_adjustments(order: Consignment, item: ConsignmentRow) -> Iterator[CostAdjustment]:
-    """Yield what an item of the last step adds to earlier movements. Arrivals share late freight by their units."""
-    amendments = {one.corrects: one.value for one in order.steps[-1].amendments if one.product_id == item.product_id}
-    freight = ZERO if amendments else item.value
+    """Yield what an item of the last step adds to earlier movements.
+
+    | The last step | It adds |
+    |---|---|
+    | bills freight, and has no amendments | the item's value, which the arrivals share |
+    | amends a bill for freight | the difference, which the arrivals share |
+    | amends an arrival | the difference, to that purchase |
+    | amends a return | the difference, to what left for the supplier |
+    """
+    last_step = order.steps[-1]
+    differences = {row.corrects: row.value for row in last_step.amendments if row.product_id == item.product_id}
+    freight = ZERO if differences else item.value
     for step, earlier in order.list_items(item.product_id):
+        difference = differences.get(earlier.step, ZERO)
         if step.row.action == StepAction.FREIGHT:
-            freight += amendments.get(earlier.step, ZERO)
-        elif value := amendments.get(earlier.step):
-            flow, value = (Flow.SUPPLIER_RETURNS, -value) if step.is_outflow else (Flow.PURCHASES, value)
-            yield CostAdjustment(earlier.stock_version, flow.value, 0, value)
-    arrivals = order.list_arrivals(item.product_id) if freight else []
-    rest = Lot(sum(units for _, units in arrivals), freight)
+            freight += difference
+        elif difference and step.is_outflow:
+            yield CostAdjustment(earlier.stock_version, Flow.SUPPLIER_RETURNS.value, 0, -difference)
+        elif difference:
+            yield CostAdjustment(earlier.stock_version, Flow.PURCHASES.value, 0, difference)
+    if freight:
+        yield from _share_late_freight(order.list_arrivals(item.product_id), freight)
+
+
+def _share_late_freight(arrivals: list[tuple[ConsignmentRow, int]], freight: Decimal) -> Iterator[CostAdjustment]:
+    """Share freight among arrivals by their units. Three equal arrivals share 10.00 as 3.33, 3.34 and 3.33."""
+    unshared = Lot(sum(units for _, units in arrivals), freight)
     for arrival, units in arrivals:
-        yield CostAdjustment(arrival.stock_version, Flow.PURCHASES.value, 0, rest.part(units).value or ZERO)
-        rest = rest.plus(rest.part(units).negated())
+        share = unshared.part(units)
+        yield CostAdjustment(arrival.stock_version, Flow.PURCHASES.value, 0, share.value or ZERO)
+        unshared = unshared.minus(share)
 
 
 def _value_moved(row: ConsignmentRow, item: ConsignmentRow, moved: consignment_moves.Moved) -> Decimal | None:
     """Return what has left. Goods that go back to their supplier keep their cost, also from a stock without a value."""
-    is_whole = row.action != StepAction.DISPATCH and moved.units == item.requested
-    return item.value if is_whole and moved.value is None else moved.value
+    all_went_back = row.action != StepAction.DISPATCH and moved.units == item.requested
+    return item.value if all_went_back and moved.value is None else moved.value
 
 
 def operation_id_of(step: Step, item: ConsignmentRow) -> UUID:

@@ -1,6 +1,13 @@
 """What purchase orders and transfers share: the draft, and how a step is decided and written.
 
-A kind only *plans*: its functions check a request against the consignment and return rows. They write nothing.
+A *consignment* is a purchase order or a transfer. It begins as a draft with its lines, and then only gains steps, such
+as a dispatch or an arrival. A step is made in three stages:
+
+1. A function of `purchases` or `transfers` checks the request, and returns a `Plan`. It writes nothing.
+2. `ConsignmentKind.advance` writes the step, on the condition that the consignment has not changed since it was read.
+3. `settling` moves the stock and updates the lists. After a crash, recovery does that, by the intent of stage 2.
+
+The functions after `ConsignmentKind` are the checks that both kinds use in stage 1.
 """
 
 from __future__ import annotations
@@ -51,15 +58,23 @@ from store_manager.services.system import upgrades
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterable, Mapping, Sequence
     from contextlib import AbstractContextManager
+    from datetime import datetime
     from decimal import Decimal
 
     from store_manager.errors import Conflict, NotFound
     from store_manager.models.products import Product
+    from store_manager.models.stocks import Stock
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 
+_DRAFT_STEP = 0
+
+
 class Item(NamedTuple):
-    """Units of a product in a request. Only a purchase order takes more than the quantity."""
+    """Units of a product in a request. Only a purchase order takes more than the quantity.
+
+    The units are a `quantity`, or a number of `packs`. `free` and `damaged` units come in addition to these.
+    """
 
     product_id: UUID
     quantity: int | None = None
@@ -75,13 +90,13 @@ class Item(NamedTuple):
 class Plan:
     """The next step, and the status after it. Its items change the stocks at `location`."""
 
-    action: str
-    status: str
+    action: StepAction
+    status: str  # a `ConsignmentStatus`, or its text as it was read
     location: str | None = None
     items: Sequence[ConsignmentRow] = ()
     note: str | None = None
     freight: Decimal | None = None
-    expects_more: bool = False
+    expects_more: bool = False  # the supplier replaces the goods of this return
 
 
 @dataclass(frozen=True)
@@ -120,29 +135,47 @@ class ConsignmentKind:
         Raises `UpgradeUnfinished`, `KeyReused`, `KeySpent`, and as `plan`.
         """
         upgrades.TO_1_1.require_finished(f"A {self.noun}")
-        if key and (first := self._find_first(key)):
-            return first
-        (head, *lines), at = plan(), clocks.now()
+        earlier = self._find_created_by(key)
+        if earlier:
+            return earlier
+        head, *lines = plan()
+        now = clocks.now()
         currencies.fix(head.currency)
         head = head.replace(
-            kind=self.name, status=ConsignmentStatus.DRAFT, created_at=at, updated_at=at, **_signature(key)
+            kind=self.name,
+            status=ConsignmentStatus.DRAFT,
+            created_at=now,
+            updated_at=now,
+            made_at=now,
+            version=1,
+            change_id=uuid4(),
+            settled=False,
+            **_signature(key),
         )
-        head = head.replace(made_at=at, version=1, change_id=uuid4(), settled=False)
-        draft = Consignment(_number(key.resource_id if key else uuid4(), 0, [head, *lines]))
-        with self._changing(draft):
-            created = settling.settle(draft) if consignment_rows.insert(draft) else None
-        if created := created or (self._find_first(key) if key else None):
-            return created
+        consignment_id = key.resource_id if key else uuid4()
+        draft = Consignment(_number_rows(consignment_id, _DRAFT_STEP, [head, *lines]))
+        with self._with_intent(draft):
+            if consignment_rows.insert(draft):
+                return settling.settle(draft)
+        # The id is taken: by another request with this key, or by recovery, which has given this one up.
+        earlier = self._find_created_by(key)
+        if earlier:
+            return earlier
         raise Contended(f"The {self.noun} took too long and was abandoned; nothing was changed.")
 
-    def _find_first(self, key: IdempotencyKey) -> Consignment | None:
-        first = consignment_rows.find(key.resource_id, serial=True)
-        if first is not None and first.head.status == ConsignmentStatus.VOID:
-            raise key_spent_error()
-        if first is None or not is_repeated(key, first.head.step_key):
+    def _find_created_by(self, key: IdempotencyKey | None) -> Consignment | None:
+        """Return the settled consignment that an earlier request with this key created. Raises as `create`."""
+        if not key:
             return None
-        locations.require_allowed(*first.locations)
-        return self._ensure_settled(first)
+        earlier = consignment_rows.find(key.resource_id, serial=True)
+        if earlier is None:
+            return None
+        if earlier.head.status == ConsignmentStatus.VOID:
+            raise key_spent_error()
+        if not is_repeated(key, earlier.head.step_key):
+            return None
+        locations.require_allowed(*earlier.locations)
+        return self._ensure_settled(earlier)
 
     def change(
         self,
@@ -152,18 +185,21 @@ class ConsignmentKind:
         plan_lines: Callable[[Consignment], Sequence[ConsignmentRow]] | None = None,
     ) -> Consignment:
         """Give a draft another `note`, `expected_on` or lines, or a sent one another day. Raises as `advance`."""
+        changes_only_day = set(values) == {"expected_on"} and not plan_lines
 
-        def step(draft: Consignment) -> Consignment | None:
-            if draft.head.status == ConsignmentStatus.SENT and set(values) == {"expected_on"} and not plan_lines:
-                with self._changing(draft):
-                    return consignment_rows.change_day(draft, draft.head.replace(**values, updated_at=clocks.now()))
-            self.require_status(draft, "changed", ConsignmentStatus.DRAFT)
-            lines = plan_lines(draft) if plan_lines else draft.rows[1:]
-            rows = _number(consignment_id, 0, [draft.head.replace(**values, updated_at=clocks.now()), *lines])
-            with self._changing(draft):
-                return consignment_rows.change_draft(draft, Consignment(rows))
+        def write_change(consignment: Consignment) -> Consignment | None:
+            if consignment.head.status == ConsignmentStatus.SENT and changes_only_day:
+                with self._with_intent(consignment):
+                    head = consignment.head.replace(**values, updated_at=clocks.now())
+                    return consignment_rows.change_day(consignment, head)
+            self.require_status(consignment, "changed", ConsignmentStatus.DRAFT)
+            lines = plan_lines(consignment) if plan_lines else consignment.rows[1:]
+            head = consignment.head.replace(**values, updated_at=clocks.now())
+            changed = Consignment(_number_rows(consignment_id, _DRAFT_STEP, [head, *lines]))
+            with self._with_intent(consignment):
+                return consignment_rows.change_draft(consignment, changed)
 
-        return self._documents.advance(consignment_id, version, None, step)
+        return self._documents.advance(consignment_id, version, None, write_change)
 
     def advance(
         self,
@@ -177,30 +213,30 @@ class ConsignmentKind:
         Raises as `get`, `DocumentKind.advance` and `plan`.
         """
 
-        def step(consignment: Consignment) -> Consignment | None:
+        def plan_and_write(consignment: Consignment) -> Consignment | None:
             planned = plan(consignment)
-            return consignment if planned is None else self._decide(consignment, planned, key)
+            if planned is None:
+                return consignment
+            return self._write_step(consignment, planned, key)
 
-        return self._documents.advance(consignment_id, version, key, step)
+        return self._documents.advance(consignment_id, version, key, plan_and_write)
 
-    def _decide(self, consignment: Consignment, plan: Plan, key: IdempotencyKey | None) -> Consignment | None:
-        head, number, at = consignment.head, len(consignment.steps) + 1, clocks.now()
-        rows = sum(
-            not (head.source and one.corrects) for one in consignment.rows
-        )  # nobody asks for those of a transfer
-        if plan.action != StepAction.CLOSING and (number >= MAX_STEPS or rows + len(plan.items) >= MAX_ROWS):
+    def _write_step(self, consignment: Consignment, plan: Plan, key: IdempotencyKey | None) -> Consignment | None:
+        """Write a step and settle it. Return None if another request has changed the consignment first."""
+        now = clocks.now()
+        if plan.action != StepAction.CLOSING and not _has_room_for(consignment, plan):
             raise ConsignmentStateConflict(f"This {self.noun} has too many steps; it can only be closed.")
-        row = ConsignmentRow(action=plan.action, location=plan.location, note=plan.note, freight=plan.freight)
-        ended_at = None if plan.status == ConsignmentStatus.CLOSED else head.closed_at
-        row = row.replace(expects_more=plan.expects_more or None, ended_at=ended_at)
-        row, *items = _number(head.consignment_id, number, [row.replace(made_at=at, **_signature(key)), *plan.items])
-        values = {"status": plan.status, "updated_at": at}
-        values["closed_at"] = (head.closed_at or at) if plan.status == ConsignmentStatus.CLOSED else None
-        with self._changing(consignment):
-            changed = consignment_rows.add_step(consignment, Step(row, tuple(items)), values)
-            return changed and settling.settle(changed)
+        step = _build_step(consignment, plan, key, now)
+        closed_at = None
+        if plan.status == ConsignmentStatus.CLOSED:
+            closed_at = consignment.head.closed_at or now
+        head_values = {"status": plan.status, "updated_at": now, "closed_at": closed_at}
+        with self._with_intent(consignment):
+            changed = consignment_rows.add_step(consignment, step, head_values)
+            return settling.settle(changed) if changed else None
 
-    def _changing(self, consignment: Consignment) -> AbstractContextManager[None]:
+    def _with_intent(self, consignment: Consignment) -> AbstractContextManager[None]:
+        """Surround a write with the intent by which recovery finishes it after a crash."""
         return Intent(Scope.CONSIGNING, consignment.head.consignment_id, clocks.now()).around(self.url_of(consignment))
 
     def _ensure_settled(self, consignment: Consignment) -> Consignment:
@@ -209,17 +245,52 @@ class ConsignmentKind:
 
     def require_status(self, consignment: Consignment, done: str, *allowed: str) -> None:
         """Raise `ConsignmentStateConflict` unless a consignment has one of these statuses. `done` is a participle."""
-        if (status := consignment.head.status) not in allowed:
+        status = consignment.head.status
+        if status not in allowed:
             raise ConsignmentStateConflict(
                 f"The {self.noun} is {status}; it can only be {done} while it is {' or '.join(allowed)}."
             )
 
 
+def _has_room_for(consignment: Consignment, plan: Plan) -> bool:
+    """Tell whether a step keeps a consignment below its limits. The last of `MAX_STEPS` is kept for the closing."""
+    step_number = len(consignment.steps) + 1
+    return step_number < MAX_STEPS and _count_requested_rows(consignment) + len(plan.items) < MAX_ROWS
+
+
+def _count_requested_rows(consignment: Consignment) -> int:
+    """Return how many rows requests have added. The amendments of a transfer don't count: a replay writes those."""
+    is_transfer = bool(consignment.head.source)
+    if is_transfer:
+        return len([row for row in consignment.rows if not row.corrects])
+    return len(consignment.rows)
+
+
+def _build_step(consignment: Consignment, plan: Plan, key: IdempotencyKey | None, now: datetime) -> Step:
+    """Return the rows of the next step. One that opens a closed consignment again notes when that had ended."""
+    head = consignment.head
+    step_row = ConsignmentRow(
+        action=plan.action,
+        location=plan.location,
+        note=plan.note,
+        freight=plan.freight,
+        expects_more=plan.expects_more or None,
+        ended_at=None if plan.status == ConsignmentStatus.CLOSED else head.closed_at,
+        made_at=now,
+        **_signature(key),
+    )
+    step_number = len(consignment.steps) + 1
+    rows = _number_rows(head.consignment_id, step_number, [step_row, *plan.items])
+    return Step(row=rows[0], items=rows[1:])
+
+
 def _signature(key: IdempotencyKey | None) -> dict[str, str | None]:
+    """Return the columns that say who made a step, and by which request."""
     return {"made_by": callers.caller_name(), "step_key": step_key_of(key) or None}
 
 
-def _number(consignment_id: UUID, step: int, rows: Iterable[ConsignmentRow]) -> tuple[ConsignmentRow, ...]:
+def _number_rows(consignment_id: UUID, step: int, rows: Iterable[ConsignmentRow]) -> tuple[ConsignmentRow, ...]:
+    """Give the rows of a step their primary key. The first row is line 0."""
     return tuple(row.replace(consignment_id=consignment_id, step=step, line=line) for line, row in enumerate(rows))
 
 
@@ -227,74 +298,103 @@ def find_products(
     items: Sequence[Item], known: Container[UUID] = (), *, takes_retired: bool = False
 ) -> dict[UUID, Product]:
     """Return the items' products. Raises `ReferenceInvalid` unless each is `known`, or on sale with a stock."""
-    found, errors = product_rows.find_many(item.product_id for item in items), []
+    products = product_rows.find_many(item.product_id for item in items)
+    errors = []
     for number, item in enumerate(items):
-        param = f"items[{number}].product_id"
         if item.product_id in known:
             continue
-        product = found.get(item.product_id)
-        if not (is_on_sale(product) or (takes_retired and product and product.state == ResourceState.RETIRED)):
+        param = f"items[{number}].product_id"
+        product = products.get(item.product_id)
+        if product is None or not _may_be_moved(product, takes_retired=takes_retired):
             errors.append(FieldError(param, f"no such product, or it is retired: {item.product_id}"))
-        elif not found[item.product_id].tracked:
-            errors.append(FieldError(param, packs.explain_missing_stock(found[item.product_id])))
+        elif not product.tracked:
+            errors.append(FieldError(param, packs.explain_missing_stock(product)))
     if errors:
         raise ReferenceInvalid("Some of these products do not exist, or have no stock.", errors)
-    return found
+    return products
+
+
+def _may_be_moved(product: Product, *, takes_retired: bool) -> bool:
+    is_retired = product.state == ResourceState.RETIRED
+    return is_on_sale(product) or (takes_retired and is_retired)
 
 
 def build_line(product: Product, quantity: int) -> ConsignmentRow:
     """Return a line that keeps what people need to know of its product."""
-    kept = {name: getattr(product, name) for name in ("product_id", "sku", "name", "unit", "price_per")}
-    return ConsignmentRow(quantity=quantity, **kept)
+    return ConsignmentRow(
+        quantity=quantity,
+        product_id=product.product_id,
+        sku=product.sku,
+        name=product.name,
+        unit=product.unit,
+        price_per=product.price_per,
+    )
 
 
 def count_units(items: Sequence[Item], lines: Mapping[UUID, ConsignmentRow]) -> Counter[UUID]:
-    """Return the units by product; the items of one product add up.
+    """Return the units by product, without free and damaged ones. The items of one product add up.
 
+    For example, 2 packs of 12 and a quantity of 5 make 29 units.
     Raises `RequestInvalid`, and `ReferenceInvalid` for a product that is not in `lines`.
     """
-    if unknown := [
+    errors = [
         FieldError(f"items[{number}].product_id", f"is not on this document: {item.product_id}")
         for number, item in enumerate(items)
         if item.product_id not in lines
-    ]:
-        raise ReferenceInvalid("Some of these products are not on this document.", unknown)
+    ]
+    if errors:
+        raise ReferenceInvalid("Some of these products are not on this document.", errors)
     units = Counter[UUID]()
     for number, item in enumerate(items):
-        pack_size, unit = item.pack_size or lines[item.product_id].pack_size, lines[item.product_id].unit
-        if item.unit not in (None, unit):
-            raise field_error(f"items[{number}].unit", f"does not fit: this product is counted in {unit or 'pieces'}")
-        given = (item.quantity is not None) + (item.packs is not None)
-        if given > 1 or not (given or item.free or item.damaged):
-            raise field_error(f"items[{number}]", "must have either `quantity` or `packs`")
-        if item.packs and not pack_size:
-            raise field_error(f"items[{number}].packs", "needs a `pack_size`, on the line or on its product")
-        units[item.product_id] += item.quantity or (item.packs or 0) * (pack_size or 0)
+        param = f"items[{number}]"
+        line = lines[item.product_id]
+        if item.unit not in (None, line.unit):
+            raise field_error(f"{param}.unit", f"does not fit: this product is counted in {line.unit or 'pieces'}")
+        units[item.product_id] += _count_item_units(item, line, param)
         if units[item.product_id] + item.free > MAX_QUANTITY:
-            raise field_error(f"items[{number}]", f"must make at most {MAX_QUANTITY} units of its product")
+            raise field_error(param, f"must make at most {MAX_QUANTITY} units of its product")
     return units
+
+
+def _count_item_units(item: Item, line: ConsignmentRow, param: str) -> int:
+    """Return an item's `quantity`, or the units in its `packs`. `param` names the item in a `RequestInvalid`.
+
+    Only an item with free or damaged units may have neither.
+    """
+    has_both = item.quantity is not None and item.packs is not None
+    has_neither = item.quantity is None and item.packs is None
+    has_other_units = item.free or item.damaged
+    if has_both or (has_neither and not has_other_units):
+        raise field_error(param, "must have either `quantity` or `packs`")
+    if not item.packs:
+        return item.quantity or 0
+    pack_size: int | None = item.pack_size or line.pack_size
+    if not pack_size:
+        raise field_error(f"{param}.packs", "needs a `pack_size`, on the line or on its product")
+    return item.packs * pack_size
 
 
 def count_line_units(consignment: Consignment, items: Sequence[Item]) -> Counter[UUID]:
     """Return the units that the items of a step name. Raises as `count_units`."""
-    return count_units(items, {key: line.row for key, line in consignment.lines.items()})
+    return count_units(items, {product_id: line.row for product_id, line in consignment.lines.items()})
 
 
 def require_at_most(
     named: Iterable[UUID], units: Mapping[UUID, int], limits: Mapping[UUID, int], error: type[Conflict], message: str
 ) -> None:
     """Raise an error whose `lines` are those of the `named` products that have more units than their limit."""
-    if lines := [
-        {"line": number, "product_id": str(key), "requested": units[key], "available": limits[key]}
-        for number, key in enumerate(named)
-        if units[key] > limits[key]
-    ]:
-        raise error(message, lines=lines)
+    lines_over_limit = [
+        {"line": number, "product_id": str(product_id), "requested": units[product_id], "available": limits[product_id]}
+        for number, product_id in enumerate(named)
+        if units[product_id] > limits[product_id]
+    ]
+    if lines_over_limit:
+        raise error(message, lines=lines_over_limit)
 
 
 def completes(consignment: Consignment, units: Mapping[UUID, int]) -> bool:
     """Tell whether nothing is outstanding once these units have arrived."""
-    return all(line.outstanding.units <= units.get(key, 0) for key, line in consignment.lines.items())
+    return all(line.outstanding.units <= units.get(product_id, 0) for product_id, line in consignment.lines.items())
 
 
 def plan_outflow(
@@ -306,18 +406,32 @@ def plan_outflow(
 ) -> list[ConsignmentRow]:
     """Return the items that take these units from a location. Raises `StockShort` if a read shows too few.
 
-    Nothing is reserved, so a sale may still come first. Settling then records how many units have left.
-    `came_at` is that of `Operation`, by product. With it, the step reverses arrivals of this consignment.
+    Nothing is reserved, so a sale may still come first. So an item only has its `requested` units, and settling records
+    its `quantity`. `named` has the products in the order of the request's items, for the error.
+
+    With `came_at`, the step reverses arrivals of this consignment. It has the stock's version after each product's
+    latest arrival.
     """
-    heads = stock_rows.find_many(stock_id_of(key, location) for key in units)
+    stocks = stock_rows.find_many(stock_id_of(product_id, location) for product_id in units)
     available = Counter[UUID]()
-    for head in heads.values():
-        key = head.place.product_id
-        available[key] = head.available
+    for stock in stocks.values():
+        product_id = stock.place.product_id
+        available[product_id] = stock.available
         if came_at is not None and consignment_id:
-            written_off = consignment_moves.count_written_off(head, came_at.get(key))
-            available[key] += written_off or consignment_moves.find_settled(head, consignment_id, units[key]).units
+            arrival_version = came_at.get(product_id)
+            available[product_id] += _count_already_gone(stock, consignment_id, arrival_version, units[product_id])
     result = "sent" if came_at is None else "taken back. If only a cost was wrong, correct the order's costs"
     message = f"There is not enough stock at {location}; nothing was {result}."
     require_at_most(named, units, available, StockShort, message)
-    return [ConsignmentRow(product_id=key, quantity=0, requested=requested) for key, requested in units.items()]
+    return [ConsignmentRow(product_id=product_id, quantity=0, requested=wanted) for product_id, wanted in units.items()]
+
+
+def _count_already_gone(stock: Stock, consignment_id: UUID, arrival_version: int | None, wanted: int) -> int:
+    """Return how many units of a wrong arrival can be taken back although they are not available.
+
+    These are the units that a later count has written off, or else those that have settled a shortage.
+    """
+    written_off = consignment_moves.count_written_off(stock, arrival_version)
+    if written_off:
+        return written_off
+    return consignment_moves.find_settled(stock, consignment_id, wanted).units
