@@ -17,6 +17,7 @@ The key column `product_id` holds a `StockId`, which is the product's id only at
 
 from __future__ import annotations
 
+from enum import StrEnum
 from typing import TYPE_CHECKING, NamedTuple, NewType
 from uuid import UUID, uuid5
 
@@ -50,8 +51,34 @@ class OperationState(TextEnum):
     """A count, an adjustment, a revaluation, a return, or a step of a consignment."""
 
 
+class Action(StrEnum):
+    """What an operation does to a stock; the value is stored as the reason of its movement."""
+
+    RESERVE = "RESERVED"
+    RELEASE = "RELEASED"
+    FULFIL = "FULFILLED"
+    TAKE = "TAKEN"
+    """Reserves and fulfils in one write, which has both movements."""
+    PUT_BACK = "PUT_BACK"
+    """Releases what was taken; its movement is that of a release."""
+    CHANGE = "CHANGED"
+    HAND_OVER = "HANDED_OVER"
+    RETURN = "RETURNED"
+    COUNT = "COUNTED"
+    ADJUST = "ADJUSTED"
+    REVALUE = "REVALUED"
+    SEND = "SENT"
+    RECEIVE = "ARRIVED"
+    ADD_FREIGHT = "FREIGHT"
+    """Adds `value` for `quantity` units that came earlier, as far as that many are still on hand."""
+    CORRECT_COST = "COST"
+    """Does the same, and the value may be negative."""
+    RECOST = "RECOSTED"
+    """Books what a replay has found: its `undo` has the parts and the value."""
+
+
 class MovementReason(TextEnum):
-    """Why a stock was adjusted. Any other movement has its `services.stock.operations.Action` as its reason."""
+    """Why a stock was adjusted. Any other movement has its `Action` as its reason."""
 
     CORRECTION = "CORRECTION"
     DAMAGED = "DAMAGED"
@@ -83,6 +110,9 @@ RETURN_TTL_S = 60 * 24 * 3600
 
 LEDGER_SPAN = 10_000
 """How many versions one ledger partition covers."""
+
+SURPLUS_KEY = "surpluses"
+"""The key of the unconfirmed surplus in `Stock.flows`."""
 
 StockId = NewType("StockId", UUID)
 """The partition key of a stock and of its ledger."""
@@ -129,8 +159,11 @@ class StockPartition(StoreModel):
 
     product_id = shown(columns.UUID(partition_key=True), "The product")
     kind = hidden(columns.TinyInt(primary_key=True))
+    """Whether the row is the balance (`HEAD`), an `OPERATION` or a `MOVEMENT`."""
     sequence = hidden(columns.BigInt(primary_key=True, clustering_order="DESC"))
+    """The version that a movement has made; 0 in the other rows."""
     operation_id = hidden(columns.UUID(primary_key=True))
+    """The operation, or the one that made the movement; `NO_OPERATION` in the balance."""
 
     @property
     def stock_id(self) -> StockId:
@@ -140,6 +173,14 @@ class StockPartition(StoreModel):
 
 class Stock(StockPartition):
     """The balance of one product at one location. Serves: read and change a stock. Owned by LWT on `version`.
+
+    To change a stock, call `services.stock.balances`, which counts, adjusts and revalues it. Sales and orders go
+    through `services.stock.reservations`. Both write the new balance and its movement in one batch, which applies only
+    if `version` is still the one that was read.
+
+    cqlengine's `create`, `save`, `update` and `delete` raise `WriteRefused` (ADR 002). They are plain writes, which
+    check no version. One of them could overwrite a sale that another till has just made, and would leave no movement.
+    Queries such as `Stock.objects.filter(...)` work as usual.
 
     Partition size: 1 row for the balance, and 1 for each open or recent operation. The movements that are not yet
     archived (those after `drained`) add about 256 rows, or the last minute's if there are more.
@@ -156,21 +197,49 @@ class Stock(StockPartition):
     updated_at = shown(columns.DateTime(), "When it last changed, UTC", nullable=False)
     value = shown(Cost(), "What the units on hand are worth at their average cost; null if unknown", example="700.00")
     drained = hidden(columns.BigInt())
+    """The movements up to this version have moved to the ledger. The later ones are still in this partition."""
     counted = hidden(columns.BigInt())
-    """The version that the last count made. A sale that took its units before it puts none back."""
+    """The version that the last count made; null if there was none.
+
+    A rejected sale that took its units before that count puts none back, because the count has seen the shelf.
+    """
     missing = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
-    """The units that were written off and may turn up again, and their value."""
+    """The units that were lost or that a count did not find, and their value. If they turn up, they bring it back."""
     sold_ahead = hidden(columns.Tuple(columns.BigInt(), columns.Decimal()))
-    """The units that were sold beyond the stock since the last count, and their value. Units that come settle them."""
+    """The units that were sold although the stock did not have them, and their value.
+
+    They are taken off the next units that come, and a count ends them.
+    """
     flows: columns.Map[str, tuple[int, Decimal]] = hidden(
         FrozenMap(columns.Text(), columns.Tuple(columns.BigInt(), columns.Decimal()))
     )
-    """The surpluses that no count has confirmed, and `services.stock.recounts`. The table has no room for a column."""
+    """Two separate things, each as units and their value: `unconfirmed_surplus` and `reversible_recounts`.
+
+    They borrow this column from the movements, which share the table and keep their parts in it.
+    """
     lost_at = hidden(columns.DateTime())
-    """When its newest movement that counts in the write-offs was made. Servers of 1.1.0 don't update it."""
+    """When goods were last written off, or turned up again. The report of write-offs skips a stock by it.
+
+    Servers of 1.1.0 don't update it.
+    """
     branch = hidden(columns.Text())
+    """The code of the location; null at the main location."""
     branch_product_id = hidden(columns.UUID())
-    """The location and the product. Both are null at the main location, where the key is the product's id."""
+    """The product; null at the main location, where the key is the product's id."""
+
+    @property
+    def unconfirmed_surplus(self) -> tuple[int, Decimal] | None:
+        """The extra units that counts have found and no later count has confirmed, and their value."""
+        surplus: tuple[int, Decimal] | None = self.flows.get(SURPLUS_KEY)
+        return surplus
+
+    @property
+    def reversible_recounts(self) -> dict[str, tuple[int, Decimal]]:
+        """What the latest counts and corrections have changed, so that the next one can take a mistake back.
+
+        A key has the position and the flow, as in `0 recounted_losses`. `services.stock.recounts` reads them.
+        """
+        return {key: change for key, change in self.flows.items() if key != SURPLUS_KEY}
 
     @property
     def place(self) -> StockPlace:

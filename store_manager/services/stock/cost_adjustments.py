@@ -118,8 +118,9 @@ def propagate_since(place: StockPlace, since: datetime) -> None:
     """Propagate a stock's cost adjustments since a time (naive UTC). The replay of the oldest includes the others."""
     since -= clocks.USUAL_SKEW
     movements = balances.read_back(balances.find(*place, serial=True), since=since)
-    for oldest in [one for one in movements if one.created_at >= since and flows.needs_replay(one)][-1:]:
-        propagate(place, oldest)
+    causes = [movement for movement in movements if movement.created_at >= since and flows.needs_replay(movement)]
+    if causes:
+        propagate(place, causes[-1])
 
 
 def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
@@ -131,71 +132,134 @@ def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
-    """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`."""
+    """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`.
+
+    While servers of 1.2.0 may run, only an undo is propagated, and only to the orders of its own stock.
+    """
     is_upgraded = upgrades.TO_1_3.is_finished()
-    if cause is None or not flows.needs_replay(cause) or not (is_upgraded or flows.is_undo(cause)):
+    if cause is None or not flows.needs_replay(cause):
+        return
+    if not is_upgraded and not flows.is_undo(cause):
         return
     outcomes.locate(balances.path_of(place))
     for _ in islice(conditional.attempts(), MAX_ROUNDS):
-        replay = _replay(place, cause)
-        if (is_upgraded and _correct_stocks(place, replay, cause.happened_at)) or _correct_documents(replay):
+        replay = _replay(place, cause, follows_transfers=is_upgraded)
+        if is_upgraded and _correct_stocks(place, replay, cause.happened_at):
             continue
-        sold = order_rows.find_many(replay.orders).values()  # all: a cost may be back at its first value
-        _run_each(sales_sums.note_change, list({periods.containing(one.head.created_at)[-1].start for one in sold}))
+        if _correct_documents(replay):
+            continue
+        _note_changed_sales(replay)
         if is_upgraded:
             parallel.run_in_background(intend_replay(place, cause).withdraw)
         return
     raise _unfinished_error()
 
 
+def _note_changed_sales(replay: Replay) -> None:
+    """Have the sums of sales made again for all replayed orders, because a cost may be back at its first value."""
+    orders = order_rows.find_many(replay.orders).values()
+    period_starts = {periods.containing(order.head.created_at)[-1].start for order in orders}
+    _run_each(sales_sums.note_change, list(period_starts))
+
+
 def is_propagated(place: StockPlace, cause: StockMovement | LedgerMovement) -> bool:
     """Tell whether all orders have the cost that a replay gives them."""
-    return not _list_wrong_orders(_replay(place, cause))
+    return not _list_wrong_orders(_replay(place, cause, follows_transfers=upgrades.TO_1_3.is_finished()))
 
 
 def _unfinished_error() -> OutcomeUnknown:
     return OutcomeUnknown("Other requests keep changing this product. Its cost will be corrected in a moment.")
 
 
-def _replay(place: StockPlace, cause: StockMovement | LedgerMovement) -> Replay:
+def _replay(place: StockPlace, cause: StockMovement | LedgerMovement, *, follows_transfers: bool) -> Replay:
     stock = balances.find(*place, serial=True) or balances.get(*place)
-    return replay_from(stock, partial(balances.read_back, since=None), cause)
+    return replay_from(stock, partial(balances.read_back, since=None), cause, follows_transfers=follows_transfers)
 
 
 def replay_from(
     stock: Stock,
     read_back: Callable[[Stock], Iterator[StockMovement | LedgerMovement]],
     cause: StockMovement | LedgerMovement,
+    *,
+    follows_transfers: bool,
 ) -> Replay:
-    """Replay a product from what a movement of this stock corrects. During an upgrade, only that stock is replayed."""
-    product_id, is_upgraded = stock.place.product_id, upgrades.TO_1_3.is_finished()
-    others = [one for one in _find_stocks(product_id) if one.stock_id != stock.stock_id] if is_upgraded else []
-    since, is_transfer = cause.created_at, cache(consignment_rows.is_transfer)
-    read_so_far = {one.stock_id: tee(read_back(one))[0] for one in (stock, *others)}
+    """Replay a product from what a movement of this stock corrects. `read_back` yields movements, newest first.
 
-    def read_window(head: Stock, start: datetime, first: int | None) -> Window:
-        def is_in_reach(taken_off: StockMovement | LedgerMovement) -> bool:
-            copies = {key: tee(one)[1] for key, one in read_so_far.items()}
-            return replay_windows.reaches_its_sales(taken_off, copies.pop(head.stock_id), copies.values())
-
-        return replay_windows.read(head, tee(read_so_far[head.stock_id])[1], start, first, is_transfer, is_in_reach)
-
-    while True:  # goods may have left in the time by which a window has grown
-        found = [read_window(stock, since, cause.sequence)]
-        margin = min(since, found[0].movements[0].movement.created_at) - clocks.USUAL_SKEW
-        found += [read_window(one, margin, None) for one in others]
-        since = min(one.movements[0].movement.created_at for one in found if one.movements)
-        if since >= margin:
-            break
-    moved = [one.movement for window in found for one in window.movements]
-    order_ids = {one.order_id for one in moved if one.reason in SELLING and one.order_id and one.delta}
-    sales = chain.from_iterable(map(sum_rows.find_orders, chunks.split(order_ids, sum_rows.MAX_KEYS)))
-    sent = {one.consignment_id for one in moved if is_upgraded and one.consignment_id}
-    transfers = {key: transfer for key in sent if is_transfer(key) and (transfer := consignment_rows.find(key))}
+    With `follows_transfers`, the product's other stocks and its transfers are replayed too. Raises `OutcomeUnknown`.
+    """
+    product_id = stock.place.product_id
+    others = []
+    if follows_transfers:
+        others = [other for other in _find_stocks(product_id) if other.stock_id != stock.stock_id]
+    reader = _WindowReader({head.stock_id: read_back(head) for head in (stock, *others)})
+    windows = reader.read_all(stock, others, cause)
+    movements = [booked.movement for window in windows for booked in window.movements]
+    transfers = _find_transfers(movements, reader.is_transfer) if follows_transfers else {}
     product = product_rows.find(product_id)
     if product is None:
         raise OutcomeUnknown(f"Product {product_id} can't be read.")
-    return Replay(product, found, {one.head.order_id: one for one in sales}, transfers)
+    replay = Replay(product, windows, _find_sales(movements), transfers)
+    replay.run()
+    return replay
+
+
+class _WindowReader:
+    """Reads windows of a product's stocks. It reads each movement and each consignment's kind only once."""
+
+    def __init__(self, newest_first: dict[StockId, Iterator[StockMovement | LedgerMovement]]) -> None:
+        self._unread_copies = {stock_id: tee(movements)[0] for stock_id, movements in newest_first.items()}
+        self.is_transfer = cache(consignment_rows.is_transfer)
+
+    def read_all(self, stock: Stock, others: list[Stock], cause: StockMovement | LedgerMovement) -> list[Window]:
+        """Return the window of the stock that has the cause, then those of the others, all from the same time on.
+
+        A window may have to begin earlier. Goods may have left another stock in that time, so all are then read again.
+        """
+        since = cause.created_at
+        while True:
+            own = self._read(stock, since, cause.sequence)
+            others_since = min(since, _start_of(own)) - clocks.USUAL_SKEW
+            windows = [own, *(self._read(other, others_since, None) for other in others)]
+            since = min(_start_of(window) for window in windows if window.movements)
+            if since >= others_since:
+                return windows
+
+    def _read(self, stock: Stock, since: datetime, cause: int | None) -> Window:
+        is_in_reach = partial(self._reaches_its_sales, stock.stock_id)
+        return replay_windows.read(stock, self._read_back(stock.stock_id), since, cause, self.is_transfer, is_in_reach)
+
+    def _reaches_its_sales(self, stock_id: StockId, taken_off: StockMovement | LedgerMovement) -> bool:
+        elsewhere = [self._read_back(other_id) for other_id in self._unread_copies if other_id != stock_id]
+        return replay_windows.reaches_its_sales(taken_off, self._read_back(stock_id), elsewhere)
+
+    def _read_back(self, stock_id: StockId) -> Iterator[StockMovement | LedgerMovement]:
+        """Return a stock's movements from the newest one again. `tee` keeps those that were read before."""
+        return tee(self._unread_copies[stock_id])[1]
+
+
+def _start_of(window: Window) -> datetime:
+    oldest_at: datetime = window.movements[0].movement.created_at
+    return oldest_at
+
+
+def _find_sales(movements: list[StockMovement | LedgerMovement]) -> dict[UUID, Order]:
+    """Return the orders for which these movements took units, by id."""
+    sales = [movement for movement in movements if movement.reason in SELLING and movement.delta]
+    order_ids = {sale.order_id for sale in sales if sale.order_id}
+    orders = chain.from_iterable(map(sum_rows.find_orders, chunks.split(order_ids, sum_rows.MAX_KEYS)))
+    return {order.head.order_id: order for order in orders}
+
+
+def _find_transfers(
+    movements: list[StockMovement | LedgerMovement], is_transfer: Callable[[UUID], bool]
+) -> dict[UUID, Consignment]:
+    """Return the transfers that made some of these movements, by id."""
+    transfers = {}
+    for consignment_id in {movement.consignment_id for movement in movements if movement.consignment_id}:
+        transfer = consignment_rows.find(consignment_id) if is_transfer(consignment_id) else None
+        if transfer:
+            transfers[consignment_id] = transfer
+    return transfers
 
 
 def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | None) -> bool:
@@ -230,28 +294,38 @@ def _book(stock: Stock, operation: Operation) -> StockMovement | None:
 
 def _correct_documents(replay: Replay) -> bool:
     """Give transfers and orders their right values. Tell whether one lacked them, or may still bring a former value."""
+    had_wrong_transfers = _correct_transfers(replay)
+    wrong_orders = _list_wrong_orders(replay)
+    _run_each(lambda order: _store_values(order, replay.correct_order(order)), wrong_orders)
+    return had_wrong_transfers or bool(wrong_orders) or _may_store_former_value(replay)
+
+
+def _correct_transfers(replay: Replay) -> bool:
+    """Amend the settled transfers whose values are wrong. Tell whether any transfer had wrong values."""
     for transfer in replay.transfers.values():
         if transfer.rows[-1].corrects and not transfer.head.settled:  # the process that amended it may have died
             _settle_amendment(transfer)
-    amended = [(one, rows) for one in replay.transfers.values() if (rows := _list_amendments(replay, one))]
-    for transfer, rows in amended:
-        if transfer.head.settled:
-            _amend(transfer, rows)
-    wrong = _list_wrong_orders(replay)
-    _run_each(lambda order: _store_values(order, replay.correct_order(order)), wrong)
-    is_busy = any(not order.head.settled and _has_changed(replay, key) for key, order in replay.orders.items())
-    is_busy |= any(not one.head.settled and len(one.steps) == 1 for one in replay.transfers.values())
-    return bool(amended or wrong or is_busy)
+    planned = [(transfer, _list_amendments(replay, transfer)) for transfer in replay.transfers.values()]
+    for transfer, amendments in planned:
+        if amendments and transfer.head.settled:
+            _amend(transfer, amendments)
+    return any(amendments for _, amendments in planned)
+
+
+def _may_store_former_value(replay: Replay) -> bool:
+    """Tell whether an order or a dispatch is still settling, and may yet copy a booked value from the stock."""
+    if any(not order.head.settled and _has_changed(replay, order_id) for order_id, order in replay.orders.items()):
+        return True
+    return any(not transfer.head.settled and len(transfer.steps) == 1 for transfer in replay.transfers.values())
 
 
 def _has_changed(replay: Replay, order_id: UUID) -> bool:
-    return any(one.moved != one.movement.moved_value for one in replay.left[order_id])
+    return any(sale.moved != sale.movement.moved_value for sale in replay.outflows[order_id])
 
 
 def _list_wrong_orders(replay: Replay) -> list[Order]:
-    return [
-        one for one in replay.orders.values() if replay.correct_order(one).head.stock_values != one.head.stock_values
-    ]
+    orders = replay.orders.values()
+    return [order for order in orders if replay.correct_order(order).head.stock_values != order.head.stock_values]
 
 
 def _store_values(order: Order, right: Order) -> None:
@@ -265,7 +339,9 @@ def _run_each(write: Callable[[T], object], items: Sequence[T]) -> None:
 
 def _list_amendments(replay: Replay, transfer: Consignment) -> list[ConsignmentRow]:
     """Return the rows that give a transfer its right values. Goods that have all arrived need none."""
-    line, last, now = transfer.lines[replay.product.product_id], transfer.rows[-1], clocks.now()
+    line = transfer.lines[replay.product.product_id]
+    last = transfer.rows[-1]
+    now = clocks.now()
     if transfer.head.settled and not (line.outstanding.units or transfer.was_closed_by_hand):
         return []
     wrong = [(item, value - item.value) for item, value in replay.value_steps(transfer) if value != item.value]

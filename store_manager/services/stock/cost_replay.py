@@ -1,6 +1,9 @@
 """What a product's movements would be worth if each cost adjustment had been known on time (ADR 050).
 
-These functions read and write nothing.
+These functions read and write nothing. What is *booked* is stored, and what is *right* is the result of the replay.
+
+For example, 10 units came for 100.00, and 4 were sold at 40.00. Then freight of 20.00 is billed. In the replay, the
+units come for 120.00, so the sale takes 48.00 and the stock ends at 72.00.
 
 Invariant: the right parts of a stock's movements lead from its value before them to its right value. So the
 differences that `Window.list_cost_adjustments` returns add up to the difference of the stock's value.
@@ -21,7 +24,7 @@ from store_manager.models.stocks import MovementReason
 from store_manager.money import ZERO, round_amount
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts, arrival_id_of
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.moving_average import Lot, Valuation, at_least_zero
 from store_manager.services.stock.operations import Action, Balance
 from store_manager.services.stock.reservations import return_id_of
 
@@ -62,12 +65,19 @@ class Booked:
     @property
     def is_at_average(self) -> bool:
         """Whether its units came without a cost. Where no `flows` tell, a value that equals the average says so."""
-        one = self.movement
-        if any(flow in one.flows for flow in flows.RECOUNTED):
-            return not flows.is_undo(one)
-        if one.consignment_id or not self.before.units or (one.flows and Flow.TURNED_UP not in one.flows):
+        movement = self.movement
+        if any(flow in movement.flows for flow in flows.RECOUNTED):
+            return not flows.is_undo(movement)
+        if movement.consignment_id or not self.before.units:
             return False
-        return bool(one.flows) or one.moved_value == self.before.part(one.delta).value
+        if movement.flows:
+            return Flow.TURNED_UP in movement.flows
+        return movement.moved_value == self.before.part(movement.delta).value
+
+    @property
+    def standing_units(self) -> int:
+        """The units of its standing parts; negative if they leave."""
+        return flows.total(self.standing).units
 
 
 @dataclass
@@ -82,57 +92,66 @@ class Window:
     def list_cost_adjustments(self) -> list[CostAdjustment]:
         """Return what the movements lack of their right parts."""
         return [
-            CostAdjustment(one.movement.sequence, flow.value, units, value or ZERO)
-            for one in self.movements
-            for flow, (units, value) in flows.add_parts(one.right, flows.negate(one.parts)).items()
+            CostAdjustment(booked.movement.sequence, flow.value, units, value or ZERO)
+            for booked in self.movements
+            for flow, (units, value) in flows.add_parts(booked.right, flows.negate(booked.parts)).items()
         ]
 
 
 class _Changes:
-    """How much a replay has changed the value of units that were lost or found. Their reversal changes as much."""
+    """How much a replay has changed the value of units that were lost or found. Their reversal changes as much.
+
+    If 3 missing units now take 6.00 more than was booked, one of them that turns up brings 2.00 more. A *pool* has all
+    missing units, or all found ones, with the sum of these differences as its value.
+    """
 
     def __init__(self, window: Window) -> None:
-        now, moved = Balance.of(window.stock), flows.add_parts(*(one.parts for one in window.movements))
+        now = Balance.of(window.stock)
+        moved = flows.add_parts(*(booked.parts for booked in window.movements))
         missing_before = max(now.missing.units + flows.total(moved, flows.ALL_MISSING).units, 0)
         found_before = max(now.found.units - flows.total(moved, flows.ALL_SURPLUSES).units, 0)
-        is_confirmed = any(one.confirms_surplus for one in window.movements)  # the stock has then forgotten how many
-        self._pools = defaultdict(Lot, {Flow.MISSING: Lot(-missing_before)})
-        self._pools[Flow.SURPLUSES] = Lot(0 if is_confirmed else found_before)
-        self._recounted, self._by_undo = recounts.Recounts(), dict["UUID", Parts]()
+        if any(booked.confirms_surplus for booked in window.movements):
+            found_before = 0  # the stock has forgotten how many
+        self._pools = defaultdict(Lot, {Flow.MISSING: Lot(-missing_before), Flow.SURPLUSES: Lot(found_before)})
+        self._recounted: recounts.Recounts = ()
+        self._by_undo_id: dict[UUID, Parts] = {}
 
-    def find_exact(self, one: Booked) -> Parts:
+    def find_exact(self, booked: Booked) -> Parts:
         """Return the changes of the parts that reverse particular movements: as their undo, or as a recount."""
-        if one.movement.flows and flows.is_undo(one.movement):
-            unchanged = {flow: Lot(part.units) for flow, part in one.standing.items()}
-            return unchanged | self._by_undo.get(one.movement.movement_id, {})
-        back = recounts.reverse(self._recounted, flows.total(one.standing, flows.RECOUNTED).units)
-        return {flow: back.get(flow, Lot()) for flow in flows.RECOUNTED}
+        if booked.movement.flows and flows.is_undo(booked.movement):
+            unchanged = {flow: Lot(part.units) for flow, part in booked.standing.items()}
+            return unchanged | self._by_undo_id.get(booked.movement.movement_id, {})
+        reversals = recounts.reverse(self._recounted, flows.total(booked.standing, flows.RECOUNTED).units)
+        return {flow: reversals.get(flow, Lot()) for flow in flows.RECOUNTED}
 
     def find_share(self, flow: Flow, part: Lot) -> Lot:
         """Return the change of a part that reverses some of all missing units, or of all found ones."""
-        pool = self._pools[_pool_of(flow)]
-        is_reversed = _is_reversal(flow, part) and pool.units * part.units < 0
-        return pool.part(min(part.units, -pool.units, key=abs)) if is_reversed else Lot()
+        if not _is_reversal(flow, part):
+            return Lot()
+        return self._pools[_pool_of(flow)].reversal(part.units)
 
     def note_part(self, flow: Flow, change: Lot) -> None:
         """Add the change of one part to that of all missing units, or of all found ones."""
-        pool = self._pools[_pool_of(flow)].plus(change)
-        self._pools[_pool_of(flow)] = pool if pool.units and not _is_reversal(_pool_of(flow), pool) else Lot()
+        name = _pool_of(flow)
+        pool = self._pools[name].plus(change)
+        is_used_up = not pool.units or _is_reversal(name, pool)
+        self._pools[name] = Lot() if is_used_up else pool
 
-    def note_movement(self, one: Booked, changed: Parts) -> None:
+    def note_movement(self, booked: Booked, changed: Parts) -> None:
         """Remember the changes of all parts of a movement, for a recount or an undo."""
+        movement = booked.movement
         self._recounted = recounts.add(self._recounted, changed)
-        if one.movement.delta < 0 and not one.movement.order_id:
-            self._by_undo[flows.undo_id_of(one.movement.movement_id)] = flows.negate(changed)
-        if one.confirms_surplus:
+        if movement.delta < 0 and not movement.order_id:
+            self._by_undo_id[flows.undo_id_of(movement.movement_id)] = flows.negate(changed)
+        if booked.confirms_surplus:
             self._pools[Flow.SURPLUSES] = Lot()
 
 
 def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
     """Return the key in an order's `stock_values` for a movement that took its units."""
-    handed_over = (one.version for one in order.handovers if one.kind == HandoverKind.HANDED_OVER)
-    versions = {uuid5(sale.operation_id, f"{Action.HAND_OVER} {one}"): one for one in handed_over}
-    return versions.get(sale.movement_id, FULFILMENT)
+    versions = [handover.version for handover in order.handovers if handover.kind == HandoverKind.HANDED_OVER]
+    by_movement_id = {uuid5(sale.operation_id, f"{Action.HAND_OVER} {version}"): version for version in versions}
+    return by_movement_id.get(sale.movement_id, FULFILMENT)
 
 
 class Replay:
@@ -145,144 +164,260 @@ class Replay:
         orders: Mapping[UUID, Order],
         transfers: Mapping[UUID, Consignment],
     ) -> None:
-        self.product, self.windows, self.orders, self.transfers = product, windows, orders, transfers
-        everything = [one for window in windows for one in window.movements]
-        self.left = defaultdict["UUID", list[Booked]](list)
-        """By order or transfer, the movements that took its units."""
-        for one in everything:
-            movement = one.movement
-            if movement.delta < 0 and (movement.reason in SELLING or movement.reason == Action.SEND):
-                self.left[movement.order_id or movement.consignment_id].append(one)
-                one.moved = movement.moved_value
+        self.product = product
+        self.windows = windows
+        self.orders = orders
+        self.transfers = transfers
+        self.outflows: defaultdict[UUID, list[Booked]] = defaultdict(list)
+        """By order or transfer, the movements that took its units. `run` fills it."""
+
+    def run(self) -> None:
+        """Give every movement its right parts, and every window its end. It repeats until no value changes."""
+        everything = [booked for window in self.windows for booked in window.movements]
+        self._note_outflows(everything)
         for _ in range(MAX_PASSES):
-            before = [one.moved for one in everything]
-            for window in windows:
-                self._run(window)
-            if before == [one.moved for one in everything]:
+            values_before = [booked.moved for booked in everything]
+            for window in self.windows:
+                self._replay_window(window)
+            if values_before == [booked.moved for booked in everything]:
                 break
+
+    def _note_outflows(self, movements: list[Booked]) -> None:
+        """Note what was sold or sent. It has its booked value until a pass reaches it."""
+        for booked in movements:
+            movement = booked.movement
+            if movement.delta < 0 and movement.reason in (*SELLING, Action.SEND):
+                self.outflows[movement.order_id or movement.consignment_id].append(booked)
+                booked.moved = movement.moved_value
 
     def correct_order(self, order: Order) -> Order:
         """Return an order with the right values in the place of those that it has stored.
 
         An order from a till's record is settled before it has all its values. It gets the missing ones too.
         """
-        is_sold, product_id = order.head.settled and order.head.status in SALE_STATUSES, self.product.product_id
-        stored = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
-        for one in self.left[order.head.order_id]:
-            by_product = stored.setdefault(version_of(order, one.movement), {})
+        product_id = self.product.product_id
+        is_sold = order.head.settled and order.head.status in SALE_STATUSES
+        values = {version: dict(by_product) for version, by_product in order.head.stock_values.items()}
+        for sale in self.outflows[order.head.order_id]:
+            by_product = values.setdefault(version_of(order, sale.movement), {})
             was_stored = by_product.pop(product_id, None) is not None
-            if one.moved is not None and (was_stored or is_sold):
-                by_product[product_id] = one.moved
-        return order.replace(stock_values={version: one for version, one in stored.items() if one})
+            if sale.moved is not None and (was_stored or is_sold):
+                by_product[product_id] = sale.moved
+        return order.replace(stock_values={version: by_product for version, by_product in values.items() if by_product})
 
     def value_steps(self, transfer: Consignment) -> Iterator[tuple[ConsignmentRow, Decimal]]:
         """Yield the product's items in the steps of a transfer, each with its right value."""
-        for sent in self.left.get(transfer.head.consignment_id, ()):
-            rest = Lot(-sent.movement.delta, sent.moved)
+        for sent in self.outflows.get(transfer.head.consignment_id, ()):
+            not_arrived = Lot(-sent.movement.delta, sent.moved)
             for step, item in transfer.list_items(self.product.product_id):
-                part = rest.part(item.quantity)
+                part = not_arrived.part(item.quantity)
                 if item.value is not None and part.value is not None:
                     yield item, part.value
                 if not step.is_outflow and step.row.action != StepAction.CLOSING:
-                    rest = rest.plus(part.negated())
+                    not_arrived = not_arrived.minus(part)
 
-    def _run(self, window: Window) -> None:
-        """Units that left before the stock had them wait for the next delivery, unless their sale puts them back."""
-        window.end, waiting, changes = window.start, deque[Booked](), _Changes(window)
-        for one in window.movements:
-            if flows.total(one.standing).units < 0:
-                waiting.append(one)
-            elif one.movement.reason == Action.RELEASE and (sale := _find_rejected(one, waiting)):
+    def _replay_window(self, window: Window) -> None:
+        """Take a stock's movements once, oldest first.
+
+        Units that left before the stock had them wait for the next delivery, unless their sale puts them back.
+        """
+        window.end = window.start
+        waiting: deque[Booked] = deque()
+        changes = _Changes(window)
+        for booked in window.movements:
+            if booked.standing_units < 0:
+                waiting.append(booked)
+            elif sale := _find_rejected_sale(booked, waiting):
                 waiting.remove(sale)
-                for each in (sale, one):
-                    each.right, each.moved = each.standing, sale.movement.moved_value
+                for cancelled in (sale, booked):
+                    cancelled.right = cancelled.standing
+                    cancelled.moved = sale.movement.moved_value
             else:
-                self._apply(window, one, changes)
-            while waiting and -flows.total(waiting[0].standing).units <= window.end.units:
+                self._apply(window, booked, changes)
+            while waiting and -waiting[0].standing_units <= window.end.units:
                 self._apply(window, waiting.popleft(), changes)
 
-    def _apply(self, window: Window, one: Booked, changes: _Changes) -> None:
-        movement, before, right = one.movement, window.end.value or ZERO, dict[Flow, Lot]()
-        if movement.reason == Action.REVALUE and one.before.units:
-            after = (one.before.value or ZERO) + (movement.value_delta or ZERO)
-            window.end = Lot(window.end.units, moving_average.share_of(after, window.end.units, one.before.units))
-        own = [(flow, part) for flow, part in one.standing.items() if flow is not Flow.REVALUATIONS]
-        own.sort(key=lambda each: (each[1].units < 0, each[0] not in flows.RECOUNTED, not _is_reversal(*each)))
-        exact, changed = changes.find_exact(one), Parts()
-        for flow, part in own:
-            change = exact[flow] if flow in exact else changes.find_share(flow, part)
-            valued = self._value(window.end, one, flow, part.plus(Lot(0, change.value)))
-            if part.units < 0 <= movement.delta and Flow.TURNED_UP in right and valued.after is not None:
-                # A count has found that these units, which were sold ahead, are among those that turned up.
-                left = window.end.plus(right[Flow.TURNED_UP].part(part.units))
-                valued = moving_average.Valuation(part.plus(change).negated().value, left.value)
-            window.end = Lot(window.end.units + part.units, valued.after)
-            one.moved = valued.moved if self._may_have_value(one, flow) else None
-            right[flow] = Lot(part.units, (one.moved or ZERO) * (-1 if part.units < 0 else 1))
-            changed[flow] = right[flow].plus(Lot(0, part.value).negated())
+    def _apply(self, window: Window, booked: Booked, changes: _Changes) -> None:
+        """Add a movement to the end of its window, part by part, and note its right parts."""
+        value_before = window.end.value or ZERO
+        if booked.movement.reason == Action.REVALUE and booked.before.units:
+            window.end = _revalue(window.end, booked)
+        exact_changes = changes.find_exact(booked)
+        right = Parts()
+        changed = Parts()
+        for flow, part in _sort_for_valuing(booked.standing):
+            change = exact_changes[flow] if flow in exact_changes else changes.find_share(flow, part)
+            valuation = self._value_part(window.end, booked, flow, part.plus(Lot(0, change.value)))
+            if _was_among_turned_up(booked, part, right) and valuation.after is not None:
+                # These units leave the stock at the value at which they have just turned up.
+                stock_after = window.end.plus(right[Flow.TURNED_UP].part(part.units))
+                valuation = Valuation(part.plus(change).negated().value, stock_after.value)
+            window.end = Lot(window.end.units + part.units, valuation.after)
+            booked.moved = valuation.moved if self._may_have_value(booked, flow) else None
+            right[flow] = _with_sign_of_units(part.units, booked.moved)
+            changed[flow] = right[flow].minus(Lot(0, part.value))
             changes.note_part(flow, changed[flow])
-        changes.note_movement(one, changed)
-        revalued = (window.end.value or ZERO) - before - (flows.total(right).value or ZERO)
-        one.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})
+        changes.note_movement(booked, changed)
+        revalued = (window.end.value or ZERO) - value_before - (flows.total(right).value or ZERO)
+        booked.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})
 
-    def _may_have_value(self, one: Booked, flow: Flow) -> bool:
+    def _may_have_value(self, booked: Booked, flow: Flow) -> bool:
         """Units without a value get one only if neither a transfer nor the reports' estimate would contradict it."""
+        if booked.movement.value_delta is not None:
+            return True
         has_estimate = self.product.cost is not None or self.product.purchase_cost is not None
-        return one.movement.value_delta is not None or not (has_estimate or flow is Flow.TRANSFERS)
+        return not has_estimate and flow is not Flow.TRANSFERS
 
-    def _value(self, stock: Lot, one: Booked, flow: Flow, part: Lot) -> moving_average.Valuation:
-        movement, (units, own) = one.movement, part
-        own = round_amount(own or ZERO, self.product.currency)
-        if not units:
-            revalued = Lot() if movement.delta else one.standing.get(Flow.REVALUATIONS, Lot())
-            if stock.value is None or not stock.units:
-                return moving_average.Valuation(own, stock.value)
-            return moving_average.Valuation(own, max(stock.value + own + (revalued.value or ZERO), stock.value * 0))
-        if units > 0:
-            brought = self._find_brought(stock, one, flow, None if movement.value_delta is None else abs(own))
-            return moving_average.add(
-                stock.value, stock.units, units, brought, None if brought is None else self.product
-            )
-        is_sold = movement.reason == MovementReason.ALREADY_SOLD  # its sales are out of reach, and keep their cost
-        if flow in (Flow.SURPLUSES, *flows.RECOUNTED) and not is_sold:
-            return moving_average.reverse(stock.value, stock.units, -units, abs(own))
-        is_kept = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers
-        if flow in (Flow.PURCHASES, Flow.SUPPLIER_RETURNS) or is_kept:
-            return moving_average.take(stock.value, stock.units, -units, abs(own))._replace(moved=abs(own))
-        valued = moving_average.take(stock.value, stock.units, -units)
-        keeps_own = is_sold or (flow is Flow.TRANSFERS and valued.moved is None)
-        return valued._replace(moved=abs(own)) if keeps_own else valued
+    def _value_part(self, stock: Lot, booked: Booked, flow: Flow, part: Lot) -> Valuation:
+        """Value one part of a movement, in a stock that has these right units and value."""
+        own_value = round_amount(part.value or ZERO, self.product.currency)
+        if not part.units:
+            return _value_without_units(stock, booked, own_value)
+        if part.units < 0:
+            return self._value_leaving(stock, booked, flow, -part.units, abs(own_value))
+        known_value = None if booked.movement.value_delta is None else abs(own_value)
+        brought = self._find_brought(stock, booked, flow, known_value)
+        product = None if brought is None else self.product  # its present cost must not value the past
+        return moving_average.add(stock.value, stock.units, part.units, brought, product)
 
-    def _find_brought(self, stock: Lot, one: Booked, flow: Flow, own: Decimal | None) -> Decimal | None:
-        """Return the value that units bring into a stock; None if they come at its average."""
-        movement, product_id = one.movement, self.product.product_id
-        if flow is Flow.TRANSFERS and (transfer := self.transfers.get(movement.consignment_id)):
-            steps = self.value_steps(transfer)
-            by_id = {arrival_id_of(item.consignment_id, product_id, item.step): value for item, value in steps}
-            return by_id.get(movement.operation_id, own)
-        if flow is Flow.COST_OF_SALES and (sold := self.left.get(movement.order_id)):
-            if movement.reason == Action.RELEASE:
-                return sold[0].moved
-            order = self.orders.get(movement.order_id)
-            goods = order and value_goods(self.correct_order(order)).get(product_id)
-            for number, value in goods.restocked.items() if goods else ():
-                if return_id_of(movement.order_id, product_id, number) == movement.operation_id:
-                    return value
-            return None if sold[0].moved is None else own
-        is_bought = flow is Flow.PURCHASES and (stock.value is None or one.parts[flow].value != movement.moved_value)
-        may_lack_cost = flow in (Flow.PURCHASES, Flow.SURPLUSES) and not is_bought
-        return None if may_lack_cost and stock.units and one.is_at_average else own
+    def _value_leaving(self, stock: Lot, booked: Booked, flow: Flow, units: int, own_value: Decimal) -> Valuation:
+        """Value units that leave, by the first case that fits.
+
+        | The units | The stock loses | They are worth |
+        |---|---|---|
+        | reverse a surplus or a recount, and are not ALREADY_SOLD | their own value | what it loses |
+        | go back to the supplier, or leave by a transfer that is not replayed | their own value | their own value |
+        | are ALREADY_SOLD: their sales are out of reach, and keep their cost | the average | their own value |
+        | leave by a transfer from a stock of unknown value | | their own value |
+        | are any others, such as sold or lost ones | the average | the average |
+        """
+        movement = booked.movement
+        is_already_sold = movement.reason == MovementReason.ALREADY_SOLD
+        if flow in (Flow.SURPLUSES, *flows.RECOUNTED) and not is_already_sold:
+            return moving_average.reverse(stock.value, stock.units, units, own_value)
+        is_unreplayed_transfer = flow is Flow.TRANSFERS and movement.consignment_id not in self.transfers
+        if flow in (Flow.PURCHASES, Flow.SUPPLIER_RETURNS) or is_unreplayed_transfer:
+            return moving_average.take(stock.value, stock.units, units, own_value)._replace(moved=own_value)
+        at_average = moving_average.take(stock.value, stock.units, units)
+        is_unvalued_transfer = flow is Flow.TRANSFERS and at_average.moved is None
+        if is_already_sold or is_unvalued_transfer:
+            return at_average._replace(moved=own_value)
+        return at_average
+
+    def _find_brought(self, stock: Lot, booked: Booked, flow: Flow, own_value: Decimal | None) -> Decimal | None:
+        """Return the value that units bring into a stock; None if they come at its average.
+
+        | The units | They bring |
+        |---|---|
+        | arrive by a replayed transfer | their share of the right value that was sent |
+        | come back from a replayed sale | their share of the sale's right value |
+        | were booked at the average | None |
+        | are any others | their own value |
+        """
+        movement = booked.movement
+        if flow is Flow.TRANSFERS and movement.consignment_id in self.transfers:
+            return self._value_arrivals(self.transfers[movement.consignment_id]).get(movement.operation_id, own_value)
+        if flow is Flow.COST_OF_SALES and self.outflows.get(movement.order_id):
+            return self._find_returned_value(movement, own_value)
+        return None if _comes_at_average(stock, booked, flow) else own_value
+
+    def _value_arrivals(self, transfer: Consignment) -> dict[UUID, Decimal]:
+        """Return the right values of a transfer's items, by the id of the operation by which each would arrive."""
+        product_id = self.product.product_id
+        return {
+            arrival_id_of(item.consignment_id, product_id, item.step): value
+            for item, value in self.value_steps(transfer)
+        }
+
+    def _find_returned_value(
+        self, movement: StockMovement | LedgerMovement, own_value: Decimal | None
+    ) -> Decimal | None:
+        """Return the right value of units that a rejected sale puts back, or that a customer returns."""
+        first_sale = self.outflows[movement.order_id][0]
+        if movement.reason == Action.RELEASE:
+            return first_sale.moved
+        product_id = self.product.product_id
+        order = self.orders.get(movement.order_id)
+        goods = value_goods(self.correct_order(order)).get(product_id) if order else None
+        restocked = goods.restocked if goods else {}
+        for number, value in restocked.items():
+            if return_id_of(movement.order_id, product_id, number) == movement.operation_id:
+                return value
+        return None if first_sale.moved is None else own_value
 
 
-def _find_rejected(release: Booked, sales: Sequence[Booked]) -> Booked | None:
-    """Return the sale that this movement cancels out, in units and in value."""
-    own = (one for one in sales if one.movement.order_id == release.movement.order_id)
-    return next((one for one in own if not flows.add_parts(one.standing, release.standing)), None)
+def _revalue(stock: Lot, revaluation: Booked) -> Lot:
+    """Give a stock's right units the average that a revaluation gave its booked ones."""
+    booked_value = (revaluation.before.value or ZERO) + (revaluation.movement.value_delta or ZERO)
+    return Lot(stock.units, moving_average.share_of(booked_value, stock.units, revaluation.before.units))
+
+
+def _sort_for_valuing(parts: Parts) -> list[tuple[Flow, Lot]]:
+    """Return the parts but the revaluation: those that come, then those that leave.
+
+    On each side, reversed recounts are first, and other reversals are second.
+    """
+
+    def rank(entry: tuple[Flow, Lot]) -> tuple[bool, bool, bool]:
+        flow, part = entry
+        return part.units < 0, flow not in flows.RECOUNTED, not _is_reversal(flow, part)
+
+    return sorted(((flow, part) for flow, part in parts.items() if flow is not Flow.REVALUATIONS), key=rank)
+
+
+def _was_among_turned_up(booked: Booked, part: Lot, earlier_parts: Parts) -> bool:
+    """Tell whether a part has units that were sold ahead, and that a count has found to be missing ones."""
+    leaves_within_a_gain = part.units < 0 and booked.movement.delta >= 0
+    return leaves_within_a_gain and Flow.TURNED_UP in earlier_parts
+
+
+def _with_sign_of_units(units: int, moved: Decimal | None) -> Lot:
+    """Return units with their value, which is negative if they leave. An unknown value counts as zero."""
+    sign = -1 if units < 0 else 1
+    return Lot(units, (moved or ZERO) * sign)
+
+
+def _value_without_units(stock: Lot, booked: Booked, value: Decimal) -> Valuation:
+    """Value a part that has only a value, such as freight. An empty stock, or one of unknown value, gains nothing."""
+    if stock.value is None or not stock.units:
+        return Valuation(value, after=stock.value)
+    revalued = Lot() if booked.movement.delta else booked.standing.get(Flow.REVALUATIONS, Lot())
+    after = stock.value + value + (revalued.value or ZERO)
+    return Valuation(value, after=at_least_zero(after, places_of=stock.value))
+
+
+def _comes_at_average(stock: Lot, booked: Booked, flow: Flow) -> bool:
+    """Tell whether units that were bought or found have no cost of their own, so that they follow the average."""
+    if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or not stock.units:
+        return False
+    if flow is Flow.PURCHASES:
+        was_cost_corrected = booked.parts[flow].value != booked.movement.moved_value
+        if was_cost_corrected or stock.value is None:
+            return False
+    return booked.is_at_average
+
+
+def _find_rejected_sale(release: Booked, sales: Sequence[Booked]) -> Booked | None:
+    """If a movement is a release, return the sale that it cancels out, in units and in value."""
+    if release.movement.reason != Action.RELEASE:
+        return None
+    for sale in sales:
+        is_same_order = sale.movement.order_id == release.movement.order_id
+        if is_same_order and not flows.add_parts(sale.standing, release.standing):
+            return sale
+    return None
 
 
 def _pool_of(flow: Flow) -> Flow:
-    return Flow.MISSING if flow in flows.ALL_MISSING else Flow.SURPLUSES if flow in flows.ALL_SURPLUSES else flow
+    if flow in flows.ALL_MISSING:
+        return Flow.MISSING
+    if flow in flows.ALL_SURPLUSES:
+        return Flow.SURPLUSES
+    return flow
 
 
 def _is_reversal(flow: Flow, part: Lot) -> bool:
-    return (flow in flows.LOSSES and part.units > 0) or (flow is Flow.SURPLUSES and part.units < 0)
+    """Tell whether lost units come back, or a surplus leaves."""
+    if flow in flows.LOSSES:
+        return part.units > 0
+    return flow is Flow.SURPLUSES and part.units < 0

@@ -12,7 +12,7 @@ from functools import reduce
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeAlias, TypeVar
 from uuid import UUID, uuid5
 
-from store_manager.models.stocks import MovementColumns, MovementReason
+from store_manager.models.stocks import Action, MovementColumns, MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock.moving_average import Lot
 
@@ -50,7 +50,11 @@ class Flow(StrEnum):
     @property
     def amount(self) -> str:
         """The name of its amount in a roll-forward."""
-        return "losses" if self in LOSSES else "surpluses" if self in ALL_SURPLUSES else self.value
+        if self in LOSSES:
+            return "losses"
+        if self in ALL_SURPLUSES:
+            return "surpluses"
+        return self.value
 
 
 MAY_TURN_UP = (Flow.MISSING, Flow.LOST, Flow.CORRECTED)
@@ -74,8 +78,12 @@ class CostAdjustment(NamedTuple):
     value: Decimal
 
 
-_SALES = ("FULFILLED", "HANDED_OVER", "RELEASED")
-_WRITE_OFFS = {MovementReason.DAMAGED: Flow.DAMAGED, MovementReason.LOST: Flow.LOST, "COUNTED": Flow.MISSING}
+_SALES = (Action.FULFIL, Action.HAND_OVER, Action.RELEASE)
+_WRITE_OFFS: dict[str | None, Flow] = {
+    MovementReason.DAMAGED: Flow.DAMAGED,
+    MovementReason.LOST: Flow.LOST,
+    Action.COUNT: Flow.MISSING,
+}
 
 
 class Movement(Protocol):
@@ -106,10 +114,10 @@ def undo_id_of(movement_id: UUID) -> UUID:
 
 def without_undone(movements: Sequence[MovementT]) -> list[MovementT]:
     """Return the movements without the pairs of a movement and its undo."""
-    ids = {one.movement_id for one in movements}
-    undone = {key for key in ids if undo_id_of(key) in ids}
-    paired = undone | {undo_id_of(key) for key in undone}
-    return [one for one in movements if one.movement_id not in paired]
+    movement_ids = {movement.movement_id for movement in movements}
+    undone_ids = {movement_id for movement_id in movement_ids if undo_id_of(movement_id) in movement_ids}
+    paired_ids = undone_ids | {undo_id_of(movement_id) for movement_id in undone_ids}
+    return [movement for movement in movements if movement.movement_id not in paired_ids]
 
 
 def arrival_id_of(consignment_id: UUID, product_id: UUID, number: int) -> UUID:
@@ -122,7 +130,7 @@ def is_undo(movement: MovementColumns) -> bool:
     if movement.is_undo is not None:
         return movement.is_undo
     if movement.consignment_id:
-        return movement.reason == "SENT" and Flow.PURCHASES in movement.flows
+        return movement.reason == Action.SEND and Flow.PURCHASES in movement.flows
     return movement.reason == UNDO_REASON and (movement.note or "").startswith(UNDO_NOTE)
 
 
@@ -133,34 +141,49 @@ def is_undo_of_inflow(movement: MovementColumns) -> bool:
 
 def sold_ahead_of(movement: MovementColumns) -> Lot:
     """Return what a movement adds to the units that were sold ahead. Before 1.4.0, only an `ALREADY_SOLD` showed it."""
-    return Lot(
-        *movement.flows[Flow.SURPLUSES] if movement.reason == MovementReason.ALREADY_SOLD else movement.sold_ahead or ()
-    )
+    if movement.reason == MovementReason.ALREADY_SOLD:
+        return Lot(*movement.flows[Flow.SURPLUSES])
+    return Lot(*movement.sold_ahead or ())
 
 
 def needs_replay(movement: MovementColumns) -> bool:
     """Tell whether a movement changes what earlier units cost, so that the change must be propagated."""
     if movement.reason == MovementReason.ALREADY_SOLD:
         return Flow.REVALUATIONS in split(movement)
-    return bool(movement.late_costs and movement.reason != "RECOSTED") or is_undo_of_inflow(movement)
+    if movement.late_costs and movement.reason != Action.RECOST:  # a RECOST is the result of a replay
+        return True
+    return is_undo_of_inflow(movement)
 
 
 def split(movement: Movement, transfer_ids: Container[UUID] = ()) -> Parts:
-    """Return the parts of a movement of any version, without empty ones. Other consignments are purchase orders."""
+    """Return the parts of a movement of any version, without empty ones. Other consignments are purchase orders.
+
+    Value that no part explains is a revaluation. A delivery of 2 units with a `value_delta` of 180.00 and an
+    `opening_value` of 150.00 is a purchase of 2 units at 30.00, and a revaluation of 150.00.
+    """
     parts = {Flow(name): Lot(*part) for name, part in (movement.flows or {}).items()}
-    if not parts and movement.reason != "REVALUED":
-        delta, value = movement.delta or 0, movement.value_delta
-        if value is not None:
-            value -= (movement.opening_value or 0) + (movement.correction_value or 0)
-        if movement.consignment_id is None:
-            flow = flow_of(movement.reason, delta, has_order=movement.order_id is not None)
-        elif movement.consignment_id in transfer_ids:
-            flow = Flow.TRANSFERS
-        else:
-            flow = Flow.SUPPLIER_RETURNS if movement.reason == "SENT" else Flow.PURCHASES
-        parts = {flow: Lot(delta, value)}
-    left = (movement.value_delta or ZERO) - sum(part.value or ZERO for part in parts.values())
-    return add_parts(parts, {Flow.REVALUATIONS: Lot(0, left)})
+    if not parts and movement.reason != Action.REVALUE:
+        parts = {_find_only_flow(movement, transfer_ids): _find_moved_lot(movement)}
+    explained = sum(part.value or ZERO for part in parts.values())
+    revalued = (movement.value_delta or ZERO) - explained
+    return add_parts(parts, {Flow.REVALUATIONS: Lot(0, revalued)})
+
+
+def _find_only_flow(movement: Movement, transfer_ids: Container[UUID]) -> Flow:
+    """Return the flow of a movement that has stored no parts."""
+    if movement.consignment_id is None:
+        return flow_of(movement.reason, movement.delta or 0, has_order=movement.order_id is not None)
+    if movement.consignment_id in transfer_ids:
+        return Flow.TRANSFERS
+    return Flow.SUPPLIER_RETURNS if movement.reason == Action.SEND else Flow.PURCHASES
+
+
+def _find_moved_lot(movement: Movement) -> Lot:
+    """Return the units that came or left with their own value, without what the movement did to the other units."""
+    value = movement.value_delta
+    if value is not None:
+        value -= (movement.opening_value or 0) + (movement.correction_value or 0)
+    return Lot(movement.delta or 0, value)
 
 
 def may_be_loss(movement: Movement) -> bool:
@@ -173,11 +196,21 @@ def may_be_loss(movement: Movement) -> bool:
 
 
 def flow_of(reason: str | None, delta: int, *, has_order: bool = False) -> Flow:
-    """Return the flow of a movement without a consignment. Version 1.1.0 accepted every reason with either sign."""
+    """Return the flow of a movement without a consignment. Version 1.1.0 accepted every reason with either sign.
+
+    | Reason | Units leave | Units come |
+    |---|---|---|
+    | FULFILLED, HANDED_OVER, RELEASED, or RETURNED with an order | cost of sales | cost of sales |
+    | DAMAGED | damaged | surpluses |
+    | LOST | lost | surpluses |
+    | COUNTED | missing | surpluses |
+    | RECEIVED | corrected | purchases |
+    | any other | corrected | surpluses |
+    """
     if reason in _SALES or (has_order and reason == MovementReason.RETURNED):
         return Flow.COST_OF_SALES
     if delta < 0:
-        return _WRITE_OFFS.get(reason or "", Flow.CORRECTED)
+        return _WRITE_OFFS.get(reason, Flow.CORRECTED)
     return Flow.PURCHASES if reason == MovementReason.RECEIVED else Flow.SURPLUSES
 
 
@@ -212,20 +245,28 @@ def split_since(
 
     An undo by version 1.1.0 does not say which flow it reverses. Only for such an undo are older movements read.
     """
-    waiting: list[tuple[MovementT, Parts]] = []
-    undos: dict[UUID, Parts] = {}
-    for one in newest_first:
-        if one.created_at < since and not undos:
+    held_back: list[tuple[MovementT, Parts]] = []
+    unmatched_undos: dict[UUID, Parts] = {}
+    for movement in newest_first:
+        is_in_period = movement.created_at >= since
+        if not is_in_period and not unmatched_undos:
             break
-        parts = split(one, transfer_ids)
-        if undos and (of_undo := undos.pop(undo_id_of(one.movement_id), None)):
-            own = next(iter(of_undo))
-            of_undo[flow_of(one.reason, one.delta)] = of_undo.pop(own)
-        if parts and one.created_at >= since:
-            waiting.append((one, parts))
-            if is_undo(one) and not one.flows:
-                undos[one.movement_id] = parts
-        if not undos:
-            yield from waiting
-            waiting = []
-    yield from waiting
+        parts = split(movement, transfer_ids)
+        if unmatched_undos:
+            _match_undo(unmatched_undos, movement)
+        if parts and is_in_period:
+            held_back.append((movement, parts))
+            if is_undo(movement) and not movement.flows:
+                unmatched_undos[movement.movement_id] = parts
+        if not unmatched_undos:
+            yield from held_back
+            held_back = []
+    yield from held_back
+
+
+def _match_undo(unmatched_undos: dict[UUID, Parts], original: MovementColumns) -> None:
+    """If one of these undos reverses this movement, remove it, and give its first part the movement's flow."""
+    undo_parts = unmatched_undos.pop(undo_id_of(original.movement_id), None)
+    if undo_parts:
+        assumed_flow = next(iter(undo_parts))
+        undo_parts[flow_of(original.reason, original.delta)] = undo_parts.pop(assumed_flow)

@@ -41,6 +41,7 @@ from store_manager.models.stocks import (
     MOVEMENT,
     NO_OPERATION,
     OPERATION,
+    SURPLUS_KEY,
     OperationState,
     Stock,
     StockId,
@@ -55,7 +56,6 @@ from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.stock import averages, flows, recounts, rules, value_rules
 from store_manager.services.stock.backoff import Backoff
-from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
 from store_manager.services.stock.operations import BY_HAND, Action, Balance, Decision, Operation, Reservation
 from store_manager.services.system import upgrades
@@ -333,11 +333,8 @@ def _plan(
     place: StockPlace, head: Stock | None, operations: list[Operation], failed_versions: set[int], *, is_serial: bool
 ) -> _Plan | None:
     """Decide the operations and build their rows. Return None if the stock must be read at SERIAL first."""
-    stock_id, balance = place.stock_id, Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
-    if not upgrades.TO_1_3.is_finished():
-        balance = replace(balance, recounted=None)
-    if not upgrades.TO_1_4.is_finished() and balance.reserved <= balance.on_hand:
-        balance = replace(balance, can_wait=False)
+    stock_id = place.stock_id
+    balance = _balance_for_oldest_server(head)
     if not is_serial and balance.version in failed_versions:
         return None  # a replica is behind, or a reservation was not as assumed
     recorded = _read_reservations(stock_id, operations, is_serial=is_serial, is_retry=bool(failed_versions))
@@ -356,6 +353,16 @@ def _plan(
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
     return _Plan(operations, completed, changes, balance, at)
+
+
+def _balance_for_oldest_server(head: Stock | None) -> Balance:
+    """Return a stock's balance, marked so that the rules write nothing that a running older server would misread."""
+    balance = Balance.of(head, is_plain=not upgrades.TO_1_2.is_finished())
+    if not upgrades.TO_1_3.is_finished():
+        balance = replace(balance, recounted=None)
+    if not upgrades.TO_1_4.is_finished() and balance.reserved <= balance.on_hand:
+        balance = replace(balance, can_wait=False)
+    return balance
 
 
 def _time_movement(head: Stock | None) -> datetime:
@@ -378,17 +385,17 @@ def _prepare(
         copied = None  # an earlier batch has deleted them
     drained = copied.last_version if copied else before.drained
     after = build_head(place, plan.completed[-1].decision.last, plan.at, drained)
-    has_loss = any(flows.may_be_loss(movement) for change in plan.changes for movement in change.movements)
-    after.lost_at = plan.at if has_loss else head and head.lost_at
+    movements = [movement for change in plan.changes for movement in change.movements]
+    after.lost_at = head.lost_at if head else None
+    if any(map(flows.may_be_loss, movements)):
+        after.lost_at = plan.at
     is_new_at_branch = head is None and place.location != MAIN  # a branch lists only the stocks that it has
     if is_new_at_branch or after.available < before.available:
         low_stock.add_before_fall(place, product, None if is_new_at_branch else before.available, after.available)
     if after.short and not before.short:
         low_stock.add_before_shortage(place, product)
     _note_intent(place, before.version, plan.operations)
-    for movement in (one for change in plan.changes for one in change.movements):
-        if flows.needs_replay(movement) and upgrades.TO_1_3.is_finished():
-            intend_replay(place, movement).write()
+    _intend_replays(place, movements)
 
     def write() -> bool:
         if is_written := stock_rows.commit(head, after, plan.changes, copied):
@@ -411,6 +418,14 @@ def _note_intent(place: StockPlace, version: int, operations: list[Operation]) -
     if any(not (one.order_id or one.consignment_id) or one.made_by == callers.SERVICE.name for one in operations):
         with outcomes.preparing():
             intent_rows.note_versions(STOCK, [(place.product_id, version)], place.location)
+
+
+def _intend_replays(place: StockPlace, movements: list[StockMovement]) -> None:
+    """Write an intent for each movement that changes what earlier units cost."""
+    causes = [movement for movement in movements if flows.needs_replay(movement)]
+    if causes and upgrades.TO_1_3.is_finished():
+        for cause in causes:
+            intend_replay(place, cause).write()
 
 
 def intend_replay(place: StockPlace, movement: StockMovement | LedgerMovement) -> Intent:
@@ -462,8 +477,9 @@ def _read_reservations(
 
 def build_head(place: StockPlace, balance: Balance, at: datetime | None, drained: int = 0) -> Stock:
     """Return the first row of a stock with this balance."""
-    is_main, keeps_surplus = place.location == MAIN, balance.found.units and upgrades.TO_1_3.is_finished()
-    surplus = {Flow.SURPLUSES.value: tuple(balance.found)} if keeps_surplus else {}
+    is_main = place.location == MAIN
+    keeps_surplus = balance.found.units and upgrades.TO_1_3.is_finished()
+    surplus = {SURPLUS_KEY: tuple(balance.found)} if keeps_surplus else {}
     return Stock(
         product_id=place.stock_id,
         kind=HEAD,
@@ -489,10 +505,37 @@ def build_change(
 ) -> stock_rows.StockChange:
     """Return the rows to write for one operation: its movement, and the record of the operation if it needs one."""
     operation = decision.operation
-    has_own_movement_id = operation.action not in BY_HAND
-    reason = operation.reason or (
-        OperationState.VOID if decision.state == OperationState.VOID else operation.action.value
+    movement = _build_movement(stock_id, decision, at)
+    reserving = None
+    if decision.reserving:
+        reserving = _build_movement(stock_id, replace(decision.reserving, state=None), at)
+    already_sold = _build_movement(stock_id, decision.already_sold, at) if decision.already_sold else None
+    if decision.state is None:
+        return stock_rows.StockChange(movement, reserving=reserving, already_sold=already_sold)
+    record = StockOperation(
+        product_id=stock_id,
+        kind=OPERATION,
+        sequence=0,
+        operation_id=operation.operation_id,
+        order_id=operation.order_id,
+        held=decision.held,
+        operation_state=decision.state,
+        changed_at=at,
+        request_digest=operation.digest,
+        done_version=decision.after.version if decision.state == OperationState.DONE or decision.reserving else None,
+        order_version=operation.order_version,
+        consignment_id=operation.consignment_id,
+        moved_value=decision.value,
     )
+    return stock_rows.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)
+
+
+def _build_movement(stock_id: StockId, decision: Decision, at: datetime) -> StockMovement:
+    """Return the movement of one version of a stock."""
+    operation = decision.operation
+    has_own_movement_id = operation.action not in BY_HAND
+    usual_reason = OperationState.VOID if decision.state == OperationState.VOID else operation.action.value
+    reason = operation.reason or usual_reason
     # A reservation and its end have the same operation id, but are two movements; so are partial fulfilments.
     name = reason if operation.order_version is None else f"{reason} {operation.order_version}"
     movement = StockMovement(
@@ -517,28 +560,16 @@ def build_change(
         # The ledger of version 1.3.0 lacks this column.
         sold_ahead=tuple(decision.sold_ahead) if decision.sold_ahead.units and decision.after.can_wait else None,
     )
-    if (operation.is_undo or reason == flows.UNDO_REASON) and upgrades.TO_1_3.is_finished():
-        movement.is_undo = operation.is_undo  # archiving by a server of 1.2.0 would lose it
-    if operation.happened_at and operation.happened_at < at and upgrades.TO_1_3.is_finished():
-        movement.happened_at = operation.happened_at
-    first, second = decision.reserving, decision.already_sold
-    reserving = build_change(stock_id, replace(first, state=None), at, {}).movement if first else None
-    already_sold = build_change(stock_id, second, at, {}).movement if second else None
-    if decision.state is None:
-        return stock_rows.StockChange(movement, reserving=reserving, already_sold=already_sold)
-    record = StockOperation(
-        product_id=stock_id,
-        kind=OPERATION,
-        sequence=0,
-        operation_id=operation.operation_id,
-        order_id=operation.order_id,
-        held=decision.held,
-        operation_state=decision.state,
-        changed_at=at,
-        request_digest=operation.digest,
-        done_version=decision.after.version if decision.state == OperationState.DONE or decision.reserving else None,
-        order_version=operation.order_version,
-        consignment_id=operation.consignment_id,
-        moved_value=decision.value,
-    )
-    return stock_rows.StockChange(movement, record, recorded.get(operation.operation_id), reserving, already_sold)
+    _add_columns_of_1_3(movement, operation)
+    return movement
+
+
+def _add_columns_of_1_3(movement: StockMovement, operation: Operation) -> None:
+    """Note whether a movement is an undo, and when it happened, unless archiving by a server of 1.2.0 would lose it."""
+    may_be_undo = operation.is_undo or movement.reason == flows.UNDO_REASON
+    is_backdated = operation.happened_at is not None and operation.happened_at < movement.created_at
+    if (may_be_undo or is_backdated) and upgrades.TO_1_3.is_finished():
+        if may_be_undo:
+            movement.is_undo = operation.is_undo
+        if is_backdated:
+            movement.happened_at = operation.happened_at

@@ -34,9 +34,15 @@ class Lot(NamedTuple):
     value: Decimal | None = ZERO
 
     def plus(self, other: Lot) -> Lot:
-        """Return both lots together."""
-        is_known = self.value is not None and other.value is not None
-        return Lot(self.units + other.units, (self.value or ZERO) + (other.value or ZERO) if is_known else None)
+        """Return both lots together. If one value is unknown, so is the sum."""
+        units = self.units + other.units
+        if self.value is None or other.value is None:
+            return Lot(units, None)
+        return Lot(units, (self.value or ZERO) + (other.value or ZERO))
+
+    def minus(self, other: Lot) -> Lot:
+        """Return what is left without the other lot."""
+        return self.plus(other.negated())
 
     def negated(self) -> Lot:
         """Return the lot with the other sign."""
@@ -47,6 +53,20 @@ class Lot(NamedTuple):
         if not units:
             return Lot()
         return Lot(units, None if self.value is None else share_of(self.value, units, self.units))
+
+    def reversal(self, delta: int) -> Lot:
+        """Return what a change of `delta` units takes back of this lot: nothing unless their signs are opposite.
+
+        Of -3 units at -36.00, a change of 2 takes back 2 at 24.00, and a change of 5 takes back 3 at 36.00.
+        """
+        if self.units * delta >= 0:
+            return Lot()
+        return self.part(min(delta, -self.units, key=abs))
+
+
+def at_least_zero(amount: Decimal, *, places_of: Decimal) -> Decimal:
+    """Return an amount, or a zero with the decimal places of another value if the amount is negative."""
+    return places_of * 0 if amount < 0 else amount
 
 
 def share_of(value: Decimal, units: int, of_units: int) -> Decimal:
@@ -68,41 +88,69 @@ def at_product_cost(product: Product | None, units: int) -> Decimal | None:
 def take(value: Decimal | None, on_hand: int, units: int, exactly: Decimal | None = None) -> Valuation:
     """Value units that leave: at the average, or at `exactly`.
 
-    If the stock is worth less than that, or no unit stays, the units that stay keep their average.
+    If the stock is worth less than that, or no unit stays, it loses only their share at the average. For 10 units that
+    are worth 100.00:
+
+    | Units | `exactly` | Moved | After |
+    |---|---|---|---|
+    | 2 | None | 20.00 | 80.00 |
+    | 2 | 30.00 | 30.00 | 70.00 |
+    | 2 | 130.00 | 130.00 | 80.00 |
+    | 10 | 90.00 | 90.00 | 0.00 |
     """
     if value is None:
         return Valuation()
-    share = share_of(value, units, on_hand)
-    moved = share if exactly is None else exactly
-    return Valuation(moved, value - (share if moved > value or units == on_hand else moved))
+    at_average = share_of(value, units, on_hand)
+    moved = at_average if exactly is None else exactly
+    if moved > value or units == on_hand:
+        return Valuation(moved, after=value - at_average)
+    return Valuation(moved, after=value - moved)
 
 
 def reverse(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None) -> Valuation:
-    """Value units that never were there: at what they `brought`, or else at the average, so that nothing is left."""
-    fits = value is not None and brought is not None and brought <= value and units < on_hand
-    return take(value, on_hand, units, brought if fits else None)
+    """Value units that never were there: at what they `brought`.
+
+    They leave at the average if that is unknown, if the stock is worth less, or if no unit stays.
+    """
+    is_affordable = value is not None and brought is not None and brought <= value
+    if is_affordable and units < on_hand:
+        return take(value, on_hand, units, exactly=brought)
+    return take(value, on_hand, units)
 
 
 def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None, product: Product | None) -> Valuation:
-    """Value units that come in: at what they `brought`, else at the average, else at the product's cost."""
+    """Value units that come in, at what they `brought` if that is known.
+
+    | The stock | If `brought` is None | The units on hand |
+    |---|---|---|
+    | is empty | they come at the product's cost | |
+    | has a value | they come at the average | keep their value |
+    | has units of unknown value | all stays unknown | open at the product's cost, else at that of the new units |
+
+    If 2 units bring 30.00 to 10 of unknown value, and the product has no cost, the opening value is 150.00.
+    """
     if brought is not None and product is not None:
         brought = round_amount(brought, product.currency)
     if not on_hand:
         moved = at_product_cost(product, units) if brought is None else brought
-        return Valuation(moved, moved)
+        return Valuation(moved, after=moved)
     if value is not None:
         moved = share_of(value, units, on_hand) if brought is None else brought
-        return Valuation(moved, value + moved)
+        return Valuation(moved, after=value + moved)
     if brought is None:
         return Valuation()
     opening = at_product_cost(product, on_hand)
     if opening is None:
         opening = share_of(brought, on_hand, units)
-    return Valuation(brought, opening + brought, opening)
+    return Valuation(brought, after=opening + brought, opening=opening)
 
 
 def add_freight(value: Decimal | None, on_hand: int, freight: Lot) -> Valuation:
-    """Value a cost adjustment of units that came earlier. The stock keeps the share of as many as are still on hand."""
+    """Value a cost adjustment of units that came earlier. The stock keeps the share of as many as are still on hand.
+
+    If freight of 20.00 is for 10 units and 4 are on hand, the stock gains 8.00.
+    """
     if value is None:
         return Valuation()
-    return Valuation(freight.value, max(value + (freight.part(min(on_hand, freight.units)).value or ZERO), value * 0))
+    kept = freight.part(min(on_hand, freight.units))
+    return Valuation(freight.value, after=at_least_zero(value + (kept.value or ZERO), places_of=value))

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
+from store_manager.models.stocks import Action as Action  # noqa: PLC0414 - callers import it with `Operation`
 from store_manager.services.stock import recounts
-from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
@@ -16,33 +16,8 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.products import Product
-    from store_manager.models.stocks import Stock, StockPlace
-
-
-class Action(StrEnum):
-    """What an operation does to a stock; the value is stored as the reason of its movement."""
-
-    RESERVE = "RESERVED"
-    RELEASE = "RELEASED"
-    FULFIL = "FULFILLED"
-    TAKE = "TAKEN"
-    """Reserves and fulfils in one write, which has both movements."""
-    PUT_BACK = "PUT_BACK"
-    """Releases what was taken; its movement is that of a release."""
-    CHANGE = "CHANGED"
-    HAND_OVER = "HANDED_OVER"
-    RETURN = "RETURNED"
-    COUNT = "COUNTED"
-    ADJUST = "ADJUSTED"
-    REVALUE = "REVALUED"
-    SEND = "SENT"
-    RECEIVE = "ARRIVED"
-    ADD_FREIGHT = "FREIGHT"
-    """Adds `value` for `quantity` units that came earlier, as far as that many are still on hand."""
-    CORRECT_COST = "COST"
-    """Does the same, and the value may be negative."""
-    RECOST = "RECOSTED"
-    """Books what a replay has found: its `undo` has the parts and the value."""
+    from store_manager.models.stocks import OperationState, Stock, StockPlace
+    from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 
 
 BY_HAND = (Action.COUNT, Action.ADJUST, Action.REVALUE)
@@ -131,8 +106,11 @@ class Balance:
     """The units of a stock, and their value if it is known. A stock that was never counted has version 0.
 
     `counted` is the version that its last count made, and `drained` the last one that has left for the ledger.
-    `missing`, `sold_ahead` and what was `found` are those of `Stock`. While servers of 1.1.0 may run, the stock
-    `is_plain`: those would neither update these, nor copy the `flows` and the `correction_value` of a movement.
+    `missing` and `sold_ahead` are those of `Stock`. `found` is its `unconfirmed_surplus`, and `recounted` has its
+    `reversible_recounts`.
+
+    While servers of 1.1.0 may run, the stock `is_plain`: those would neither update these four, nor copy the `flows`
+    and the `correction_value` of a movement.
     While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that reverse it.
     While servers of 1.3.0 may run, `can_wait` is false: those expect all reserved units to be on hand.
     """
@@ -155,9 +133,19 @@ class Balance:
         """Return the balance of a stock's first row, which may not exist yet."""
         if head is None:
             return cls(is_plain=is_plain)
-        lots = Lot(*head.missing or ()), Lot(*head.sold_ahead or ()), Lot(*head.flows.get(Flow.SURPLUSES, ()))
-        state = head.on_hand, head.reserved, head.version, head.value, head.counted or 0, head.drained
-        return cls(*state, *lots, recounts.from_stored(head.flows), is_plain)
+        return cls(
+            on_hand=head.on_hand,
+            reserved=head.reserved,
+            version=head.version,
+            value=head.value,
+            counted=head.counted or 0,
+            drained=head.drained,
+            missing=Lot(*head.missing or ()),
+            sold_ahead=Lot(*head.sold_ahead or ()),
+            found=Lot(*head.unconfirmed_surplus or ()),
+            recounted=recounts.from_stored(head.reversible_recounts),
+            is_plain=is_plain,
+        )
 
     @property
     def available(self) -> int:
@@ -191,7 +179,7 @@ class Reservation:
     """
 
     held: int
-    state: str
+    state: str  # the text of an `OperationState`, as it was read
     order_version: int | None = None
     value: Decimal | None = None
     done_version: int | None = None
@@ -233,7 +221,7 @@ class Decision:
     delta: int = 0
     reserved_delta: int = 0
     held: int = 0  # for the operation's row
-    state: str | None = None  # for the operation's row; None writes no row
+    state: OperationState | None = None  # for the operation's row; None writes no row
     value: Decimal | None = None  # of the units that it took or brought, now or earlier
     value_delta: Decimal | None = None
     opening_value: Decimal | None = None  # what it has valued the stock's other units at

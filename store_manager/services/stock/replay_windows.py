@@ -1,4 +1,8 @@
-"""Reads the movements for a replay, each with the cost adjustments that name it, and without what was reversed."""
+"""Reads the movements for a replay, each with the cost adjustments that name it, and without what was reversed.
+
+The reading walks back from a stock's newest movement. An undo of a delivery, or an `ALREADY_SOLD`, starts a search for
+the units that it reverses. The replay then sees neither those units nor their reversal.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +10,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from heapq import merge
 from itertools import islice
+from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import MovementReason
@@ -32,33 +37,40 @@ class _Search:
     """The search for the units that a movement reverses: a batch's line, the latest arrivals, or units sold ahead."""
 
     undo: Booked
-    left: Lot
+    wanted: Lot
+    """The units that are not found yet, with their value if the undo names it."""
     found: list[tuple[Booked, Parts]] = field(default_factory=list)
 
-    def take(self, one: Booked, unclaimed: Parts) -> None:
-        """Claim what a movement has of these units, as far as no other search has."""
-        undo, movement = self.undo.movement, one.movement
+    def look_at(self, earlier: Booked, unclaimed: Parts) -> None:
+        """Claim what a movement has of the wanted units. `unclaimed` has its parts that no other search has claimed."""
+        undo = self.undo.movement
+        movement = earlier.movement
         if undo.reason == MovementReason.ALREADY_SOLD:
-            flow, is_mine = Flow.SURPLUSES, movement.reason == MovementReason.FOUND
+            if movement.reason == MovementReason.FOUND:
+                self._claim(earlier, Flow.SURPLUSES, unclaimed)
         elif undo.consignment_id:
-            flow, is_mine = Flow.PURCHASES, movement.consignment_id == undo.consignment_id
-        else:
-            if flows.undo_id_of(movement.movement_id) == undo.movement_id:
-                self.found, self.left = [(one, one.standing)], Lot()
+            if movement.consignment_id == undo.consignment_id:
+                self._claim(earlier, Flow.PURCHASES, unclaimed)
+        elif flows.undo_id_of(movement.movement_id) == undo.movement_id:
+            self.found = [(earlier, earlier.standing)]
+            self.wanted = Lot()
+
+    def _claim(self, earlier: Booked, flow: Flow, unclaimed: Parts) -> None:
+        available = unclaimed.get(flow, Lot())
+        if available.units <= 0:
             return
-        has = unclaimed.get(flow, Lot())
-        if is_mine and has.units > 0:
-            part = has.part(min(has.units, self.left.units))
-            if part.units == self.left.units and self.left.value is not None:
-                part = self.left
-            self.found.append((one, {flow: part}))
-            self.left, unclaimed[flow] = self.left.plus(part.negated()), has.plus(part.negated())
+        claimed = available.part(min(available.units, self.wanted.units))
+        if claimed.units == self.wanted.units and self.wanted.value is not None:
+            claimed = self.wanted  # the last units take the rest of the undo's value
+        self.found.append((earlier, {flow: claimed}))
+        self.wanted = self.wanted.minus(claimed)
+        unclaimed[flow] = available.minus(claimed)
 
     def finish(self) -> None:
         """Take the units out of the movements that brought them. The undo then stands for nothing."""
         self.undo.standing = {}
-        for one, parts in self.found:
-            one.standing = flows.add_parts(one.standing, flows.negate(parts))
+        for earlier, parts in self.found:
+            earlier.standing = flows.add_parts(earlier.standing, flows.negate(parts))
 
 
 def reaches_its_sales(
@@ -71,15 +83,22 @@ def reaches_its_sales(
     The movements of its `own` stock, and of each other one, are newest first. Later ones never change the result.
     A `SETTLED` in between hides the sales too: a replay would take their cost from their own returns.
     """
-    here = ((one.created_at, one) for one in own if one.sequence <= taken_off.sequence)
-    there = [((one.created_at, None) for one in some if one.created_at < taken_off.created_at) for some in elsewhere]
-    units = 0
-    for _, one in islice(merge(here, *there, key=lambda each: each[0], reverse=True), MAX_MOVEMENTS):
-        if one and one.reason == MovementReason.SETTLED:
+    # The movements of other stocks only count towards the limit, so they stand as None.
+    here = ((movement.created_at, movement) for movement in own if movement.sequence <= taken_off.sequence)
+    there = [
+        ((movement.created_at, None) for movement in movements if movement.created_at < taken_off.created_at)
+        for movements in elsewhere
+    ]
+    newest_first = merge(here, *there, key=itemgetter(0), reverse=True)
+    surplus_units = 0  # negative while more units were taken off than were found for sales
+    for _, movement in islice(newest_first, MAX_MOVEMENTS):
+        if movement is None:
+            continue
+        if movement.reason == MovementReason.SETTLED:
             return False
-        if one and one.reason in (MovementReason.ALREADY_SOLD, MovementReason.FOUND):
-            units += flows.split(one).get(Flow.SURPLUSES, Lot()).units
-            if units >= 0:
+        if movement.reason in (MovementReason.ALREADY_SOLD, MovementReason.FOUND):
+            surplus_units += flows.split(movement).get(Flow.SURPLUSES, Lot()).units
+            if surplus_units >= 0:
                 return True
     return False
 
@@ -92,49 +111,125 @@ def read(
     is_transfer: Callable[[UUID], bool],
     is_in_reach: Callable[[StockMovement | LedgerMovement], bool],
 ) -> Window:
-    """Return the movements since a time (naive UTC), and before it as far as these have reversed units.
+    """Return the movements since a time (naive UTC), and the earlier ones that a replay of them needs.
 
-    The window also has all that the movements from the version `cause` on have corrected.
-    An `ALREADY_SOLD` reverses nothing unless it `is_in_reach` of its sales.
+    The window reaches back until all of these hold:
+
+    - it has the version `cause`, and all that the movements from that version on have corrected;
+    - it has the units that its movements reverse. An `ALREADY_SOLD` reverses none unless it `is_in_reach` of its sales;
+    - it starts with units and a value that a stock can have.
+
+    For example, version 2 is a delivery, 3 and 4 are sales, and the cause 5 is freight for that delivery. The window
+    then has the versions 2 to 5, even if `since` is the time of version 5.
     """
-    booked = right = Lot(stock.on_hand, stock.value or ZERO)
-    first, is_unknown = cause or stock.version + 1, stock.value is None
-    window, searches, adjustments = list[Booked](), list[_Search](), defaultdict[int, list[CostAdjustment]](list)
-    was_forgotten = False
+    walk = _WalkBack(stock, cause)
     for movement in newest_first:
-        is_possible = right.units >= 0 and (right.value or ZERO) >= 0 and (right.units or not right.value)
-        if movement.created_at < since and movement.sequence < first and is_possible and not searches:
+        if movement.created_at < since and walk.may_stop_at(movement):
             break
-        is_unknown = movement.value_delta is None or (
-            movement.opening_value is not None and movement.leaves_known_value
-        )
-        was_forgotten |= movement.value_delta is not None and not movement.leaves_known_value
-        booked = booked.plus(Lot(movement.delta, movement.value_delta or ZERO).negated())
-        for cost in map(CostAdjustment._make, movement.late_costs):
-            adjustments[cost.version].append(cost)
-            first = min(first, cost.version) if cause and movement.sequence >= cause else first
-        transfer_ids = [key for key in [movement.consignment_id] if key and is_transfer(key)]
-        parts = flows.add_parts(
-            {flow: Lot(units, value or ZERO) for flow, (units, value) in flows.split(movement, transfer_ids).items()},
-            flows.sum_cost_adjustments(adjustments.pop(movement.sequence, ())),
-            flows.negate(flows.sum_cost_adjustments(movement.late_costs)),
-        )
-        before = Lot(booked.units, None if is_unknown else booked.value)
-        window.append(one := Booked(movement, before, parts, {} if movement.late_costs else parts))
-        right = right.plus(flows.total(parts).negated())
-        unclaimed = dict(one.standing)
-        searches = [search for search in searches if _goes_on(search, one, unclaimed)]
-        reverses = is_in_reach if movement.reason == MovementReason.ALREADY_SOLD else flows.is_undo_of_inflow
-        if flows.total(parts).units < 0 and reverses(movement):
-            value = movement.moved_value if movement.consignment_id else None
-            searches.insert(0, _Search(one, Lot(-movement.delta, value)))  # the earlier one had the first choice
-    is_unknown = (is_unknown or was_forgotten) and not right.value
-    return Window(stock, Lot(right.units, None if is_unknown else right.value), window[::-1])
+        has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
+        booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
+        if _reverses_inflow(booked, is_in_reach):
+            walk.start_search(booked)
+    return walk.to_window()
 
 
-def _goes_on(search: _Search, one: Booked, unclaimed: Parts) -> bool:
-    """Let a search look at a movement. One that gives up leaves its undo as it was booked."""
-    search.take(one, unclaimed)
-    if not search.left.units:
-        search.finish()
-    return bool(search.left.units) and search.undo.movement.sequence - one.movement.sequence < MAX_MOVEMENTS
+def _reverses_inflow(booked: Booked, is_in_reach: Callable[[StockMovement | LedgerMovement], bool]) -> bool:
+    """Tell whether a movement takes out units that a replay must treat as if they had never come."""
+    if flows.total(booked.parts).units >= 0:
+        return False
+    if booked.movement.reason == MovementReason.ALREADY_SOLD:
+        return is_in_reach(booked.movement)
+    return flows.is_undo_of_inflow(booked.movement)
+
+
+class _WalkBack:
+    """A walk from a stock's newest movement to older ones. It knows the stock before the movements that it passed."""
+
+    def __init__(self, stock: Stock, cause: int | None) -> None:
+        self._stock = stock
+        self._cause = cause
+        self._oldest_needed_version = cause or stock.version + 1
+        self._as_booked = Lot(stock.on_hand, stock.value or ZERO)
+        self._as_corrected = self._as_booked
+        """The same stock if each cost adjustment counts at the movement that it names."""
+        self._is_value_unknown = stock.value is None
+        self._was_value_forgotten = False
+        """Whether one of the movements has taken the stock's first value back."""
+        self._adjustments_by_version: defaultdict[int, list[CostAdjustment]] = defaultdict(list)
+        self._searches: list[_Search] = []
+        self._newest_first: list[Booked] = []
+
+    def may_stop_at(self, movement: StockMovement | LedgerMovement) -> bool:
+        """Tell whether a replay can do without this movement and all older ones."""
+        if self._searches or movement.sequence >= self._oldest_needed_version:
+            return False
+        return _is_possible_stock(self._as_corrected)
+
+    def step_over(self, movement: StockMovement | LedgerMovement, transfer_ids: list[UUID]) -> Booked:
+        """Add the next older movement to the window, and return it."""
+        self._take_off_booked(movement)
+        self._note_cost_adjustments(movement)
+        parts = self._find_present_parts(movement, transfer_ids)
+        self._as_corrected = self._as_corrected.minus(flows.total(parts))
+        before = Lot(self._as_booked.units, None if self._is_value_unknown else self._as_booked.value)
+        booked = Booked(movement, before, parts, standing={} if movement.late_costs else parts)
+        self._newest_first.append(booked)
+        self._continue_searches(booked)
+        return booked
+
+    def start_search(self, undo: Booked) -> None:
+        """Look for the units that a movement reverses, from the next older one on."""
+        movement = undo.movement
+        value = movement.moved_value if movement.consignment_id else None
+        self._searches.insert(0, _Search(undo, Lot(-movement.delta, value)))  # the earlier undo had the first choice
+
+    def to_window(self) -> Window:
+        """Return the movements so far, oldest first, with the stock before them."""
+        units, value = self._as_corrected
+        may_be_unknown = self._is_value_unknown or self._was_value_forgotten
+        if may_be_unknown and not value:
+            value = None
+        return Window(self._stock, Lot(units, value), self._newest_first[::-1])
+
+    def _take_off_booked(self, movement: StockMovement | LedgerMovement) -> None:
+        """Go back to the stock as it was booked before a movement."""
+        self._as_booked = self._as_booked.minus(Lot(movement.delta, movement.value_delta or ZERO))
+        gave_first_value = movement.opening_value is not None and movement.leaves_known_value
+        self._is_value_unknown = movement.value_delta is None or gave_first_value
+        if movement.value_delta is not None and not movement.leaves_known_value:
+            self._was_value_forgotten = True
+
+    def _note_cost_adjustments(self, movement: StockMovement | LedgerMovement) -> None:
+        """Keep what a movement adds to earlier ones. From the cause on, the window must reach those."""
+        for adjustment in map(CostAdjustment._make, movement.late_costs):
+            self._adjustments_by_version[adjustment.version].append(adjustment)
+            if self._cause and movement.sequence >= self._cause:
+                self._oldest_needed_version = min(self._oldest_needed_version, adjustment.version)
+
+    def _find_present_parts(self, movement: StockMovement | LedgerMovement, transfer_ids: list[UUID]) -> Parts:
+        """Return a movement's parts with what later ones add to it, and without what it adds to earlier ones."""
+        own = flows.split(movement, transfer_ids)
+        unknown_as_zero = {flow: Lot(part.units, part.value or ZERO) for flow, part in own.items()}
+        from_later = flows.sum_cost_adjustments(self._adjustments_by_version.pop(movement.sequence, ()))
+        for_earlier = flows.sum_cost_adjustments(movement.late_costs)
+        return flows.add_parts(unknown_as_zero, from_later, flows.negate(for_earlier))
+
+    def _continue_searches(self, earlier: Booked) -> None:
+        """Let each search look at a movement. One that gives up after `MAX_MOVEMENTS` leaves its undo as booked."""
+        unclaimed = dict(earlier.standing)
+        unfinished = []
+        for search in self._searches:
+            search.look_at(earlier, unclaimed)
+            if not search.wanted.units:
+                search.finish()
+            elif search.undo.movement.sequence - earlier.movement.sequence < MAX_MOVEMENTS:
+                unfinished.append(search)
+        self._searches = unfinished
+
+
+def _is_possible_stock(stock: Lot) -> bool:
+    """Tell whether a stock can have these units and this value: neither is negative, and no units have no value."""
+    value = stock.value or ZERO
+    if stock.units == 0:
+        return value == 0
+    return stock.units > 0 and value >= 0

@@ -21,6 +21,7 @@ from store_manager.services.stock.value_rules import with_value
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
+    from decimal import Decimal
     from uuid import UUID
 
 
@@ -49,35 +50,67 @@ def decide_all(
 
 
 def decide(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-    """Apply one operation to a balance; `reservation` is what is recorded of the operation so far."""
+    """Apply one operation to a balance; `reservation` is what is recorded of the operation so far.
+
+    A decision makes up to three versions of the stock: units that it lacks are found (`reserving`), its own units move,
+    and units that were sold ahead are settled (`already_sold`).
+    """
     if operation.expected_version is not None and not is_expected(balance.version, operation.expected_version):
         return Decision(operation, balance, Refusal.STALE)
     if reservation is None and operation.history is not None:
         if balance.drained > operation.history.max_drained:
             return Decision(operation, balance, Refusal.FORGOTTEN)
         reservation = operation.history.last
-    if (units := min(operation.quantity, balance.count_written_off(operation.came_at))) > 0:
-        finding = Operation(
-            Action.ADJUST, operation.operation_id, units, reason=MovementReason.FOUND, made_by=operation.made_by
-        )
-        found = with_value(balance, accept(balance, finding, delta=units))
-        correction = replace(operation, came_at=None, max_short=balance.available + units - found.after.available)
-        return replace(decide(found.after, correction, reservation), reserving=found)
+    written_off = min(operation.quantity, balance.count_written_off(operation.came_at))
+    if written_off > 0:
+        return _correct_written_off_arrival(balance, operation, reservation, written_off)
     decision = decide_units(balance, operation, reservation)
-    if not decision.changes:
-        return replace(decision, value=reservation.value) if reservation and not decision.refusal else decision
+    if decision.changes:
+        return _complete(balance, decision)
+    if reservation and not decision.refusal:  # an earlier attempt has done it
+        return replace(decision, value=reservation.value)
+    return decision
+
+
+def _correct_written_off_arrival(
+    balance: Balance, operation: Operation, reservation: Reservation | None, written_off: int
+) -> Decision:
+    """Take back an arrival that never came, although a count has written off some of its units since.
+
+    These units are found first, so that they don't leave twice. They may leave again even if waiting orders got them.
+    """
+    finding = Operation(
+        Action.ADJUST, operation.operation_id, written_off, reason=MovementReason.FOUND, made_by=operation.made_by
+    )
+    found = with_value(balance, accept(balance, finding, delta=written_off))
+    promised_to_orders = balance.available + written_off - found.after.available
+    correction = replace(operation, came_at=None, max_short=promised_to_orders)
+    return replace(decide(found.after, correction, reservation), reserving=found)
+
+
+def _complete(balance: Balance, decision: Decision) -> Decision:
+    """Give a decision about units its value, and the versions that must come before and after it."""
+    lacking = _count_lacking(balance, decision)
+    if lacking:
+        decision = _find_lacking_first(balance, decision, lacking)
+    before = decision.reserving.after if decision.reserving else balance
+    return _settle_sold_ahead(with_value(before, decision))
+
+
+def _count_lacking(before: Balance, decision: Decision) -> int:
+    """Return how many units must be found before a decision can hold."""
     if decision.after.on_hand < 0:
-        decision = _with_lacking_found(balance, decision, -decision.after.on_hand)
-    elif operation.action is Action.ADJUST and operation.finds and balance.reserved > balance.on_hand:
+        return -decision.after.on_hand
+    operation = decision.operation
+    if operation.action is Action.ADJUST and operation.finds:
         # Units `for_sale` must become available, but the waiting orders would get them.
-        decision = _with_lacking_found(balance, decision, balance.reserved - balance.on_hand)
-    return _with_settled(with_value(decision.reserving.after if decision.reserving else balance, decision))
+        return max(before.reserved - before.on_hand, 0)
+    return 0
 
 
-def _with_lacking_found(before: Balance, decision: Decision, units: int) -> Decision:
+def _find_lacking_first(before: Balance, decision: Decision, units: int) -> Decision:
     """Let an operation, such as a handover or an undo, first find units that are not on hand. They are sold ahead."""
     operation = decision.operation
-    costs = (operation.settled, Lot(-decision.delta, operation.value))
     finding = Operation(
         Action.RESERVE,
         operation.operation_id,
@@ -88,7 +121,7 @@ def _with_lacking_found(before: Balance, decision: Decision, units: int) -> Deci
         order_version=operation.order_version or FULFILMENT,
         made_by=operation.made_by,
         happened_at=operation.happened_at,
-        value=next((one.part(units).value for one in costs if one.units and one.value is not None), None),
+        value=_value_lacking(decision, units),
         average=operation.average,
         product=operation.product,
     )
@@ -97,29 +130,62 @@ def _with_lacking_found(before: Balance, decision: Decision, units: int) -> Deci
     return replace(decision, after=taken.after, reserving=found)
 
 
-def _with_settled(decision: Decision) -> Decision:
-    """Take the units that were sold ahead off those that have come or were freed. They were no surplus after all."""
-    operation, stock = decision.operation, decision.after
-    freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
-    units = min(freed + operation.sold_ahead.units, stock.sold_ahead.units, stock.on_hand)
-    is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
-    if not units or not (is_delivery or stock.can_wait):
+def _value_lacking(decision: Decision, units: int) -> Decimal | None:
+    """Value lacking units like those that an undone delivery had settled, else like those that leave; else None."""
+    operation = decision.operation
+    leaving = Lot(-decision.delta, operation.value)
+    for lot in (operation.settled, leaving):
+        if lot.units and lot.value is not None:
+            return lot.part(units).value
+    return None
+
+
+def _settle_sold_ahead(decision: Decision) -> Decision:
+    """Take the units that were sold ahead off those that have come or were freed. They were no surplus after all.
+
+    | The units | Reason | They leave at |
+    |---|---|---|
+    | came with a delivery | ALREADY_SOLD | the delivery's cost; a replay gives the sales that cost |
+    | were released | SETTLED | what they brought when they were found |
+    | came in another way | SETTLED | the average |
+
+    For example, 2 units were sold ahead, and then 10 come for 150.00. The stock keeps 8 units at 120.00.
+    """
+    operation = decision.operation
+    balance = decision.after
+    units = _count_settled(decision)
+    if not units:
         return decision
-    sold = stock.sold_ahead.part(units)
-    if is_delivery:  # a replay gives the difference of the two values to the sales
-        value, surplus = Lot(decision.delta, decision.value).part(units).value, sold
-    else:  # released units are the found ones themselves, and others leave at the average
+    sold = balance.sold_ahead.part(units)
+    is_delivery = operation.action is Action.RECEIVE or operation.reason == MovementReason.RECEIVED
+    if is_delivery:
+        reason = MovementReason.ALREADY_SOLD
+        value = Lot(decision.delta, decision.value).part(units).value
+        false_surplus = sold
+    elif balance.can_wait:
+        reason = MovementReason.SETTLED
         brought = sold.value if operation.action is Action.RELEASE else None
-        value = moving_average.reverse(stock.value, stock.on_hand, units, brought).moved
-        surplus = Lot(units, value)
+        value = moving_average.reverse(balance.value, balance.on_hand, units, brought).moved
+        false_surplus = Lot(units, value)
+    else:  # while servers of 1.3.0 may run, only a delivery settles
+        return decision
     taking = Operation(
         Action.SEND,
         operation.operation_id,
-        reason=MovementReason.ALREADY_SOLD if is_delivery else MovementReason.SETTLED,
+        reason=reason,
         order_version=operation.order_version,
         made_by=operation.made_by,
         value=value,
         sold_ahead=sold.negated(),
     )
-    taken = with_value(stock, accept(stock, taking, delta=-units))
-    return replace(decision, already_sold=replace(taken, parts={Flow.SURPLUSES: surplus.negated()}))
+    taken = with_value(balance, accept(balance, taking, delta=-units))
+    taken = replace(taken, parts={Flow.SURPLUSES: false_surplus.negated()})
+    return replace(decision, already_sold=taken)
+
+
+def _count_settled(decision: Decision) -> int:
+    """Return how many units that were sold ahead a decision can settle. Units that are found for a sale settle none."""
+    operation = decision.operation
+    freed = 0 if operation.finds else max(decision.delta - decision.reserved_delta, 0)
+    sold_ahead_again = operation.sold_ahead.units  # by the undo of a count
+    return min(freed + sold_ahead_again, decision.after.sold_ahead.units, decision.after.on_hand)

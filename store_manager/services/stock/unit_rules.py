@@ -1,4 +1,19 @@
-"""What an operation does to the units of a stock, and when it is refused. Pure functions."""
+"""What an operation does to the units of a stock, and when it is refused. Pure functions.
+
+What happens to a reservation depends on the state that is recorded of it. "Done" changes nothing, and is no refusal.
+
+| Action | Nothing recorded | HELD | FULFILLED | RELEASED or VOID |
+|---|---|---|---|---|
+| RESERVE, TAKE | reserves or takes, or SHORT | done | done | VOIDED |
+| RELEASE | records a VOID | releases | NOT_HELD | done |
+| PUT_BACK | records a VOID | releases | puts the units back | done |
+| FULFIL | NOT_HELD | takes the units | done | NOT_HELD |
+| CHANGE | reserves, or SHORT | reserves or releases, or SHORT | VOIDED | VOIDED |
+| HAND_OVER | NOT_HELD | takes some units | NOT_HELD | NOT_HELD |
+
+For example, 5 units are on hand and 3 of them are reserved, so 2 are available. A reservation of 3 more is refused as
+SHORT. With a `max_short` of 1 it is accepted: 6 are reserved, and one of them waits for its goods.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +23,8 @@ from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.stocks import MovementReason, OperationState
 from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.value_rules import with_value
+
+_CANCELLED = (OperationState.RELEASED, OperationState.VOID)
 
 
 def decide_units(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:  # noqa: C901
@@ -27,16 +44,12 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
             decision = _change(balance, operation, reservation)
         case Action.HAND_OVER:
             decision = _hand_over(balance, operation, reservation)
-        case Action.RETURN | Action.RECEIVE:  # never refused: the order or the consignment has noted it
-            decision = accept(
-                balance, operation, delta=operation.quantity, state=OperationState.DONE, held=operation.quantity
-            )
+        case Action.RETURN | Action.RECEIVE:
+            decision = _receive(balance, operation)
         case Action.SEND:
-            units = min(operation.quantity, balance.available + operation.max_short)
-            sending = operation if units == operation.quantity else replace(operation, value=None)  # that of all units
-            decision = accept(balance, sending, delta=-units, state=OperationState.DONE, held=units)
+            decision = _send(balance, operation)
         case Action.REVALUE | Action.ADD_FREIGHT | Action.CORRECT_COST | Action.RECOST:
-            decision = accept(balance, operation, state=OperationState.DONE if operation.is_remembered else None)
+            decision = accept(balance, operation, state=_state_when_done(operation))
         case Action.COUNT:
             decision = _count(balance, operation)
         case Action.ADJUST:
@@ -45,22 +58,18 @@ def decide_units(balance: Balance, operation: Operation, reservation: Reservatio
 
 
 def _reserve(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-    if reservation is not None:
-        has_ended = reservation.state in (OperationState.RELEASED, OperationState.VOID)
-        return Decision(operation, balance, Refusal.VOIDED if has_ended else None)
-    return _reserve_more(balance, operation, operation.quantity)
+    if reservation is None:
+        return _reserve_more(balance, operation, operation.quantity)
+    if reservation.state in _CANCELLED:
+        return Decision(operation, balance, Refusal.VOIDED)
+    return Decision(operation, balance)
 
 
 def _reserve_more(balance: Balance, operation: Operation, units: int) -> Decision:
     """Add units to a reservation, which then holds `quantity`. A sale finds those that are not on hand."""
     if units > balance.available + operation.max_short:
         return Decision(operation, balance, Refusal.SHORT)
-    if operation.finds is Finds.COUNTED_OFF:
-        found = units
-    elif balance.can_wait:
-        found = max(units - balance.on_hand, 0) if operation.finds else 0
-    else:
-        found = max(units - balance.available, 0)
+    found = _count_units_to_find(balance, operation, units)
     if found:
         operation = replace(operation, reason=MovementReason.FOUND, finds=operation.finds or Finds.SOLD_AHEAD)
     return accept(
@@ -68,37 +77,46 @@ def _reserve_more(balance: Balance, operation: Operation, units: int) -> Decisio
     )
 
 
+def _count_units_to_find(balance: Balance, operation: Operation, units: int) -> int:
+    """Return how many of the units to reserve are booked as found."""
+    if operation.finds is Finds.COUNTED_OFF:  # a count after the sale has taken them all off already
+        return units
+    if not balance.can_wait:  # servers of 1.3.0 expect every reserved unit to be on hand
+        return max(units - balance.available, 0)
+    if operation.finds:  # a sale takes what is on the shelf, even if it is promised
+        return max(units - balance.on_hand, 0)
+    return 0  # an order waits for its goods
+
+
 def _release(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
     if reservation is None:
-        return accept(
-            balance, operation, state=OperationState.VOID
-        )  # a late write of the reservation will find this and fail
+        # A late write of the reservation will find the VOID, and fail.
+        return accept(balance, operation, state=OperationState.VOID)
     if reservation.state == OperationState.HELD:
-        return accept(
-            balance, operation, reserved_delta=-reservation.held, state=OperationState.RELEASED, reservation=reservation
-        )
-    return Decision(operation, balance, Refusal.NOT_HELD if reservation.state == OperationState.FULFILLED else None)
+        held = reservation.held
+        return accept(balance, operation, reserved_delta=-held, state=OperationState.RELEASED, held=held)
+    if reservation.state == OperationState.FULFILLED:
+        return Decision(operation, balance, Refusal.NOT_HELD)
+    return Decision(operation, balance)
 
 
 def _fulfil(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
-    if reservation is None or reservation.state in (OperationState.RELEASED, OperationState.VOID):
+    if reservation is None or reservation.state in _CANCELLED:
         return Decision(operation, balance, Refusal.NOT_HELD)
     if reservation.state == OperationState.FULFILLED:
         return Decision(operation, balance)
     held = reservation.held
-    return accept(
-        balance, operation, delta=-held, reserved_delta=-held, state=OperationState.FULFILLED, reservation=reservation
-    )
+    return accept(balance, operation, delta=-held, reserved_delta=-held, state=OperationState.FULFILLED, held=held)
 
 
 def _take(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
+    """Reserve units and fulfil the reservation at once, as two versions of the stock."""
     reserving = _reserve(balance, replace(operation, action=Action.RESERVE, finds=Finds.SOLD_AHEAD), reservation)
     if not reserving.changes:
         return reserving
     reserving = with_value(balance, reserving)
-    taking = _fulfil(
-        reserving.after, replace(operation, action=Action.FULFIL), Reservation(reserving.held, OperationState.HELD)
-    )
+    new_reservation = Reservation(reserving.held, OperationState.HELD)
+    taking = _fulfil(reserving.after, replace(operation, action=Action.FULFIL), new_reservation)
     return replace(taking, reserving=reserving)
 
 
@@ -107,9 +125,10 @@ def _put_back(balance: Balance, operation: Operation, reservation: Reservation |
     release = replace(operation, action=Action.RELEASE)
     if reservation is None or reservation.state != OperationState.FULFILLED:
         return _release(balance, release, reservation)
-    units = 0 if balance.counted > (reservation.done_version or 0) else reservation.held
+    was_counted_since = balance.counted > (reservation.done_version or 0)
+    units = 0 if was_counted_since else reservation.held
     release = replace(release, value=reservation.value)
-    return accept(balance, release, delta=units, state=OperationState.RELEASED, reservation=reservation)
+    return accept(balance, release, delta=units, state=OperationState.RELEASED, held=reservation.held)
 
 
 def _change(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -118,11 +137,13 @@ def _change(balance: Balance, operation: Operation, reservation: Reservation | N
     As in a partial fulfilment, a request from an earlier version of the order is ignored. A reservation that has ended
     stays ended. One that merely holds no units has not ended.
     """
-    if reservation is not None and reservation.state != OperationState.HELD:
+    if reservation is None:
+        return _reserve_more(balance, operation, operation.quantity)
+    if reservation.state != OperationState.HELD:
         return Decision(operation, balance, Refusal.VOIDED)
-    if reservation is not None and (reservation.order_version or 0) >= (operation.order_version or 0):
+    if _is_outdated(operation, reservation):
         return Decision(operation, balance)
-    return _reserve_more(balance, operation, operation.quantity - (reservation.held if reservation else 0))
+    return _reserve_more(balance, operation, operation.quantity - reservation.held)
 
 
 def _hand_over(balance: Balance, operation: Operation, reservation: Reservation | None) -> Decision:
@@ -134,10 +155,29 @@ def _hand_over(balance: Balance, operation: Operation, reservation: Reservation 
     if reservation is None or reservation.state != OperationState.HELD:
         return Decision(operation, balance, Refusal.NOT_HELD)
     delta = operation.quantity - reservation.held
-    if (reservation.order_version or 0) >= (operation.order_version or 0) or delta > 0:
+    if _is_outdated(operation, reservation) or delta > 0:
         return Decision(operation, balance)
-    after = Reservation(operation.quantity, OperationState.HELD)
-    return accept(balance, operation, delta=delta, reserved_delta=delta, state=OperationState.HELD, reservation=after)
+    return accept(
+        balance, operation, delta=delta, reserved_delta=delta, state=OperationState.HELD, held=operation.quantity
+    )
+
+
+def _is_outdated(operation: Operation, reservation: Reservation) -> bool:
+    """Tell whether the reservation has already followed this version of its order, or a later one."""
+    return (reservation.order_version or 0) >= (operation.order_version or 0)
+
+
+def _receive(balance: Balance, operation: Operation) -> Decision:
+    """Add the units of a return or an arrival. It is never refused, because its document has already noted it."""
+    return accept(balance, operation, delta=operation.quantity, state=OperationState.DONE, held=operation.quantity)
+
+
+def _send(balance: Balance, operation: Operation) -> Decision:
+    """Take as many of the requested units as may leave, perhaps none. It is never refused."""
+    units = min(operation.quantity, balance.available + operation.max_short)
+    if units < operation.quantity:
+        operation = replace(operation, value=None)  # the given value was that of all requested units
+    return accept(balance, operation, delta=-units, state=OperationState.DONE, held=units)
 
 
 def _count(balance: Balance, operation: Operation) -> Decision:
@@ -146,11 +186,17 @@ def _count(balance: Balance, operation: Operation) -> Decision:
 
 def _change_on_hand(balance: Balance, operation: Operation, delta: int, *, refusal: Refusal) -> Decision:
     """Add units to those on hand, or refuse with `refusal` to remove too many. Only an undo may go below zero."""
-    if -delta > balance.available + operation.max_short or (-delta > balance.on_hand and not operation.is_undo):
+    removes_more_than_allowed = -delta > balance.available + operation.max_short
+    goes_below_zero = balance.on_hand + delta < 0
+    if removes_more_than_allowed or (goes_below_zero and not operation.is_undo):
         return Decision(operation, balance, refusal)
     if balance.on_hand + delta > MAX_QUANTITY:
         return Decision(operation, balance, Refusal.TOO_MUCH)
-    return accept(balance, operation, delta=delta, state=OperationState.DONE if operation.is_remembered else None)
+    return accept(balance, operation, delta=delta, state=_state_when_done(operation))
+
+
+def _state_when_done(operation: Operation) -> OperationState | None:
+    return OperationState.DONE if operation.is_remembered else None
 
 
 def accept(
@@ -159,11 +205,10 @@ def accept(
     *,
     delta: int = 0,
     reserved_delta: int = 0,
-    state: str | None = None,
+    state: OperationState | None = None,
     held: int = 0,
-    reservation: Reservation | None = None,
 ) -> Decision:
-    """Return the decision that makes the next version of a stock."""
+    """Return the decision that makes the next version of a stock. `state` and `held` are for the operation's row."""
     after = replace(
         balance,
         on_hand=balance.on_hand + delta,
@@ -177,6 +222,6 @@ def accept(
         changes=True,
         delta=delta,
         reserved_delta=reserved_delta,
-        held=reservation.held if reservation else held,
+        held=held,
         state=state,
     )

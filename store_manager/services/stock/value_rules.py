@@ -1,4 +1,44 @@
-"""What an accepted operation does to the value of a stock. Pure functions."""
+"""What an accepted operation does to the value of a stock. Pure functions.
+
+`with_value` is the way in. The first case that fits an operation gives its units their value:
+
+| Case | Its value |
+|---|---|
+| a replay has prepared its `undo` | what the replay has found |
+| late freight, or a corrected cost | the share of the units that are still on hand |
+| a correction removes units that were found for a sale | what these units brought |
+| a recount finds more units | what earlier recounts took, then what the missing units took, then the average |
+| a recount finds fewer units | what earlier recounts brought, then what the surplus brought, then the average |
+| a revaluation | the given cost, for all units on hand |
+| other units come | their own cost, else the average, else the product's cost |
+| other units leave | their given value, else the average |
+
+A *recount* is a count or a correction that only says that the stock had the wrong number of units. A `Lot` is some
+units with their value. The *parts* of a movement are its lots by `Flow`, and are negative if they leave. A value of
+None is unknown.
+
+So that a mistake can be reversed at the value that it moved, a `Balance` remembers four things:
+
+| Field | It holds | Kept by |
+|---|---|---|
+| `missing` | units that were written off and may turn up | `_update_missing` |
+| `sold_ahead` | units that were sold although the stock did not have them | `_update_sold_ahead` |
+| `found` | the surplus that no later count has confirmed | `_update_unconfirmed_surplus` |
+| `recounted` | what the latest recounts have changed | `_update_reversible_recounts` |
+
+A balance `is_plain` while servers of 1.1.0 may run, which know none of these.
+
+For example, a stock has 10 units that are worth 100.00:
+
+| Then | Units | Value | Because |
+|---|---|---|---|
+| 10 units come for 140.00 | 20 | 240.00 | they have their own cost |
+| 5 are sold | 15 | 180.00 | they leave at the average of 12.00 |
+| a count finds 12 | 12 | 144.00 | 3 are missing, and take 36.00 |
+| 4 units come for 80.00 | 16 | 224.00 | they have their own cost |
+| a count finds 20 | 20 | 273.68 | the 3 turn up at 36.00, and 1 is a surplus at the average of 260.00 / 19 |
+| a count finds 19 | 19 | 260.00 | the surplus leaves at the 13.68 that it brought |
+"""
 
 from __future__ import annotations
 
@@ -9,267 +49,417 @@ from store_manager.models.stocks import MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import Flow, Parts
-from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.moving_average import Lot, Valuation, at_least_zero
 from store_manager.services.stock.operations import BY_HAND, NO_UNITS, Action, Balance, Decision, Finds, Operation, Undo
 
 if TYPE_CHECKING:
     from decimal import Decimal
 
+_RECOUNT_REASONS = (MovementReason.FOUND, MovementReason.CORRECTION)
+"""The reasons of an adjustment that may be a recount."""
+
 
 def with_value(before: Balance, decision: Decision) -> Decision:
-    """Return an accepted decision with what it does to the value. Every action passes here."""
-    operation, delta = decision.operation, decision.delta
-    parts: Parts | None = None
+    """Return an accepted decision with what it does to the value, and to what the balance remembers."""
+    valuation, parts = _value_by_case(before, decision)
+    decision = _record_valuation(before, decision, valuation)
+    given_flow = decision.operation.flow
+    if given_flow and not parts and not before.is_plain:
+        parts = {given_flow: _signed_lot(decision.delta, valuation.moved)}
+    if parts:
+        decision = replace(decision, parts=parts)
+    decision = _update_missing(before, decision)
+    decision = _update_sold_ahead(before, decision)
+    if _count_found_but_unsold(before, decision):
+        return decision  # these units were no surplus, and no recount had brought them
+    decision = _update_unconfirmed_surplus(before, decision)
+    return _update_reversible_recounts(before, decision)
+
+
+def _value_by_case(before: Balance, decision: Decision) -> tuple[Valuation, Parts | None]:
+    """Value a decision by the first case that fits. The parts are None if the movement's reason tells them."""
+    operation = decision.operation
     if operation.undo is not None:
-        valued, parts = _value_undo(before, decision, operation.undo), operation.undo.parts
-    elif operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
-        valued = moving_average.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
-        parts = flows.sum_cost_adjustments(operation.late_costs) or {Flow.PURCHASES: Lot(0, operation.value)}
-    elif _count_unsold(before, decision):
-        valued, parts = _value_not_found(replace(before, found=before.sold_ahead), decision)
-    elif _finds_units(decision) or (delta < 0 and _is_recount(operation)):
-        valued, parts = _value_recount(before, decision)
-    else:
-        valued = _value_units(before, operation, delta)
-        if delta > 0 and operation.unit_cost is not None and before.on_hand and not before.is_plain:
-            parts = _tell_from_average(before, operation, Lot(delta, valued.moved))
-    if operation.flow and not (parts or before.is_plain):
-        parts = {operation.flow: _signed(delta, valued.moved)}
-    if valued.after is not None or before.value is not None:
-        is_forgotten = valued.after is None and valued.opening is None
-        value_delta = None if is_forgotten else (valued.after or ZERO) - (before.value or ZERO)
-        own = _signed(delta, valued.moved).value
-        correction = None if value_delta is None or own is None else value_delta - own - (valued.opening or ZERO)
-        decision = replace(
-            decision,
-            after=replace(decision.after, value=valued.after),
-            value=valued.moved,
-            value_delta=value_delta,
-            opening_value=valued.opening,
-            correction_value=correction or None,
-        )
-    decision = _with_sold_ahead(before, _with_missing(before, replace(decision, parts=parts) if parts else decision))
-    if _count_unsold(before, decision):
+        return _value_undo(before, decision, operation.undo), operation.undo.parts
+    if operation.action in (Action.ADD_FREIGHT, Action.CORRECT_COST):
+        return _value_late_cost(before, operation)
+    if _count_found_but_unsold(before, decision):
+        return _value_fewer_units(before, decision, surplus=before.sold_ahead)
+    if _finds_units(decision) or _misses_units(decision):
+        return _value_recount(before, decision)
+    valuation = _value_units(before, operation, decision.delta)
+    return valuation, _mark_own_cost(before, decision, valuation)
+
+
+def _record_valuation(before: Balance, decision: Decision, valuation: Valuation) -> Decision:
+    """Return a decision with the amounts that its movement stores.
+
+    `value_delta` is the whole change of the stock's value. `correction_value` is the part of it that neither the moved
+    units nor an opening value explain. If 2 units leave at 30.00 and the stock's value falls by 20.00, it is 10.00.
+    """
+    if before.value is None and valuation.after is None:
         return decision
-    return _with_recounted(before, _with_found(before, decision))
+    value_delta = None
+    correction = None
+    becomes_unknown = valuation.after is None and valuation.opening is None
+    if not becomes_unknown:
+        value_delta = (valuation.after or ZERO) - (before.value or ZERO)
+        value_of_units = _signed_lot(decision.delta, valuation.moved).value
+        if value_of_units is not None:
+            correction = value_delta - value_of_units - (valuation.opening or ZERO)
+    return replace(
+        decision,
+        after=replace(decision.after, value=valuation.after),
+        value=valuation.moved,
+        value_delta=value_delta,
+        opening_value=valuation.opening,
+        correction_value=correction or None,
+    )
 
 
-def _tell_from_average(before: Balance, operation: Operation, came: Lot) -> Parts | None:
-    """Return the flow of units whose own cost equals the average. A replay would otherwise give them another one."""
-    is_equal = came == Lot(before.on_hand, before.value).part(came.units)
-    return {flows.flow_of(operation.reason, came.units): came} if is_equal else None
-
-
-def _signed(delta: int, moved: Decimal | None) -> Lot:
+def _signed_lot(delta: int, moved: Decimal | None) -> Lot:
+    """Return `delta` units with their value, which is negative if they leave."""
     return Lot(-delta, moved).negated() if delta < 0 else Lot(delta, moved)
 
 
-def _value_units(before: Balance, operation: Operation, delta: int) -> moving_average.Valuation:
-    product, given = operation.product, operation.value
-    if product is not None and operation.unit_cost is not None:
-        units = before.on_hand if operation.action is Action.REVALUE else delta
-        given = moving_average.at_unit_cost(product, units, operation.unit_cost)
-    elif given is None and operation.action is Action.RECEIVE and (before.value is not None or not before.on_hand):
-        given = moving_average.at_product_cost(product, delta)
-    if operation.action is Action.REVALUE:
-        return moving_average.Valuation(after=given, opening=given if before.value is None else None)
-    if delta > 0:
-        if given is None and not before.on_hand and operation.average:
-            given = operation.average.part(delta).value
-        return moving_average.add(before.value, before.on_hand, delta, given, product)
-    if before.is_plain and given is not None and before.value is not None:
-        given = None if -delta == before.on_hand else min(given, before.value)
-    return moving_average.take(before.value, before.on_hand, -delta, given if delta else None)
-
-
-def _value_undo(before: Balance, decision: Decision, undo: Undo) -> moving_average.Valuation:
-    moved = decision.operation.value
-    if undo.value_after is None and before.value is not None and decision.delta <= 0:
-        return moving_average.Valuation(moved, None, opening=(moved or ZERO) - before.value)
-    return moving_average.Valuation(moved, undo.value_after)
-
-
-def _finds_units(decision: Decision) -> bool:
-    """Tell whether an operation finds units that came without a document or a cost."""
-    operation = decision.operation
-    if decision.delta < 0 or operation.unit_cost is not None or operation.value is not None:
-        return False
-    if operation.action is Action.ADJUST:
-        return operation.reason in (MovementReason.FOUND, MovementReason.CORRECTION) and operation.finds is None
-    return operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF
-
-
-def _value_recount(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts | None]:
-    """Value units that were found, or are not there. They first reverse what the latest recounts have changed."""
-    stock, back = before, Parts()
-    for flow, (units, value) in sorted(recounts.reverse(before.recounted or (), decision.delta).items()):
-        if units > 0:
-            valued = moving_average.add(stock.value, stock.on_hand, units, value, None)
-        else:
-            valued = moving_average.reverse(stock.value, stock.on_hand, -units, value and -value)
-        back[flow] = _signed(units, valued.moved)
-        stock = replace(stock, on_hand=stock.on_hand + units, value=valued.after)
-    stock = replace(stock, missing=_add_missing(stock.missing, back), found=_add_found(stock.found, back))
-    rest = replace(decision, delta=decision.delta - flows.total(back).units)
-    if decision.delta >= 0 and (back or stock.missing.units):
-        valued, parts = _value_found(stock, rest)
-    elif decision.delta < 0 and (back or stock.found.units):
-        valued, parts = _value_not_found(stock, rest)
-    else:
-        return _value_units(before, decision.operation, decision.delta), None
-    moved = flows.total(back).plus(_signed(rest.delta, valued.moved)).value
-    return valued._replace(moved=moved and abs(moved)), back | parts
-
-
-def _value_found(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts]:
-    """Value units that were found. Missing ones come back at the value that left, and the others are a surplus.
-
-    A count also shows that units which were sold ahead had been missing ones.
-    """
-    operation, delta = decision.operation, decision.delta
-    back = before.missing.part(min(delta, before.missing.units))
-    first = _value_units(before, replace(operation, value=back.value), back.units)
-    between = replace(before, on_hand=before.on_hand + back.units, value=first.after)
-    second = _value_units(between, operation, delta - back.units)
-    turned_up, surplus = Lot(back.units, first.moved), Lot(delta - back.units, second.moved)
-    valued = moving_average.Valuation(turned_up.plus(surplus).value, second.after, first.opening)
-    parts = flows.add_parts({Flow.TURNED_UP: turned_up, Flow.SURPLUSES: surplus})
-    if operation.action is Action.COUNT:
-        rest = before.missing.plus(back.negated())
-        sold = before.sold_ahead.part(min(before.sold_ahead.units, rest.units))
-        moved = {Flow.TURNED_UP: sold if rest.value is None else rest.part(sold.units), Flow.SURPLUSES: sold.negated()}
-        parts = flows.add_parts(parts, moved)
-    return valued, parts
+# Which case an operation is.
 
 
 def _is_recount(operation: Operation) -> bool:
     """Tell whether an operation only says that the stock had the wrong number of units."""
-    is_correction = operation.action is Action.ADJUST and operation.reason in (
-        MovementReason.FOUND,
-        MovementReason.CORRECTION,
-    )
+    if operation.action is Action.COUNT:
+        return True
+    if operation.action is not Action.ADJUST:
+        return False
     has_cause = operation.finds or operation.flow or operation.unit_cost is not None
-    return operation.action is Action.COUNT or (is_correction and not has_cause)
+    return operation.reason in _RECOUNT_REASONS and not has_cause
 
 
-def _count_unsold(before: Balance, decision: Decision) -> int:
+def _finds_units(decision: Decision) -> bool:
+    """Tell whether an operation finds units that came without a document or a cost. A count that agrees does too."""
+    operation = decision.operation
+    has_cost = operation.unit_cost is not None or operation.value is not None
+    if decision.delta < 0 or has_cost:
+        return False
+    if operation.action is Action.ADJUST:
+        return operation.reason in _RECOUNT_REASONS and operation.finds is None
+    return operation.action is Action.COUNT or operation.finds is Finds.COUNTED_OFF
+
+
+def _misses_units(decision: Decision) -> bool:
+    """Tell whether a recount finds fewer units than the stock had."""
+    return decision.delta < 0 and _is_recount(decision.operation)
+
+
+def _count_found_but_unsold(before: Balance, decision: Decision) -> int:
     """Return how many units a correction removes that were found for a sale, and then not sold."""
-    is_correction = (
-        decision.delta < 0 and decision.operation.action is Action.ADJUST and _is_recount(decision.operation)
-    )
-    return min(-decision.delta, before.sold_ahead.units) if is_correction else 0
-
-
-def _value_not_found(before: Balance, decision: Decision) -> tuple[moving_average.Valuation, Parts]:
-    """Value units that are not there. Those of a surplus leave at the value that came, and the others are a loss."""
-    operation, units = decision.operation, -decision.delta
-    back = before.found.part(min(units, before.found.units))
-    first = moving_average.reverse(before.value, before.on_hand, back.units, back.value)
-    second = moving_average.take(first.after, before.on_hand - back.units, units - back.units)
-    surplus, loss = Lot(back.units, first.moved), Lot(units - back.units, second.moved)
-    parts = {Flow.SURPLUSES: surplus, flows.flow_of(operation.reason or operation.action, -units): loss}
-    return moving_average.Valuation(surplus.plus(loss).value, second.after), flows.add_parts(flows.negate(parts))
-
-
-def _with_found(before: Balance, decision: Decision) -> Decision:
-    """Return a decision whose balance has the surplus that may still be a mistake.
-
-    A count that agrees confirms the surplus. The first units of a stock are no surplus.
-    """
-    operation, found = decision.operation, before.found
-    if not (found.units or operation.action in BY_HAND or operation.finds):
-        return decision
-    own = {Flow.SURPLUSES: Lot(decision.delta, decision.value)} if decision.delta > 0 else {}
-    parts = decision.parts or own
-    if operation.action is Action.COUNT and not decision.delta:
-        found = NO_UNITS
-    elif (
-        (_is_recount(operation) and not before.is_new)
-        or (operation.finds is Finds.COUNTED_OFF and before.recounted)  # it raises the latest count
-        or operation.is_undo
-        or (operation.action is Action.RECOST and not flows.total(parts, flows.ALL_SURPLUSES).units)
-    ):
-        found = _add_found(found, parts)
-    return replace(decision, after=replace(decision.after, found=found))
-
-
-def _add_found(found: Lot, parts: Parts) -> Lot:
-    found = found.plus(flows.total(parts, flows.ALL_SURPLUSES))
-    return NO_UNITS if found.units <= 0 or (found.value or ZERO) < 0 else found
-
-
-def _add_missing(missing: Lot, parts: Parts) -> Lot:
-    units, value = missing.plus(flows.total(parts, flows.ALL_MISSING).negated())
-    return Lot(units, value and max(value, value * 0)) if units > 0 else NO_UNITS
-
-
-def _split(decision: Decision) -> Parts:
-    """Return the parts of a decision that no document has caused, without empty ones."""
-    flow = flows.flow_of(decision.operation.reason or decision.operation.action, decision.delta)
-    return flows.add_parts(decision.parts or {flow: _signed(decision.delta, decision.value)})
-
-
-def _with_recounted(before: Balance, decision: Decision) -> Decision:
-    """Return a decision whose balance has the changes that the next recount may reverse."""
-    operation, delta, recounted = decision.operation, decision.delta, before.recounted
-    if recounted is None or not (recounted or _is_recount(operation)):
-        return decision
-    parts = _split(decision)
-    if decision.after.value is None or before.is_new:
-        recounted = ()
-    elif (operation.action is Action.COUNT and not parts) or (operation.finds is Finds.SOLD_AHEAD and delta > 0):
-        recounted = tuple((flow, part) for flow, part in recounted if part.units < 0)  # these may still turn up
-    elif _is_recount(operation) or operation.finds is Finds.COUNTED_OFF:
-        is_reversible = all(part.value is not None and part.units * delta > 0 for part in parts.values())
-        recounted = recounts.add(recounted, parts)[-recounts.MAX_CHANGES :] if is_reversible else ()
-    elif not _is_trade(decision):
-        recounted = ()
-    return replace(decision, after=replace(decision.after, recounted=recounted))
+    if decision.operation.action is Action.ADJUST and _misses_units(decision):
+        return min(-decision.delta, before.sold_ahead.units)
+    return 0
 
 
 def _is_trade(decision: Decision) -> bool:
     """Tell whether a decision only reserves, sells, restocks or sends away goods, or writes off damaged ones."""
-    action, reason = decision.operation.action, decision.operation.reason
-    has_document = action not in (*BY_HAND, Action.RECEIVE, Action.RECOST) and reason != MovementReason.FOUND
-    return (has_document or reason == MovementReason.DAMAGED) and not decision.parts
-
-
-def _with_missing(before: Balance, decision: Decision) -> Decision:
-    """Return a decision whose balance has the units that are missing."""
     operation = decision.operation
-    may_change = (
-        operation.action in BY_HAND
-        or (decision.delta > 0 and operation.reason == MovementReason.FOUND)
-        or decision.parts
-    )
-    if not may_change or (before.is_plain and not before.missing.units):
-        return decision
-    return replace(decision, after=replace(decision.after, missing=_add_missing(before.missing, _split(decision))))
+    if decision.parts or operation.reason == MovementReason.FOUND:
+        return False
+    if operation.reason == MovementReason.DAMAGED:
+        return True
+    return operation.action not in (*BY_HAND, Action.RECEIVE, Action.RECOST)
 
 
-def _with_sold_ahead(before: Balance, decision: Decision) -> Decision:
-    """Return a decision with what it adds to the units that were sold ahead, and with their sum in its balance."""
+# The value in each case.
+
+
+def _value_undo(before: Balance, decision: Decision, undo: Undo) -> Valuation:
+    """Give the stock the value that a replay has found. If that is unknown, the opening value is taken back."""
+    moved = decision.operation.value
+    if before.value is not None and undo.value_after is None and decision.delta <= 0:
+        return Valuation(moved, after=None, opening=(moved or ZERO) - before.value)
+    return Valuation(moved, after=undo.value_after)
+
+
+def _value_late_cost(before: Balance, operation: Operation) -> tuple[Valuation, Parts]:
+    """Value freight or a corrected cost of units that came earlier. It is a purchase, unless `late_costs` say more."""
+    valuation = moving_average.add_freight(before.value, before.on_hand, Lot(operation.quantity, operation.value))
+    parts = flows.sum_cost_adjustments(operation.late_costs)
+    return valuation, parts or {Flow.PURCHASES: Lot(0, operation.value)}
+
+
+def _value_units(before: Balance, operation: Operation, delta: int) -> Valuation:
+    """Value a revaluation, or `delta` units that come or leave and reverse nothing."""
+    given = _find_given_value(before, operation, delta)
+    if operation.action is Action.REVALUE:
+        return Valuation(after=given, opening=given if before.value is None else None)
+    if delta <= 0:
+        return _value_leaving_units(before, -delta, given)
+    if given is None and not before.on_hand and operation.average:
+        given = operation.average.part(delta).value
+    return moving_average.add(before.value, before.on_hand, delta, given, operation.product)
+
+
+def _find_given_value(before: Balance, operation: Operation, delta: int) -> Decimal | None:
+    """Return what an operation says that its units are worth; None if it does not say.
+
+    An arrival without a value comes at the product's cost, unless it joins units whose value is unknown.
+    """
+    product = operation.product
+    if product is not None and operation.unit_cost is not None:
+        units = before.on_hand if operation.action is Action.REVALUE else delta
+        return moving_average.at_unit_cost(product, units, operation.unit_cost)
+    is_arrival_without_value = operation.action is Action.RECEIVE and operation.value is None
+    has_unvalued_units = before.on_hand and before.value is None
+    if is_arrival_without_value and not has_unvalued_units:
+        return moving_average.at_product_cost(product, delta)
+    return operation.value
+
+
+def _value_leaving_units(before: Balance, units: int, given: Decimal | None) -> Valuation:
+    """Value units that leave, at the `given` value or else at the average."""
+    if not units:
+        given = None
+    elif before.is_plain and given is not None and before.value is not None:
+        # A plain stock can't record a correction. So the last units take what is left, and no units take more.
+        given = None if units == before.on_hand else min(given, before.value)
+    return moving_average.take(before.value, before.on_hand, units, given)
+
+
+def _mark_own_cost(before: Balance, decision: Decision, valuation: Valuation) -> Parts | None:
+    """Return parts for units that come at a `unit_cost` which happens to equal the stock's average; else None.
+
+    Without stored parts, a replay would think that they came at the average, and would change their cost with it.
+    """
     operation = decision.operation
+    comes_at_own_cost = decision.delta > 0 and operation.unit_cost is not None
+    if not comes_at_own_cost or not before.on_hand or before.is_plain:
+        return None
+    came = Lot(decision.delta, valuation.moved)
+    at_average = Lot(before.on_hand, before.value).part(came.units)
+    if came != at_average:
+        return None
+    return {flows.flow_of(operation.reason, came.units): came}
+
+
+def _value_recount(before: Balance, decision: Decision) -> tuple[Valuation, Parts | None]:
+    """Value units that were found, or are not there. They first reverse what the latest recounts have changed."""
+    balance, reversals = _reverse_latest_recounts(before, decision.delta)
+    reversed_lot = flows.total(reversals)
+    rest = replace(decision, delta=decision.delta - reversed_lot.units)
+    if decision.delta >= 0 and (reversals or balance.missing.units):
+        valuation, parts = _value_more_units(balance, rest)
+    elif decision.delta < 0 and (reversals or balance.found.units):
+        valuation, parts = _value_fewer_units(balance, rest, surplus=balance.found)
+    else:  # there is nothing to reverse
+        return _value_units(before, decision.operation, decision.delta), None
+    moved = reversed_lot.plus(_signed_lot(rest.delta, valuation.moved)).value
+    if moved is not None:
+        moved = abs(moved)
+    return valuation._replace(moved=moved), reversals | parts
+
+
+def _reverse_latest_recounts(before: Balance, delta: int) -> tuple[Balance, Parts]:
+    """Reverse up to `delta` units of the latest recounts. Return the balance afterwards, and the parts that did it."""
+    balance = before
+    reversals = Parts()
+    for flow, lot in sorted(recounts.reverse(before.recounted or (), delta).items()):
+        if lot.units > 0:
+            valuation = moving_average.add(balance.value, balance.on_hand, lot.units, lot.value, product=None)
+        else:
+            leaving = lot.negated()
+            valuation = moving_average.reverse(balance.value, balance.on_hand, leaving.units, leaving.value)
+        reversals[flow] = _signed_lot(lot.units, valuation.moved)
+        balance = replace(balance, on_hand=balance.on_hand + lot.units, value=valuation.after)
+    missing = _add_to_missing(balance.missing, reversals)
+    found = _add_to_surplus(balance.found, reversals)
+    return replace(balance, missing=missing, found=found), reversals
+
+
+def _value_more_units(before: Balance, decision: Decision) -> tuple[Valuation, Parts]:
+    """Value units that were found. Missing ones turn up at the value that they took, and the others are a surplus."""
+    operation = decision.operation
+    was_missing = before.missing.part(min(decision.delta, before.missing.units))
+    of_turned_up = _value_units(before, replace(operation, value=was_missing.value), was_missing.units)
+    turned_up = Lot(was_missing.units, of_turned_up.moved)
+
+    with_turned_up = replace(before, on_hand=before.on_hand + turned_up.units, value=of_turned_up.after)
+    surplus_units = decision.delta - turned_up.units
+    of_surplus = _value_units(with_turned_up, operation, surplus_units)
+    surplus = Lot(surplus_units, of_surplus.moved)
+
+    parts = flows.add_parts({Flow.TURNED_UP: turned_up, Flow.SURPLUSES: surplus})
     if operation.action is Action.COUNT:
+        still_missing = before.missing.minus(was_missing)
+        parts = flows.add_parts(parts, _match_sold_ahead_with_missing(before.sold_ahead, still_missing))
+    return Valuation(turned_up.plus(surplus).value, of_surplus.after, of_turned_up.opening), parts
+
+
+def _match_sold_ahead_with_missing(sold_ahead: Lot, missing: Lot) -> Parts:
+    """Return the parts by which a count says that units which were sold ahead had been missing ones, and no surplus.
+
+    If 2 units were sold ahead at 24.00 and 3 are missing at 30.00, then 2 turn up at 20.00, and the surpluses lose 2
+    units and 24.00.
+    """
+    sold = sold_ahead.part(min(sold_ahead.units, missing.units))
+    turned_up = sold if missing.value is None else missing.part(sold.units)
+    return {Flow.TURNED_UP: turned_up, Flow.SURPLUSES: sold.negated()}
+
+
+def _value_fewer_units(before: Balance, decision: Decision, *, surplus: Lot) -> tuple[Valuation, Parts]:
+    """Value units that are not there. Those of the `surplus` leave at what they brought, and the others are a loss."""
+    units = -decision.delta
+    was_surplus = surplus.part(min(units, surplus.units))
+    of_surplus = moving_average.reverse(before.value, before.on_hand, was_surplus.units, was_surplus.value)
+    false_surplus = Lot(was_surplus.units, of_surplus.moved)
+
+    lost_units = units - false_surplus.units
+    of_loss = moving_average.take(of_surplus.after, before.on_hand - false_surplus.units, lost_units)
+    loss = Lot(lost_units, of_loss.moved)
+
+    parts = flows.negate({Flow.SURPLUSES: false_surplus, _flow_by_reason(decision): loss})
+    return Valuation(false_surplus.plus(loss).value, of_loss.after), flows.add_parts(parts)
+
+
+# What the balance remembers.
+
+
+def _update_missing(before: Balance, decision: Decision) -> Decision:
+    """Track the units that were written off and may turn up."""
+    operation = decision.operation
+    is_found = decision.delta > 0 and operation.reason == MovementReason.FOUND
+    may_change = operation.action in BY_HAND or is_found or decision.parts
+    is_tracked = not before.is_plain or before.missing.units
+    if not (may_change and is_tracked):
+        return decision
+    missing = _add_to_missing(before.missing, _parts_of(decision))
+    return replace(decision, after=replace(decision.after, missing=missing))
+
+
+def _add_to_missing(missing: Lot, parts: Parts) -> Lot:
+    """Return what is missing after a movement. A loss adds to it, and units that turn up are taken off."""
+    units, value = missing.minus(flows.total(parts, flows.ALL_MISSING))
+    if units <= 0:
+        return NO_UNITS
+    return Lot(units, None if value is None else at_least_zero(value, places_of=value))
+
+
+def _update_sold_ahead(before: Balance, decision: Decision) -> Decision:
+    """Track the units that were sold although the stock did not have them. The decision also gets what it adds."""
+    operation = decision.operation
+    if operation.action is Action.COUNT:  # a count ends the shortage
         added = before.sold_ahead.negated()
     elif operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
         added = Lot(decision.delta, decision.value)
-    elif units := _count_unsold(before, decision):
-        added = before.sold_ahead.part(units).negated()
+    elif unsold := _count_found_but_unsold(before, decision):
+        added = before.sold_ahead.part(unsold).negated()
     else:
         added = operation.sold_ahead
     if not added.units:
         return decision
     total = before.sold_ahead.plus(added)
-    return replace(
-        decision, sold_ahead=added, after=replace(decision.after, sold_ahead=total if total.units else NO_UNITS)
-    )
+    after = replace(decision.after, sold_ahead=total if total.units else NO_UNITS)
+    return replace(decision, sold_ahead=added, after=after)
+
+
+def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision:
+    """Track the units that a recount has found and no later count has confirmed.
+
+    If 10 units are worth 100.00 and a count finds 12, the surplus is 2 units at 20.00. If the next count finds 11, it
+    is 1 unit at 10.00. If that count finds 12 again, the surplus is confirmed, and is forgotten.
+    """
+    operation = decision.operation
+    may_change = before.found.units or operation.action in BY_HAND or operation.finds
+    if not may_change:
+        return decision
+    parts = decision.parts or {}
+    if not parts and decision.delta > 0:
+        parts = {Flow.SURPLUSES: Lot(decision.delta, decision.value)}
+    if operation.action is Action.COUNT and not decision.delta:
+        found = NO_UNITS
+    elif _changes_surplus(before, operation, parts):
+        found = _add_to_surplus(before.found, parts)
+    else:
+        found = before.found
+    return replace(decision, after=replace(decision.after, found=found))
+
+
+def _changes_surplus(before: Balance, operation: Operation, parts: Parts) -> bool:
+    """Tell whether the surpluses among an operation's parts count for the unconfirmed surplus."""
+    if operation.is_undo:
+        return True
+    if _is_recount(operation) and not before.is_new:  # the first units of a stock are no surplus
+        return True
+    if operation.finds is Finds.COUNTED_OFF and before.recounted:  # it raises the latest count
+        return True
+    # A replay may change what the surplus is worth, but not its units.
+    return operation.action is Action.RECOST and not flows.total(parts, flows.ALL_SURPLUSES).units
+
+
+def _add_to_surplus(surplus: Lot, parts: Parts) -> Lot:
+    """Return the surplus after a movement. One that has no units left, or a negative value, is forgotten."""
+    surplus = surplus.plus(flows.total(parts, flows.ALL_SURPLUSES))
+    has_negative_value = surplus.value is not None and surplus.value < 0
+    return NO_UNITS if surplus.units <= 0 or has_negative_value else surplus
+
+
+def _update_reversible_recounts(before: Balance, decision: Decision) -> Decision:
+    """Track the changes that the next recount may reverse."""
+    if before.recounted is None:  # older servers could not read them
+        return decision
+    if not before.recounted and not _is_recount(decision.operation):
+        return decision
+    starts_anew = before.is_new or decision.after.value is None
+    recounted = () if starts_anew else _list_reversible_recounts(before.recounted, decision)
+    return replace(decision, after=replace(decision.after, recounted=recounted))
+
+
+def _list_reversible_recounts(earlier: recounts.Recounts, decision: Decision) -> recounts.Recounts:
+    """Return the changes that can still be reversed after a decision.
+
+    | Decision | Reversible afterwards |
+    |---|---|
+    | a count that agrees, or units are sold ahead | the earlier losses, which may still turn up |
+    | a recount whose parts all have a value, and go its way | the earlier changes and its own, up to `MAX_CHANGES` |
+    | any other recount | none |
+    | trade, such as a sale | the earlier changes |
+    | anything else, such as a delivery | none |
+    """
+    operation = decision.operation
+    parts = _parts_of(decision)
+    is_agreeing_count = operation.action is Action.COUNT and not parts
+    sells_ahead = operation.finds is Finds.SOLD_AHEAD and decision.delta > 0
+    if is_agreeing_count or sells_ahead:
+        return tuple((flow, change) for flow, change in earlier if change.units < 0)
+    if _is_recount(operation) or operation.finds is Finds.COUNTED_OFF:
+        if not _is_reversible(parts, decision.delta):
+            return ()
+        return recounts.add(earlier, parts)[-recounts.MAX_CHANGES :]
+    return earlier if _is_trade(decision) else ()
+
+
+def _is_reversible(parts: Parts, delta: int) -> bool:
+    """Tell whether every part has a known value, and units with the sign of `delta`."""
+    return all(part.value is not None and part.units * delta > 0 for part in parts.values())
+
+
+def _parts_of(decision: Decision) -> Parts:
+    """Return the parts of a decision that no document has caused, without empty ones."""
+    parts = decision.parts or {_flow_by_reason(decision): _signed_lot(decision.delta, decision.value)}
+    return flows.add_parts(parts)
+
+
+def _flow_by_reason(decision: Decision) -> Flow:
+    operation = decision.operation
+    return flows.flow_of(operation.reason or operation.action, decision.delta)
+
+
+# What the caller must read before a decision can be valued.
 
 
 def needs_average(before: Balance, decision: Decision) -> bool:
     """Tell whether units without a value come into an empty stock, so that the operation must have its `average`."""
     operation = decision.operation
-    return decision.delta > 0 and not before.on_hand and operation.value is None and operation.unit_cost is None
+    fills_empty_stock = decision.delta > 0 and not before.on_hand
+    return fills_empty_stock and operation.value is None and operation.unit_cost is None
 
 
 def may_need_cost(before: Balance, decision: Decision) -> bool:
@@ -279,4 +469,6 @@ def may_need_cost(before: Balance, decision: Decision) -> bool:
         return False
     if before.on_hand == 0 or operation.action is Action.RECEIVE:
         return True
-    return before.value is None and (operation.value is not None or bool(before.missing.units))
+    # Units that bring a value give those on hand their first one, at the product's cost.
+    may_bring_value = operation.value is not None or before.missing.units != 0
+    return before.value is None and may_bring_value

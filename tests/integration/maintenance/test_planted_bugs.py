@@ -77,7 +77,7 @@ def test_only_a_request_with_the_flag_may_get_units_that_are_not_there(app, tmp_
 
 def test_a_delivery_that_does_not_settle_a_shortage_is_found(app, tmp_path):
     def never_settle(planted):
-        planted.setattr(rules, "_with_settled", lambda decision: decision)
+        planted.setattr(rules, "_settle_sold_ahead", lambda decision: decision)
 
     history = record(app, tmp_path / "history.jsonl", act_short, never_settle)
     assert Rule.BALANCE in {breach.rule for breach in check(history)}

@@ -292,7 +292,7 @@ def test_the_audit_excuses_an_older_debt_only_up_to_the_units_that_were_found(sh
 
 def test_the_audit_finds_a_short_stock_that_offers_units(shop, monkeypatch):
     shop.sell_anyway(8)
-    monkeypatch.setattr(rules, "_with_settled", lambda decision: decision)
+    monkeypatch.setattr(rules, "_settle_sold_ahead", lambda decision: decision)
     shop.change(1)
     assert shop.audit() == [Code.SHORTAGE_WRONG]
     shop.count(0)
