@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from enum import StrEnum
 from http import HTTPStatus
-from itertools import accumulate, count
+from itertools import count
 from random import Random
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import uuid4
@@ -126,31 +126,91 @@ class Stocktakers:
         return [(rule, key, detail) for key in self.sales for rule, detail in check_shelf(self.read(key))]
 
 
+class _Change(NamedTuple):
+    """A price or a quantity before and after a line of a batch."""
+
+    before: float
+    after: float
+
+
 def check_shelf(shelf: Shelf) -> Iterator[tuple[BatchRule, str]]:
     """Yield each broken rule with a detail."""
-    prices = [one.removeprefix("price: ").split(" -> ") for one in shelf.changes if one.startswith("price: ")]
-    prices_before, prices_after = ([float(pair[side]) for pair in prices] for side in (0, 1))
-    if [*prices_before, float(shelf.price)] != [FIRST_NUMBER, *prices_after]:
-        yield BatchRule.LISTED, f"{prices} do not lead to {shelf.price}"
-    levels = list(accumulate(one["delta"] for one in shelf.movements))
-    counts = [(one, level) for one, level in zip(shelf.movements, levels, strict=True) if one["reason"] == "COUNTED"]
-    expected = sorted(f"quantity: {level - one['delta']} -> {level}" for one, level in counts)
-    if expected != (listed := sorted(one for one in shelf.changes if one.startswith("quantity: "))):
-        yield BatchRule.LISTED, f"it has {listed}, and the movements have {expected}"
-    stored = {after: (before, after) for before, after in zip(prices_before, prices_after, strict=True)}
-    stored |= {int(one["note"] or FIRST_NUMBER): (level - one["delta"], level) for one, level in counts}
-    if len(stored) < len(prices) + len(counts):
+    listed_prices = [
+        change.removeprefix("price: ").split(" -> ") for change in shelf.changes if change.startswith("price: ")
+    ]
+    prices = [_Change(float(before), float(after)) for before, after in listed_prices]
+    if not _lead_to(prices, float(shelf.price)):
+        yield BatchRule.LISTED, f"{listed_prices} do not lead to {shelf.price}"
+    counts = _list_counts(shelf.movements)
+    yield from _check_listed_counts(shelf, counts)
+    # A request's number is the price that it sets, or the note of its count.
+    stored_by_number = {price.after: price for price in prices} | dict(counts)
+    if len(stored_by_number) < len(prices) + len(counts):
         yield BatchRule.ONCE, "a line is stored twice"
     for line in shelf.lines:
-        name = "price" if "price" in line else "quantity"
-        told = None if line["outcome"] == "refused" else (float(line["from"][name]), float(line["to"][name]))
-        if stored.get(line[name]) != told:
-            yield BatchRule.ONCE, f"told {line}, stored {stored.get(line[name])}"
-        elif told and name == "quantity" and told[1] != line[name] + _sum_sales_since(line, shelf.movements):
+        yield from _check_line(line, stored_by_number, shelf.movements)
+    yield from _check_sales(shelf)
+
+
+def _lead_to(prices: list[_Change], present_price: float) -> bool:
+    """Tell whether each change begins where the one before has ended, from the first price to the present one."""
+    price: float = FIRST_NUMBER
+    for change in prices:
+        if change.before != price:
+            return False
+        price = change.after
+    return price == present_price
+
+
+def _list_counts(movements: list[Json]) -> list[tuple[int, _Change]]:
+    """Return each count's number with what it did to the quantity. The first count has no note."""
+    counts = []
+    quantity = 0
+    for movement in movements:
+        change = _Change(quantity, quantity + movement["delta"])
+        quantity += movement["delta"]
+        if movement["reason"] == "COUNTED":
+            counts.append((int(movement["note"] or FIRST_NUMBER), change))
+    return counts
+
+
+def _check_listed_counts(shelf: Shelf, counts: list[tuple[int, _Change]]) -> Iterator[tuple[BatchRule, str]]:
+    """Check that the list of changes has the same counts as the movements."""
+    expected = sorted(f"quantity: {change.before} -> {change.after}" for _, change in counts)
+    listed = sorted(change for change in shelf.changes if change.startswith("quantity: "))
+    if listed != expected:
+        yield BatchRule.LISTED, f"it has {listed}, and the movements have {expected}"
+
+
+def _check_line(
+    line: Json, stored_by_number: dict[float, _Change], movements: list[Json]
+) -> Iterator[tuple[BatchRule, str]]:
+    """Check that a line is stored as its client was told, and that a count has kept the sales since it was made."""
+    name = "price" if "price" in line else "quantity"
+    stored = stored_by_number.get(line[name])
+    told = None
+    if line["outcome"] != "refused":
+        told = _Change(float(line["from"][name]), float(line["to"][name]))
+    if stored != told:
+        yield BatchRule.ONCE, f"told {line}, stored {tuple(stored) if stored else None}"
+    elif told and name == "quantity":
+        expected = line["quantity"] + _sum_sales_since(line, movements)
+        if told.after != expected:
             yield BatchRule.SOLD, f"{line} is not the count less the sales since"
-    sold = [sum(one["delta"] for one in shelf.movements if one["order_id"] == key) for key in shelf.sales]
-    if set(sold) - {-1} or levels[-1] != shelf.quantity:
-        yield BatchRule.SOLD, f"the sales moved {sold}, and the movements add up to {levels[-1]} of {shelf.quantity}"
+
+
+def _check_sales(shelf: Shelf) -> Iterator[tuple[BatchRule, str]]:
+    """Check that each sale took exactly one unit, and that the movements add up to the quantity."""
+    moved_by_sales = [
+        sum(movement["delta"] for movement in shelf.movements if movement["order_id"] == order_id)
+        for order_id in shelf.sales
+    ]
+    total = sum(movement["delta"] for movement in shelf.movements)
+    if any(moved != -1 for moved in moved_by_sales) or total != shelf.quantity:
+        yield (
+            BatchRule.SOLD,
+            f"the sales moved {moved_by_sales}, and the movements add up to {total} of {shelf.quantity}",
+        )
 
 
 def _sum_sales_since(line: Json, movements: list[Json]) -> int:

@@ -12,7 +12,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.maintenance.audit import books
 from store_manager.maintenance.audit.findings import Check, Code, Finding, inspect_unchanged
-from store_manager.models.gift_cards import ACCOUNT, Card, GiftCard
+from store_manager.models.gift_cards import ACCOUNT, Card, CardOperation, GiftCard
 from store_manager.services.money import card_bookings, gift_cards
 from store_manager.services.orders import effects
 
@@ -47,25 +47,53 @@ class CardCheck(Check[GiftCard, UUID]):
         )
 
     def _judge(self, card: Card) -> Iterator[Finding]:
-        operations, where = gift_cards.history(card.card_id), f"gift_cards {card.card_id}"
-        total = sum(one.amount for one in operations)
-        if card.balance != total or (total < 0 and card.kind != ACCOUNT):
-            yield Finding(Code.CARD_BALANCE_WRONG, f"It holds {card.balance}; its operations add up to {total}", where)
-        if (held := sum(one.held or 0 for one in operations)) != (card.held or 0):
-            yield Finding(Code.CARD_BALANCE_WRONG, f"{card.held} is held; its operations add up to {held}", where)
-        found = order_rows.find_many({one.order_id for one in operations if one.order_id})
-        for one in operations:
-            order, key = found.get(one.order_id), (card.card_id, one.operation)
-            if one.order_id and one.amount < 0 and not one.owed_since and (one.balance_after or 0) < 0:
-                what = f"A sale took {-one.balance_after} more than the balance or the credit limit had left"
-                yield Finding(Code.CARD_OPERATION_WRONG, what, f"{where}, {key[1]}")
-            if booking := card_bookings.booking_of(card, one):
-                severity = self.grace.with_recovery().judge_severity(one.at)
-                for finding in books.judge_booking([booking]):
-                    yield replace(finding, severity=severity)
-            elif not one.kind and (order is None or (order.head.settled and key not in _keys_of(order))):
-                yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {one.amount}", f"{where}, {key[1]}")
+        """Yield what is wrong with a card's balance, then with each of its operations."""
+        operations = gift_cards.history(card.card_id)
+        yield from _judge_balance(card, operations)
+        orders = order_rows.find_many({operation.order_id for operation in operations if operation.order_id})
+        for operation in operations:
+            yield from self._judge_operation(card, operation, orders.get(operation.order_id))
+
+    def _judge_operation(self, card: Card, operation: CardOperation, order: Order | None) -> Iterator[Finding]:
+        """Check that an operation took no more than it could, and that the journal or its order accounts for it."""
+        where = f"gift_cards {card.card_id}, {operation.operation}"
+        if _has_overdrawn(operation):
+            what = f"A sale took {-operation.balance_after} more than the balance or the credit limit had left"
+            yield Finding(Code.CARD_OPERATION_WRONG, what, where)
+        booking = card_bookings.booking_of(card, operation)
+        if booking:
+            severity = self.grace.with_recovery().judge_severity(operation.at)
+            for finding in books.judge_booking([booking]):
+                yield replace(finding, severity=severity)
+        elif not operation.kind and not _accounts_for(order, card, operation):  # one with a kind needs no order
+            yield Finding(Code.CARD_OPERATION_WRONG, f"No order accounts for {operation.amount}", where)
 
 
-def _keys_of(order: Order) -> set[tuple[UUID, str]]:
-    return {(one.card_id, one.key) for one in effects.credits_of(order)}
+def _judge_balance(card: Card, operations: list[CardOperation]) -> Iterator[Finding]:
+    """Compare what a card has and holds with the sums of its operations. Only a customer's account may be negative."""
+    where = f"gift_cards {card.card_id}"
+    total = sum(operation.amount for operation in operations)
+    is_wrongly_negative = total < 0 and card.kind != ACCOUNT
+    if card.balance != total or is_wrongly_negative:
+        yield Finding(Code.CARD_BALANCE_WRONG, f"It holds {card.balance}; its operations add up to {total}", where)
+    held = sum(operation.held or 0 for operation in operations)
+    if held != (card.held or 0):
+        yield Finding(Code.CARD_BALANCE_WRONG, f"{card.held} is held; its operations add up to {held}", where)
+
+
+def _has_overdrawn(operation: CardOperation) -> bool:
+    """Tell whether an order's payment has left less than nothing. The charge for a corrected method may do so."""
+    is_payment = operation.order_id and operation.amount < 0
+    if not is_payment or operation.owed_since:
+        return False
+    return bool((operation.balance_after or 0) < 0)
+
+
+def _accounts_for(order: Order | None, card: Card, operation: CardOperation) -> bool:
+    """Tell whether an order explains an operation of a card. One that is not settled may still do so."""
+    if order is None:
+        return False
+    if not order.head.settled:
+        return True
+    credit_keys = {(credit.card_id, credit.key) for credit in effects.credits_of(order)}
+    return (card.card_id, operation.operation) in credit_keys

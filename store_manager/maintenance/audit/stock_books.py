@@ -43,14 +43,14 @@ from store_manager.services.reports.sales import DayRange
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.stock import balances, cost_adjustments, flows
-from store_manager.services.stock.flows import CostAdjustment, Flow
+from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Action
 from store_manager.services.stock.replay_windows import reaches_its_sales
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
     from store_manager.dao.scans import ScanPage
     from store_manager.maintenance.audit.findings import GracePeriod
@@ -148,7 +148,7 @@ class StockBooksCheck(Check[Product, UUID]):
             key = history.stock.place.product_id
             if key not in estimators or any(_judge_stock(history, estimators[key], self._first_reports)):
                 self._suspected.add(key)
-            if any(_find_remainders(history, [history])):
+            if any(_find_unexplained_revaluations(history, [history])):
                 self._suspected.add(key)
             unarrived = _sum_unarrived(history, estimators[key], self._first_reports) if key in estimators else ZERO
             sold = sum(lot.value or ZERO for lot in _sum_sales([history]).values())
@@ -191,21 +191,30 @@ class StockBooksCheck(Check[Product, UUID]):
     ) -> list[Finding]:
         if not heads or self.grace.judge_severity(*(one.updated_at for one in heads)) is Severity.IN_FLIGHT:
             return []
-        histories = [History(one, list(balances.read_back(one, since=None))) for one in heads]
+        histories = [History(head, list(balances.read_back(head, since=None))) for head in heads]
         product = product_rows.find(product_id)
-        if product is None or not all(one.is_whole for one in histories):
+        if product is None or not all(history.is_whole for history in histories):
             return []
-        found = [
-            Finding(Code.STOCK_BOOKS_WRONG, f"The stock {problem}", f"stocks {one.stock.stock_id}")
-            for one in histories
-            for problem in _judge_stock(one, Estimator(product), reports)
+        wrong_books = [
+            Finding(Code.STOCK_BOOKS_WRONG, f"The stock {problem}", f"stocks {history.stock.stock_id}")
+            for history in histories
+            for problem in _judge_stock(history, Estimator(product), reports)
         ]
-        problems = [problem for one in histories for problem in _find_remainders(one, histories)]
-        if unarrived := sum(_sum_unarrived(one, Estimator(product), reports) for one in histories):
-            problems.append(f"Late costs have changed its transfers by {unarrived}, which no other stock shows")
-        repair = partial(_propagate, causes) if problems and (causes := _list_causes(histories)) else None
-        found += [Finding(Code.VALUE_UNEXPLAINED, one, f"products {product_id}", repair=repair) for one in problems]
-        return [*found, *_compare_margins(product_id, histories, scanned)]
+        unexplained = _find_unexplained_value(product, histories, reports)
+        return [*wrong_books, *unexplained, *_compare_margins(product_id, histories, scanned)]
+
+
+def _find_unexplained_value(product: Product, histories: list[History], reports: _Reports) -> list[Finding]:
+    """Return the revaluations without a cause, and the late costs that have left one stock and reached no other."""
+    problems = [problem for history in histories for problem in _find_unexplained_revaluations(history, histories)]
+    unarrived = sum(_sum_unarrived(history, Estimator(product), reports) for history in histories)
+    if unarrived:
+        problems.append(f"Late costs have changed its transfers by {unarrived}, which no other stock shows")
+    if not problems:
+        return []
+    repair = _plan_repair(histories)
+    where = f"products {product.product_id}"
+    return [Finding(Code.VALUE_UNEXPLAINED, problem, where, repair=repair) for problem in problems]
 
 
 def _judge_stock(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
@@ -249,33 +258,71 @@ def _find_false_surplus(history: History) -> Iterator[str]:
             return
 
 
-def _find_remainders(history: History, product: Sequence[History]) -> Iterator[str]:
-    """Yield the revaluations without a named cause. What a replay has booked counts for the movement that it names."""
-    named = defaultdict[int, list[CostAdjustment]](list)
-    for cost in (CostAdjustment(*cost) for one in history.newest_first for cost in one.late_costs):
-        named[cost.version].append(cost)
-    elsewhere = [one.newest_first for one in product if one is not history]
-    units, lacks_value = 0, False
-    for one in reversed(history.newest_first):
-        own, for_others = flows.split(one), flows.sum_cost_adjustments(one.late_costs)
-        parts = flows.add_parts(own, flows.negate(for_others), flows.sum_cost_adjustments(named.get(one.sequence, ())))
-        left, moved = parts.pop(Flow.REVALUATIONS, Lot()).value, flows.total(parts)
-        if left and not (
-            one.reason == Action.REVALUE
-            or (lacks_value and moved.units > 0)  # the units on hand get their first value
-            or moved.value is None
-            or Flow.SUPPLIER_RETURNS in parts  # at their price, and not at the average
-            or {Flow.TURNED_UP, Flow.SURPLUSES} <= own.keys()  # a count found that units sold ahead were missing ones
-            or (
-                one.reason == MovementReason.ALREADY_SOLD
-                and not reaches_its_sales(one, history.newest_first, elsewhere)
-            )
-            or upgrades.TO_1_3.was_unfinished_at(one.created_at - clocks.USUAL_SKEW)
-        ):
-            yield f"Version {one.sequence} at {history.stock.place.location} has revalued {left} without a cause"
-        units += moved.units
-        has_no_value = not one.leaves_known_value or (moved.units > 0 and not moved.value)
-        lacks_value = bool(units) and (has_no_value or (lacks_value and not left))
+def _find_unexplained_revaluations(history: History, all_histories: Sequence[History]) -> Iterator[str]:
+    """Yield the revaluations of a stock that have no named cause. `all_histories` are those of its product."""
+    elsewhere = [other.newest_first for other in all_histories if other is not history]
+    on_hand = 0
+    lacks_value = False  # whether units are on hand that have no value yet
+    for movement, parts in _list_present_parts(history):
+        revalued = parts.pop(Flow.REVALUATIONS, Lot()).value
+        moved = flows.total(parts)
+        gives_first_value = lacks_value and moved.units > 0
+        if revalued and not gives_first_value and not _may_revalue(movement, parts, history, elsewhere):
+            location = history.stock.place.location
+            yield f"Version {movement.sequence} at {location} has revalued {revalued} without a cause"
+        on_hand += moved.units
+        if not on_hand:
+            lacks_value = False
+        elif _leaves_unvalued_units(movement, moved):
+            lacks_value = True
+        elif revalued:
+            lacks_value = False
+
+
+def _list_present_parts(history: History) -> Iterator[tuple[StockMovement | LedgerMovement, Parts]]:
+    """Yield the movements, oldest first, with their parts. A cost adjustment counts for the movement that it names."""
+    by_version = defaultdict[int, list[CostAdjustment]](list)
+    for movement in history.newest_first:
+        for adjustment in map(CostAdjustment._make, movement.late_costs):
+            by_version[adjustment.version].append(adjustment)
+    for movement in reversed(history.newest_first):
+        for_earlier = flows.sum_cost_adjustments(movement.late_costs)
+        from_later = flows.sum_cost_adjustments(by_version.get(movement.sequence, ()))
+        yield movement, flows.add_parts(flows.split(movement), flows.negate(for_earlier), from_later)
+
+
+def _leaves_unvalued_units(movement: StockMovement | LedgerMovement, moved: Lot) -> bool:
+    """Tell whether the stock's value is unknown after a movement, or units came that are worth nothing."""
+    came_without_value = moved.units > 0 and not moved.value
+    return came_without_value or not movement.leaves_known_value
+
+
+def _may_revalue(
+    movement: StockMovement | LedgerMovement,
+    parts: Parts,
+    history: History,
+    elsewhere: list[list[StockMovement | LedgerMovement]],
+) -> bool:
+    """Tell whether a movement with these other parts has a cause to change the value of the units that stay.
+
+    | Cause | Why it revalues |
+    |---|---|
+    | somebody has revalued the stock | that is its purpose |
+    | its units have an unknown value | nothing else explains the change |
+    | goods went back to the supplier | they leave at their price, and not at the average |
+    | a count found that units sold ahead were missing ones | the two had different values |
+    | an `ALREADY_SOLD` is too far from its sales | they keep their cost |
+    | servers of 1.2.0 may have run | late costs were not replayed |
+    """
+    if movement.reason == Action.REVALUE or flows.total(parts).value is None or Flow.SUPPLIER_RETURNS in parts:
+        return True
+    own_parts = flows.split(movement)
+    if Flow.TURNED_UP in own_parts and Flow.SURPLUSES in own_parts:
+        return True
+    is_already_sold = movement.reason == MovementReason.ALREADY_SOLD
+    if is_already_sold and not reaches_its_sales(movement, history.newest_first, elsewhere):
+        return True
+    return upgrades.TO_1_3.was_unfinished_at(movement.created_at - clocks.USUAL_SKEW)
 
 
 def _sum_unarrived(history: History, estimator: Estimator, reports: _Reports) -> Decimal:
@@ -320,28 +367,48 @@ def _compare_margins(product_id: UUID, histories: list[History], scanned: Margin
     The orders are read only if the sum of those that were `scanned` differs. If some orders can't be judged, an
     undo's part may be theirs. A difference then counts only if an undo is unfinished.
     """
-    left = _sum_sales(histories)
-    undos = _list_causes(histories) if None in left else []
-    in_stock = left.pop(None, Lot()).value or ZERO
-    known = {key: lot.value for key, lot in left.items() if key and lot.value is not None}
-    if scanned and scanned.explains(product_id, in_stock + sum(known.values())):
+    taken_by_order = _sum_sales(histories)
+    undos = _list_causes(histories) if None in taken_by_order else []
+    taken_by_undos = taken_by_order.pop(None, Lot()).value or ZERO
+    known = {order_id: lot.value for order_id, lot in taken_by_order.items() if order_id and lot.value is not None}
+    if scanned and scanned.explains(product_id, taken_by_undos + sum(known.values())):
         return
-    margins, judged = MarginSums(), 0
-    for some in chunks.split(known, sum_rows.MAX_KEYS):
-        for key, order in scanned_rows.find_orders(some).items():
-            if order.head.settled and not any(find_missing_data(order)) and product_id in margins.add(order):
-                in_stock, judged = in_stock + known[key], judged + 1
-    if margins.explains(product_id, in_stock):
+    margins, judged_ids = _read_margins(product_id, known)
+    taken = sum((known[order_id] for order_id in judged_ids), taken_by_undos)
+    if margins.explains(product_id, taken):
         return
-    if not undos or judged == len(left):
+    if not undos or len(judged_ids) == len(taken_by_order):
         shown = margins.costs[product_id].normalize()
-        problem = f"Sales took {in_stock} from the stock, but the margins show {shown:f}"
-    elif all(cost_adjustments.is_propagated(place, cause) for place, cause in undos if _must_be_propagated(cause)):
+        problem = f"Sales took {taken} from the stock, but the margins show {shown:f}"
+    elif _are_propagated(undos):
         return
     else:
         problem = "A late cost or an undo has not reached all its sales"
-    repair = partial(_propagate, causes) if (causes := _list_causes(histories)) else None
-    yield Finding(Code.COST_OF_SALES_WRONG, problem, f"products {product_id}", repair=repair)
+    yield Finding(Code.COST_OF_SALES_WRONG, problem, f"products {product_id}", repair=_plan_repair(histories))
+
+
+def _read_margins(product_id: UUID, order_ids: Collection[UUID]) -> tuple[MarginSums, list[UUID]]:
+    """Return the margins of these orders, and the ids of those that are over and know this product's cost."""
+    margins = MarginSums()
+    judged_ids = []
+    for some_ids in chunks.split(order_ids, sum_rows.MAX_KEYS):
+        for order_id, order in scanned_rows.find_orders(some_ids).items():
+            if not order.head.settled or any(find_missing_data(order)):
+                continue
+            valued_products = margins.add(order)
+            if product_id in valued_products:
+                judged_ids.append(order_id)
+    return margins, judged_ids
+
+
+def _are_propagated(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> bool:
+    return all(cost_adjustments.is_propagated(place, cause) for place, cause in causes if _must_be_propagated(cause))
+
+
+def _plan_repair(histories: list[History]) -> Callable[[], None] | None:
+    """Return the repair that propagates a product's cost adjustments again; None if it has none."""
+    causes = _list_causes(histories)
+    return partial(_propagate, causes) if causes else None
 
 
 def _propagate(causes: list[tuple[StockPlace, StockMovement | LedgerMovement]]) -> None:

@@ -118,54 +118,88 @@ def total_order(order: Order, placed_at: datetime) -> dict[Dimension, Totals]:
     Taxes and gift cards are not revenue. In sums over several products, a weighed or measured line counts as one unit.
     A return without an order and an imported credit note take units off, but count as no order.
     """
-    head = order.head
+    products, promotions, pieces = _total_lines(order)
+    _use_stock_values(order, products)
+    if not products:
+        return {dimension: {} for dimension in Dimension}
+    for sold in (*products.values(), *promotions.values()):
+        sold.orders = min(sold.orders, 1)  # several lines are still one order
+    sale = total(products.values())
+    sale.orders = min(sale.orders, 1)
+    sale.units = pieces
+    quarter_hour = (placed_at - EPOCH) // periods.QUARTER_HOUR
+    customer_id = order.head.user_id
+    return {
+        Dimension.TIME: {quarter_hour: sale},
+        Dimension.PRODUCT: products,
+        Dimension.CUSTOMER: {customer_id.hex: sale} if customer_id else {},
+        Dimension.PROMOTION: promotions,
+        Dimension.CLERK: _total_clerk(order, sale),
+    }
+
+
+def _total_lines(order: Order) -> tuple[Totals, Totals, int]:
+    """Return what the lines of an order sold by product and by promotion, and how many pieces that is.
+
+    For example, 3 mugs and 450 g of cheese are 4 pieces.
+    """
     products: Totals = {}
     promotions: Totals = {}
     pieces = 0
-    taxes_refunded: dict[int, Decimal] = defaultdict(Decimal)
-    written_off: dict[int, int] = defaultdict(int)
-    for handover in order.returns:
-        for item in handover.items:
-            taxes_refunded[item.line] += sum(item.taxes.values())
-            written_off[item.line] += (
-                item.quantity if handover.kind == HandoverKind.RETURNED and not item.restock else 0
-            )
+    taxes_refunded, not_restocked = _sum_returns(order)
     for line in order.present_lines:
         if line.pricing.card_id:
             continue
         row = line.row
-        taxes = sum(line.pricing.taxes.values()) - taxes_refunded[row.line]
-        units, amount = row.quantity - line.returned - line.given_up, _to_number(line.payable - line.refunded - taxes)
-        unit = line.pricing.unit
-        label = [row.sku, row.name, unit] if unit else _label_of(row)
-        sold = Sold(int(row.quantity > 0 and bool(units or amount)), units, amount, label)
-        _note_costs(sold, line.pricing, written_off[row.line])
-        if units or amount or sold.cost or sold.written_off:
-            add(products, {row.product_id.hex: sold})
-            pieces += max(-1, min(units, 1)) if unit else units
-            add(promotions, _total_savings(order, line, units, amount))
-    # The value that left the stock replaces the costs of the lines.
+        sold = _total_line(line, taxes_refunded[row.line])
+        _note_costs(sold, line.pricing, not_restocked[row.line])
+        has_any_figure = sold.units or sold.revenue or sold.cost or sold.written_off
+        if not has_any_figure:
+            continue
+        add(products, {row.product_id.hex: sold})
+        add(promotions, _total_savings(order, line, sold.units, sold.revenue))
+        if line.pricing.unit:  # weighed or measured: one piece, or minus one for a return
+            pieces += max(-1, min(sold.units, 1))
+        else:
+            pieces += sold.units
+    return products, promotions, pieces
+
+
+def _sum_returns(order: Order) -> tuple[defaultdict[int, Decimal], defaultdict[int, int]]:
+    """Return by line the taxes that were refunded, and the returned units that did not go back into the stock."""
+    taxes_refunded: defaultdict[int, Decimal] = defaultdict(Decimal)
+    not_restocked: defaultdict[int, int] = defaultdict(int)
+    for handover in order.returns:
+        for item in handover.items:
+            taxes_refunded[item.line] += sum(item.taxes.values())
+            if handover.kind == HandoverKind.RETURNED and not item.restock:
+                not_restocked[item.line] += item.quantity
+    return taxes_refunded, not_restocked
+
+
+def _total_line(line: OrderLine, taxes_refunded: Decimal) -> Sold:
+    """Return the units that the customer has kept of a line, and the revenue that the shop has kept, without taxes."""
+    row = line.row
+    units = row.quantity - line.returned - line.given_up
+    taxes = sum(line.pricing.taxes.values()) - taxes_refunded
+    revenue = _to_number(line.payable - line.refunded - taxes)
+    is_sale = row.quantity > 0 and (units != 0 or revenue != 0)
+    unit = line.pricing.unit
+    label = [row.sku, row.name, unit] if unit else _label_of(row)
+    return Sold(1 if is_sale else 0, units, revenue, label)
+
+
+def _use_stock_values(order: Order, products: Totals) -> None:
+    """Replace the costs of the lines by the value that left the stock, where that is known."""
     for product_id, goods in value_goods(order).items():
-        if goods.value is not None and (product_id.hex in products or goods.written_off):
-            row = next(line for line in order.lines if line.product_id == product_id)
-            sold = products.setdefault(product_id.hex, Sold(0, 0, 0, _label_of(row)))
-            sold.costed_revenue, sold.cost = sold.revenue, _to_number(goods.value)
-            sold.written_off = _to_number(goods.written_off) or None
-    if not products:
-        return {dimension: {} for dimension in Dimension}
-    for sold in (*products.values(), *promotions.values()):
-        sold.orders = min(sold.orders, 1)
-    sale = total(products.values())
-    sale.orders, sale.units = min(sale.orders, 1), pieces
-    number = (placed_at - EPOCH) // periods.QUARTER_HOUR
-    customers: Totals = {head.user_id.hex: sale} if head.user_id else {}
-    return {
-        Dimension.TIME: {number: sale},
-        Dimension.PRODUCT: products,
-        Dimension.CUSTOMER: customers,
-        Dimension.PROMOTION: promotions,
-        Dimension.CLERK: _total_clerk(order, sale),
-    }
+        is_counted = product_id.hex in products or goods.written_off
+        if goods.value is None or not is_counted:
+            continue
+        row = next(line for line in order.lines if line.product_id == product_id)
+        sold = products.setdefault(product_id.hex, Sold(0, 0, 0, _label_of(row)))
+        sold.costed_revenue = sold.revenue
+        sold.cost = _to_number(goods.value)
+        sold.written_off = _to_number(goods.written_off) or None
 
 
 def _label_of(row: OrderRow) -> list[str]:
@@ -182,19 +216,23 @@ def _total_clerk(order: Order, sale: Sold) -> Totals:
 
 def _total_savings(order: Order, line: OrderLine, units: int, amount: int) -> Totals:
     """Return what a line adds to its promotions. `units` were kept; the others take their share of a saving along."""
-    totals, sold = {}, line.row.quantity
-    for one in order.terms.promotions:
-        if (saving := line.pricing.savings.get(str(one.promotion_id))) and (units or amount):
-            cost = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
+    totals = {}
+    sold = line.row.quantity
+    for promotion in order.terms.promotions:
+        saving = line.pricing.savings.get(str(promotion.promotion_id))
+        if saving and (units or amount):
+            kept_saving = saving - round_amount(Fraction(saving) * (sold - units) / sold, order.head.currency)
             pieces = min(units, 1) if line.pricing.unit else units
-            totals[one.promotion_id.hex] = Sold(1, pieces, amount, [one.name], saving=_to_number(cost))
+            label = [promotion.name]
+            totals[promotion.promotion_id.hex] = Sold(1, pieces, amount, label, saving=_to_number(kept_saving))
     return totals
 
 
 def _note_costs(sold: Sold, pricing: LinePricing, not_restocked: int) -> None:
     if pricing.cost is None:
         return
-    sold.costed_revenue, sold.cost = sold.revenue, _to_number(pricing.cost * sold.units / pricing.price_per)
+    sold.costed_revenue = sold.revenue
+    sold.cost = _to_number(pricing.cost * sold.units / pricing.price_per)
     if not_restocked and pricing.tracked:  # a product without a stock is never restocked
         sold.written_off = _to_number(pricing.cost * not_restocked / pricing.price_per)
 

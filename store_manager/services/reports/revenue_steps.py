@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from itertools import chain, takewhile
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
@@ -47,6 +47,23 @@ STEPS = (
 NOTES = ("not_handed_over", "late_revenue")
 
 
+class _Period(NamedTuple):
+    """The times (naive UTC, without the `end`) and the location that both reports cover. The location may be `ALL`."""
+
+    start: datetime
+    end: datetime
+    location: str
+
+    def has_time(self, at: datetime) -> bool:
+        return self.start <= at < self.end
+
+    def has_location(self, location: str | None) -> bool:
+        return self.location in (ALL, location)
+
+    def has(self, location: str | None, at: datetime) -> bool:
+        return self.has_location(location) and self.has_time(at)
+
+
 def revenue_of(figures: Figures) -> Decimal:
     """Return the sales less the refunds, without taxes."""
     return figures.of(Figure.SALES) - figures.of(Figure.RETURNS)
@@ -54,11 +71,13 @@ def revenue_of(figures: Figures) -> Decimal:
 
 def sum_orders(days: DayRange) -> dict[str, Decimal]:
     """Return the `STEPS` and `NOTES`. It reads every order that was placed, paid, refunded or waiting on these days."""
-    sums, order_ids = dict.fromkeys((*STEPS, *NOTES), ZERO), {*_list_order_ids(days), *_list_waiting_ids(days)}
+    sums = dict.fromkeys((*STEPS, *NOTES), ZERO)
+    order_ids = {*_list_order_ids(days), *_list_waiting_ids(days)}
+    period = _Period(*days.bounds, days.location)
     for done, some in enumerate(chunks.split(order_ids, sum_rows.MAX_KEYS)):
         long_reports.advance(done * sum_rows.MAX_KEYS / len(order_ids))
         for order in order_rows.find_many(some).values():
-            for name, amount in _list_amounts(order, days):
+            for name, amount in _list_amounts(order, period):
                 sums[name] += amount
     return sums
 
@@ -101,33 +120,59 @@ def _list_waiting_ids(days: DayRange) -> Iterator[UUID]:
             return
 
 
-def _list_amounts(order: Order, days: DayRange) -> Iterator[tuple[str, Decimal]]:
-    (start, end), head, booked = days.bounds, order.head, bookings.of_order(order)
-    is_placed_here = days.location in (ALL, order.location)
-    is_reported = is_placed_here and start <= head.created_at < end
-    if is_reported and head.status in SALE_STATUSES and all(one.kind != bookings.SALE for one in booked):
+def _list_amounts(order: Order, period: _Period) -> Iterator[tuple[str, Decimal]]:
+    """Yield what an order adds to the steps and the notes, each amount with its name.
+
+    An order that the sales report counts, and the journal has never booked, is taken off. The note `not_handed_over`
+    has what was paid and still waited at the period's end. `late_revenue` has the period's sales that came in after it.
+    """
+    head = order.head
+    booked = bookings.of_order(order)
+    sales = [booking for booking in booked if booking.kind == bookings.SALE]
+    is_in_sales_report = period.has(order.location, head.created_at)
+    if is_in_sales_report and head.status in SALE_STATUSES and not sales:
         revenue = head.order_total - sum(order.taxes.values()) - order.cards_sold
-        yield "imported_sales" if order.terms.imported_number else "not_yet_paid", -revenue
-    if is_placed_here and any(one.kind == bookings.SALE and one.position.at < end for one in booked):
-        yield "not_handed_over", _sum_waiting(order, end)
-    for one in booked:
-        revenue, is_sale, is_in_period = (
-            revenue_of(one.figures),
-            one.kind == bookings.SALE,
-            start <= one.position.at < end,
-        )
-        if not is_in_period:
-            if is_reported:
-                yield "not_yet_paid" if is_sale else "refunded_later", -revenue
-        elif days.location not in (ALL, one.figures.location):
-            if is_reported:
-                yield "other_locations", -revenue
-        else:
-            if not is_reported:
-                earlier = "placed_earlier" if is_sale else "refunds_of_earlier_sales"
-                yield earlier if is_placed_here else "other_locations", revenue
-            if is_sale:
-                yield "late_revenue", revenue if (order.terms.received_at or start) >= end else ZERO
+        step = "imported_sales" if order.terms.imported_number else "not_yet_paid"
+        yield step, -revenue
+    if period.has_location(order.location) and any(sale.position.at < period.end for sale in sales):
+        yield "not_handed_over", _sum_waiting(order, period.end)
+    for booking in booked:
+        yield from _list_booking_amounts(order, booking, period)
+
+
+def _list_booking_amounts(order: Order, booking: bookings.Booking, period: _Period) -> Iterator[tuple[str, Decimal]]:
+    """Yield the step for a sale or a refund that only one of the two reports counts, and its `late_revenue`.
+
+    | Only in | Because | Step of a sale | Step of a refund |
+    |---|---|---|---|
+    | the sales report | it was booked at another time | `not_yet_paid` | `refunded_later` |
+    | the sales report | it was booked elsewhere | `other_locations` | `other_locations` |
+    | the journal | the order was placed elsewhere | `other_locations` | `other_locations` |
+    | the journal | the order was placed at another time | `placed_earlier` | `refunds_of_earlier_sales` |
+
+    For example, an order of 100.00 is placed in May and paid in June. May has -100.00 as `not_yet_paid`, and June has
+    100.00 as `placed_earlier`.
+    """
+    revenue = revenue_of(booking.figures)
+    is_sale = booking.kind == bookings.SALE
+    is_in_sales_report = period.has(order.location, order.head.created_at)
+    is_in_journal = period.has(booking.figures.location, booking.position.at)
+    if is_in_sales_report and not is_in_journal:
+        other_time = "not_yet_paid" if is_sale else "refunded_later"
+        step = "other_locations" if period.has_time(booking.position.at) else other_time
+        yield step, -revenue
+    if is_in_journal and not is_in_sales_report:
+        other_time = "placed_earlier" if is_sale else "refunds_of_earlier_sales"
+        step = other_time if period.has_location(order.location) else "other_locations"
+        yield step, revenue
+    if is_in_journal and is_sale and _came_in_after(order, period):
+        yield "late_revenue", revenue
+
+
+def _came_in_after(order: Order, period: _Period) -> bool:
+    """Tell whether the store received an order only after the period, as from a till that was offline."""
+    received_at = order.terms.received_at
+    return received_at is not None and received_at >= period.end
 
 
 def _sum_waiting(order: Order, before: datetime) -> Decimal:
