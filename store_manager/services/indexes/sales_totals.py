@@ -157,7 +157,8 @@ def _total_lines(order: Order) -> tuple[Totals, Totals, int]:
         if not has_any_figure:
             continue
         add(products, {row.product_id.hex: sold})
-        add(promotions, _total_savings(order, line, sold.units, sold.revenue))
+        if line.pricing.savings:
+            add(promotions, _total_savings(order, line, sold.units, sold.revenue))
         if line.pricing.unit:  # weighed or measured: one piece, or minus one for a return
             pieces += max(-1, min(sold.units, 1))
         else:
