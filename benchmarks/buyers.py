@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from benchmarks.strategies import new_sale
-from store_manager.models.stocks import stock_id_of
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.models.stocks import Action, stock_id_of
+from store_manager.services.stock.operations import Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable

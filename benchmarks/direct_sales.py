@@ -21,7 +21,8 @@ from store_manager.database import connections
 from store_manager.database.context import deadline
 from store_manager.errors import Contended
 from store_manager.hosting.server import memory
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.models.stocks import Action
+from store_manager.services.stock.operations import Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

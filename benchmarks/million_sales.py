@@ -37,9 +37,9 @@ from store_manager.database import connections
 from store_manager.hosting.server import memory
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stocks import StockCheck
-from store_manager.models.stocks import stock_id_of
+from store_manager.models.stocks import Action, stock_id_of
 from store_manager.services.stock.group_commit import GroupCommits, await_completion
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -24,10 +24,10 @@ from store_manager.dao import conditional
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended
 from store_manager.models import Product
-from store_manager.models.stocks import HEAD, NO_OPERATION, Stock, StockId, stock_id_of
+from store_manager.models.stocks import HEAD, NO_OPERATION, Action, Stock, StockId, stock_id_of
 from store_manager.services.stock import group_commit
 from store_manager.services.stock.group_commit import CompletedOperation, GroupCommits
-from store_manager.services.stock.operations import Action, Balance, Operation
+from store_manager.services.stock.operations import Balance, Operation
 from store_manager.services.stock.rules import decide_all
 
 if TYPE_CHECKING:

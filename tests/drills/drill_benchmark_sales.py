@@ -29,8 +29,9 @@ from store_manager.models import MODELS, Stock
 
 if TYPE_CHECKING:
     from pathlib import Path
+from store_manager.models.stocks import Action
 from store_manager.services.stock.group_commit import CompletedOperation
-from store_manager.services.stock.operations import Action, Balance, Decision, Operation, Refusal
+from store_manager.services.stock.operations import Balance, Decision, Operation, Refusal
 
 ROW = Row(DIRECT, "combining", 1, 16, 100.0, 20.0, 40.0, 8.0, 0.125, failed=0, ceiling=50.0)
 

@@ -21,11 +21,10 @@ from store_manager.maintenance.audit.orders import find_missing_data, inspect_or
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import SALE_STATUSES, Order, OrderRow, OrderStatus
-from store_manager.models.stocks import OperationState, StockId, stock_id_of
+from store_manager.models.stocks import Action, OperationState, StockId, stock_id_of
 from store_manager.services.access import callers
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import reservations
-from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

@@ -8,8 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
-from store_manager.models.stocks import MovementReason
-from store_manager.services.stock.operations import Action
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

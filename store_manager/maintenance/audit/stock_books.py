@@ -34,7 +34,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
-from store_manager.models.stocks import MovementReason, stock_id_of
+from store_manager.models.stocks import Action, MovementReason, stock_id_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money, total_order
 from store_manager.services.reports import write_offs
@@ -45,7 +45,6 @@ from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.stock import balances, cost_adjustments, flows
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action
 from store_manager.services.stock.replay_windows import reaches_its_sales
 from store_manager.services.system import upgrades
 

@@ -16,11 +16,10 @@ from typing import TYPE_CHECKING
 from store_manager.dao import orders as order_rows
 from store_manager.errors import InsufficientBalance, ShiftNotFound
 from store_manager.models.orders import Order, OrderStatus
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import Action, StockPlace
 from store_manager.services.indexes import sales_sums
 from store_manager.services.money import journal
 from store_manager.services.orders import crash_recovery, effects, stock_replay
-from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

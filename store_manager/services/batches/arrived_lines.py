@@ -17,7 +17,7 @@ from store_manager.dao import consignments as consignment_rows
 from store_manager.errors import Conflict, RequestInvalid, StoreError, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.models.consignments import PURCHASE_ORDER
-from store_manager.models.stocks import MovementReason, StockPlace
+from store_manager.models.stocks import Action, MovementReason, StockPlace
 from store_manager.money import round_to_step
 from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.batches.purchase_lines import COST_STEP
@@ -27,7 +27,6 @@ from store_manager.services.purchasing import cost_corrections, purchases, settl
 from store_manager.services.stock import balances, cost_adjustments
 from store_manager.services.stock.flows import undo_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -29,7 +29,7 @@ from store_manager.errors import (
 )
 from store_manager.models.batches import LineOutcome
 from store_manager.models.locations import MAIN
-from store_manager.models.stocks import MovementReason, StockPlace
+from store_manager.models.stocks import Action, MovementReason, StockPlace
 from store_manager.services.batches import waves
 from store_manager.services.batches.kinds import Batch, Kind, find_products, refuse_repeated
 from store_manager.services.catalogue import products
@@ -45,7 +45,7 @@ from store_manager.services.stock.flows import (
     undo_id_of,
     without_undone,
 )
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -15,13 +15,13 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind
 from store_manager.models.order_values import value_return
 from store_manager.models.orders import SALE_STATUSES, OrderStatus
+from store_manager.models.stocks import Action
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.money import bookings, books, card_bookings, gift_cards, loyalty, points
 from store_manager.services.orders import sold_units, unpaid_loads
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.stock import reservations
-from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -17,17 +17,9 @@ from store_manager.dao import conditional
 from store_manager.errors import Contended, DatabaseUnavailable
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import Order, OrderStatus
-from store_manager.models.stocks import MovementReason, OperationState, stock_id_of
+from store_manager.models.stocks import Action, MovementReason, OperationState, stock_id_of
 from store_manager.services.stock import balances, reservations
-from store_manager.services.stock.operations import (
-    ANY_SHORTAGE,
-    Action,
-    Decision,
-    History,
-    Operation,
-    Refusal,
-    Reservation,
-)
+from store_manager.services.stock.operations import ANY_SHORTAGE, Decision, History, Operation, Refusal, Reservation
 from store_manager.services.stock.reservations import ShortProduct
 from store_manager.services.system import upgrades
 

@@ -12,11 +12,11 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.errors import Contended
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES, OrderStatus
-from store_manager.models.stocks import OperationState
+from store_manager.models.stocks import Action, OperationState
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.stock import balances, reservations
 from store_manager.services.stock.cost_replay import SELLING, version_of
-from store_manager.services.stock.operations import Action, Balance
+from store_manager.services.stock.operations import Balance
 
 if TYPE_CHECKING:
     from datetime import datetime

@@ -19,12 +19,12 @@ from store_manager.models.consignments import (
     ConsignmentStatus,
     StepAction,
 )
+from store_manager.models.stocks import Action
 from store_manager.money import ZERO
 from store_manager.services.indexes import consignment_listings
 from store_manager.services.stock import consignment_moves
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

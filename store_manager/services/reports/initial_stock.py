@@ -14,11 +14,10 @@ from functools import cached_property
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from store_manager.models.stocks import MovementReason
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.services.reports import stock_scans
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
-from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

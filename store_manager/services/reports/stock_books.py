@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.models.consignments import StepAction
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import Action, StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
 from store_manager.services.reports.holdings import Inventory
@@ -26,7 +26,6 @@ from store_manager.services.reports.initial_stock import INITIAL_STOCK, InitialS
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

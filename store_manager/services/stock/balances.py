@@ -41,6 +41,7 @@ from store_manager.models.claims import KEY, ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.stocks import (
     DONE_TTL_S,
+    Action,
     LedgerMovement,
     MovementReason,
     Stock,
@@ -63,7 +64,7 @@ from store_manager.services.stock.group_commit import (
     build_change,
     build_head,
 )
-from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Balance, Decision, Finds, Operation, Refusal
+from store_manager.services.stock.operations import ANY_SHORTAGE, Balance, Decision, Finds, Operation, Refusal
 from store_manager.services.stock.rules import decide
 from store_manager.services.system import upgrades
 from store_manager.services.unique_values import locks

@@ -17,10 +17,10 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.database import context
 from store_manager.errors import OutcomeUnknown
 from store_manager.models.orders import INTENT_TTL_S
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import Action, StockPlace
 from store_manager.services.stock import balances, cost_adjustments, replay_windows, shortages, undoing
 from store_manager.services.stock.flows import CostAdjustment, Flow, arrival_id_of, without_undone
-from store_manager.services.stock.operations import Action, Balance, Operation
+from store_manager.services.stock.operations import Balance, Operation
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:

@@ -23,7 +23,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown, StoreError, TooLateToCorrect
 from store_manager.models.consignments import ConsignmentRow, Step
 from store_manager.models.intents import Scope
-from store_manager.models.stocks import MovementReason, StockId, stock_id_of
+from store_manager.models.stocks import Action, MovementReason, StockId, stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
@@ -34,7 +34,7 @@ from store_manager.services.stock import balances, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
 from store_manager.services.stock.flows import CostAdjustment
 from store_manager.services.stock.group_commit import intend_replay
-from store_manager.services.stock.operations import Action, Operation, Undo
+from store_manager.services.stock.operations import Operation, Undo
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 

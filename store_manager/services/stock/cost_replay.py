@@ -20,12 +20,12 @@ from store_manager.models.consignments import StepAction
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
-from store_manager.models.stocks import MovementReason
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO, round_amount
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts, arrival_id_of
 from store_manager.services.stock.moving_average import Lot, Valuation, at_least_zero
-from store_manager.services.stock.operations import Action, Balance
+from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import return_id_of
 
 if TYPE_CHECKING:

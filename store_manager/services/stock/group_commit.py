@@ -42,6 +42,7 @@ from store_manager.models.stocks import (
     NO_OPERATION,
     OPERATION,
     SURPLUS_KEY,
+    Action,
     OperationState,
     Stock,
     StockId,
@@ -57,7 +58,7 @@ from store_manager.services.requests.optimistic_locking import ABSENT
 from store_manager.services.stock import averages, flows, recounts, rules, value_rules
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
-from store_manager.services.stock.operations import BY_HAND, Action, Balance, Decision, Operation, Reservation
+from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Operation, Reservation
 from store_manager.services.system import upgrades
 from store_manager.utils import clock_records
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from store_manager.models.stocks import Action as Action  # noqa: PLC0414 - callers import it with `Operation`
+from store_manager.models.stocks import Action
 from store_manager.services.stock import recounts
 from store_manager.services.stock.moving_average import Lot
 

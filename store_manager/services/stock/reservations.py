@@ -19,10 +19,10 @@ from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, OrderStatus
-from store_manager.models.stocks import StockPlace, stock_id_of
+from store_manager.models.stocks import Action, StockPlace, stock_id_of
 from store_manager.services.stock import balances, flows, shortages
 from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
-from store_manager.services.stock.operations import ANY_SHORTAGE, Action, Finds, Operation, Refusal
+from store_manager.services.stock.operations import ANY_SHORTAGE, Finds, Operation, Refusal
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

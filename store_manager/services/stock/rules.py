@@ -10,12 +10,12 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from store_manager.models.orders import FULFILMENT
-from store_manager.models.stocks import MovementReason, OperationState
+from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.requests.optimistic_locking import is_expected
 from store_manager.services.stock import moving_average
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
+from store_manager.services.stock.operations import Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.unit_rules import accept, decide_units
 from store_manager.services.stock.value_rules import with_value
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager.models.stocks import Action
 from store_manager.services.stock import flows
 from store_manager.services.stock.moving_average import Lot
-from store_manager.services.stock.operations import Action, Balance
+from store_manager.services.stock.operations import Balance
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Iterator

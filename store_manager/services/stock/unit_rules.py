@@ -20,8 +20,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from store_manager.models.base import MAX_QUANTITY
-from store_manager.models.stocks import MovementReason, OperationState
-from store_manager.services.stock.operations import Action, Balance, Decision, Finds, Operation, Refusal, Reservation
+from store_manager.models.stocks import Action, MovementReason, OperationState
+from store_manager.services.stock.operations import Balance, Decision, Finds, Operation, Refusal, Reservation
 from store_manager.services.stock.value_rules import with_value
 
 _CANCELLED = (OperationState.RELEASED, OperationState.VOID)

@@ -45,12 +45,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from store_manager.models.stocks import MovementReason
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock import flows, moving_average, recounts
 from store_manager.services.stock.flows import Flow, Parts
 from store_manager.services.stock.moving_average import Lot, Valuation, at_least_zero
-from store_manager.services.stock.operations import BY_HAND, NO_UNITS, Action, Balance, Decision, Finds, Operation, Undo
+from store_manager.services.stock.operations import BY_HAND, NO_UNITS, Balance, Decision, Finds, Operation, Undo
 
 if TYPE_CHECKING:
     from decimal import Decimal

@@ -20,14 +20,14 @@ from store_manager.dao import users as user_rows
 from store_manager.errors import Conflict, Contended
 from store_manager.models.gift_cards import GIFT_CARD, CardOperation
 from store_manager.models.orders import FLAGGED, OPEN_STATUSES, Order, OrderStatus
-from store_manager.models.stocks import StockPlace
+from store_manager.models.stocks import Action, StockPlace
 from store_manager.models.till_records import Remark
 from store_manager.services.indexes import change_log, order_listings, sales_sums
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import effects, lifecycle, settling, stock_replay
 from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, cost_adjustments, flows, reservations
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 from store_manager.services.till_records import lost_cards, lost_postings
 
 if TYPE_CHECKING:

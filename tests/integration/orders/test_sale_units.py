@@ -13,6 +13,7 @@ from store_manager.errors import InsufficientBalance, KeySpent, OrderGivenUp, St
 from store_manager.maintenance.audit.findings import Code
 from store_manager.models.locations import MAIN
 from store_manager.models.order_values import value_goods
+from store_manager.models.stocks import Action
 from store_manager.services.batches import runs
 from store_manager.services.money import books, gift_cards
 from store_manager.services.orders import (
@@ -164,7 +165,7 @@ def test_a_sale_puts_back_what_it_took_when_another_till_was_faster(before):
 def test_a_sale_that_is_resumed_after_a_drain_takes_only_what_it_lacks(monkeypatch):
     taken, untaken = new_product(), new_product()
     sale = Sale(taken, untaken).die_in(sold_units, "take")
-    sold_units._run(sale.read(), operations.Action.TAKE, {taken: 2}, None)
+    sold_units._run(sale.read(), Action.TAKE, {taken: 2}, None)
     for product_id in (taken, untaken):
         drain(monkeypatch, product_id)
     assert sale.send().head.status == "FULFILLED"

@@ -4,8 +4,9 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager.models.stocks import Action
 from store_manager.services.stock import group_commit
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 from tests.support.shop.locations import chain_of_shops
 from tests.support.stateful.books import note_moment
 from tests.support.stories import SEEDS, Shop, compare

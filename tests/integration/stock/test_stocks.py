@@ -21,14 +21,14 @@ from store_manager.errors import (
     VersionStale,
 )
 from store_manager.models.claims import KEY, SKU
-from store_manager.models.stocks import DONE_TTL_S, Stock, StockMovement
+from store_manager.models.stocks import DONE_TTL_S, Action, Stock, StockMovement
 from store_manager.services.catalogue import products
 from store_manager.services.orders import placing
 from store_manager.services.orders.baskets import Basket
 from store_manager.services.orders.placing import Item
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from store_manager.services.stock import balances, group_commit, ledger_archive, reservations, stock_lists
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 from tests.support.shop import shops
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from store_manager.dao import products as product_rows
 from store_manager.models.claims import ResourceState
 from store_manager.models.orders import OPEN_STATUSES, Order, OrderRow
 from store_manager.models.products import Product
-from store_manager.models.stocks import OperationState, StockMovement
+from store_manager.models.stocks import Action, OperationState, StockMovement
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import busy_days, change_plans, order_listings, sales_sums
 from store_manager.services.money import books
@@ -23,7 +23,7 @@ from store_manager.services.shop import shop as shop_settings
 from store_manager.services.shop.values import Shop
 from store_manager.services.stock import balances, reservations, rules
 from store_manager.services.stock.group_commit import CompletedOperation
-from store_manager.services.stock.operations import Action, Balance, Operation, Reservation
+from store_manager.services.stock.operations import Balance, Operation, Reservation
 from store_manager.utils import parallel
 from tests.support.crashes import CrashError
 

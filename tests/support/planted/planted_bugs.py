@@ -26,10 +26,10 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.database.queries import BatchPart, param, params, prepare
 from store_manager.errors import CountBelowReserved
 from store_manager.models.orders import TRANSITIONS, Order, OrderStatus
-from store_manager.models.stocks import OperationState, Stock
+from store_manager.models.stocks import Action, OperationState, Stock
 from store_manager.services.stock import balances, reservations, rules, unit_rules
 from store_manager.services.stock.group_commit import GroupCommits
-from store_manager.services.stock.operations import Action, Balance, Decision, Operation, Refusal, Reservation
+from store_manager.services.stock.operations import Balance, Decision, Operation, Refusal, Reservation
 
 if TYPE_CHECKING:
     from concurrent.futures import Future

@@ -10,11 +10,12 @@ from benchmarks.histories.cashiers import CASH
 from benchmarks.histories.goods_checks import GoodsRule
 from benchmarks.histories.histories import OperationKind
 from benchmarks.histories.stockrooms import BRANCH, MAIN, SCARCE_UNITS
+from store_manager.models.stocks import Action
 from store_manager.services.batches import stock_lines
 from store_manager.services.documents import protocol
 from store_manager.services.orders import effects, sold_units
 from store_manager.services.purchasing import purchases, transfers
-from store_manager.services.stock import consignment_moves, moving_average, operations, reservations, rules
+from store_manager.services.stock import consignment_moves, moving_average, reservations, rules
 
 CENT = Decimal("0.01")
 
@@ -67,7 +68,7 @@ def store_a_value_without_its_movement(planted):
 
     def forget_arrivals(before, decision):
         valued = with_value(before, decision)
-        return replace(valued, value_delta=0 * CENT) if valued.operation.action is operations.Action.RECEIVE else valued
+        return replace(valued, value_delta=0 * CENT) if valued.operation.action is Action.RECEIVE else valued
 
     planted.setattr(rules, "with_value", forget_arrivals)
 

@@ -20,10 +20,11 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.dao.stocks import LedgerCopy
 from store_manager.database.context import deadline
 from store_manager.errors import Contended, DatabaseUnavailable, OutcomeUnknown
+from store_manager.models.stocks import Action
 from store_manager.services.stock import averages, backoff, group_commit, ledger_archive
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.group_commit import GroupCommits, await_completion
-from store_manager.services.stock.operations import Action, Operation
+from store_manager.services.stock.operations import Operation
 from store_manager.services.system import leases
 from tests.support.waiting import until
 

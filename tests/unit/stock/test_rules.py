@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.orders import STATUSES, TRANSITIONS, Order, OrderRow
-from store_manager.models.stocks import OperationState
+from store_manager.models.stocks import Action, OperationState
 from store_manager.money import line_total
-from store_manager.services.stock.operations import Action, Balance, Operation, Refusal, Reservation
+from store_manager.services.stock.operations import Balance, Operation, Refusal, Reservation
 from store_manager.services.stock.rules import decide, decide_all
 
 IDS = [UUID(int=number) for number in range(1, 6)]

@@ -7,9 +7,10 @@ from uuid import uuid4
 import pytest
 
 from store_manager.models import Product, StockMovement
+from store_manager.models.stocks import Action
 from store_manager.services.stock import flows, moving_average
 from store_manager.services.stock.group_commit import build_change
-from store_manager.services.stock.operations import Action, Balance, Finds, Operation, Reservation
+from store_manager.services.stock.operations import Balance, Finds, Operation, Reservation
 from store_manager.services.stock.rules import decide, decide_all
 
 
