@@ -22,7 +22,7 @@ from store_manager.errors import DatabaseUnavailable, OutcomeUnknown
 from store_manager.models import LargeSalesSum, LocationSum, PromotionList, SalesSum
 
 if TYPE_CHECKING:
-    from collections.abc import Container, Iterator
+    from collections.abc import Callable, Container, Iterator
 
     from store_manager.database.statements import Rows
     from store_manager.models import StoreModel
@@ -34,6 +34,9 @@ UNPAGED = 0
 
 _WITHOUT_TIMES = (columns.BaseContainerColumn, columns.Counter)
 """Cassandra does not tell the write time and the expiry of these."""
+
+_WITH_LARGE_ROWS = (LocationSum, SalesSum, LargeSalesSum, PromotionList)
+"""These are read in small pages, as are the tables with a blob."""
 
 
 class RowCopy(NamedTuple):
@@ -52,34 +55,53 @@ class TableCopier:
     """The statements for the named columns of a Model. `is_owned` says that LWT writes its table."""
 
     def __init__(self, model: type[StoreModel], names: Container[str], *, is_owned: bool) -> None:
-        declared = [one for one in map(model.column, model.columns_except()) if one.db_field_name in names]
-        cells = [one for one in declared if not (one.primary_key or isinstance(one, _WITHOUT_TIMES))]
-        self.columns: dict[str, columns.Column] = {one.db_field_name: one for one in declared}
-        self.with_user_types = {name for name, one in self.columns.items() if _has_user_type(one)}
-        self.counters = {name for name, one in self.columns.items() if isinstance(one, columns.Counter)}
-        self._key = [one.db_field_name for one in declared if one.partition_key]
-        self._times = {one.db_field_name: (f"written_{at}", f"ttl_{at}") for at, one in enumerate(cells)}
-        self._name, self._is_owned = model.__table_name__, is_owned
-        self._has_capitals = not all(map(str.islower, self.columns))
-        self._has_large_rows = issubclass(model, LocationSum | SalesSum | LargeSalesSum | PromotionList) or any(
-            isinstance(one, columns.Blob) for one in cells
-        )
-        self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
-        selected = [protect_name(name) for name in self.columns] + [
-            f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}"
-            for name, (written, ttl) in self._times.items()
-        ]
-        self._table = table = model.table_name()
-        self._scan = Statement(f"SELECT {', '.join(selected)} FROM {table}")
-        self._find = Statement(f"{self._scan.cql} WHERE {' AND '.join(f'{protect_name(n)} = ?' for n in self._key)}")
-        self._insert = Statement(f"INSERT INTO {table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
-        self._clustering = [one.db_field_name for one in declared if one.primary_key and not one.partition_key]
+        declared = map(model.column, model.columns_except())
+        self.columns: dict[str, columns.Column] = {
+            column.db_field_name: column for column in declared if column.db_field_name in names
+        }
+        self.with_user_types = set(self._list_names(_has_user_type))
+        self.counters = set(self._list_names(lambda column: isinstance(column, columns.Counter)))
+        self._key = self._list_names(lambda column: column.partition_key)
+        self._clustering = self._list_names(_is_clustering)
         self.key_names = self._key + self._clustering
-        self._static = self._key + [one.db_field_name for one in declared if one.static]
-        self._insert_static = Statement(
-            f"INSERT INTO {table} ({', '.join(map(protect_name, self._static))}) "
-            f"VALUES ({', '.join(['fromJson(?)'] * len(self._static))}) USING TIMESTAMP ? AND TTL ?"
-        )
+        self._static = self._key + self._list_names(lambda column: column.static)
+        with_times = self._list_names(_has_times)
+        self._times = {name: (f"written_{index}", f"ttl_{index}") for index, name in enumerate(with_times)}
+        """By column: the names under which a scan returns its write time and its TTL."""
+
+        self._name = model.__table_name__
+        self._table = model.table_name()
+        self._is_owned = is_owned
+        self._has_capitals = not all(map(str.islower, self.columns))
+        has_blobs = any(isinstance(self.columns[name], columns.Blob) for name in with_times)
+        self._has_large_rows = has_blobs or issubclass(model, _WITH_LARGE_ROWS)
+        self._default_ttl_s = int(model.__options__.get("default_time_to_live", 0))
+
+        self._scan = self._make_scan()
+        self._find = self._make_find()
+        self._insert = Statement(f"INSERT INTO {self._table} JSON ? DEFAULT UNSET USING TIMESTAMP ? AND TTL ?")
+        self._insert_static = self._make_static_insert()
+
+    def _list_names(self, is_wanted: Callable[[columns.Column], bool]) -> list[str]:
+        return [name for name, column in self.columns.items() if is_wanted(column)]
+
+    def _make_scan(self) -> Statement:
+        """Return the query for all columns, and then for the write time and TTL of each that has them."""
+        selected = [protect_name(name) for name in self.columns]
+        for name, (written, ttl) in self._times.items():
+            selected.append(f"WRITETIME({protect_name(name)}) AS {written}, TTL({protect_name(name)}) AS {ttl}")
+        return Statement(f"SELECT {', '.join(selected)} FROM {self._table}")
+
+    def _make_find(self) -> Statement:
+        """Return the scan of one partition."""
+        where = " AND ".join(f"{protect_name(name)} = ?" for name in self._key)
+        return Statement(f"{self._scan.cql} WHERE {where}")
+
+    def _make_static_insert(self) -> Statement:
+        """Return the insert of a partition's key and static columns, each as JSON."""
+        names = ", ".join(map(protect_name, self._static))
+        marks = ", ".join(["fromJson(?)"] * len(self._static))
+        return Statement(f"INSERT INTO {self._table} ({names}) VALUES ({marks}) USING TIMESTAMP ? AND TTL ?")
 
     def scan(self) -> Iterator[tuple[tuple[Any, ...], list[RowCopy]]]:
         """Yield the key and the rows of each partition. Only a partition that LWT does not own may come in parts.
@@ -166,6 +188,14 @@ class TableCopier:
         if not times and isinstance(day := values.get("day"), Date):
             now_s = max(now_s, day.seconds)  # a directory must last until its day, if a wrong clock has written it
         return RowCopy(values, written_us, now_s + max(ttls) if all(ttls) else None)
+
+
+def _is_clustering(column: columns.Column) -> bool:
+    return bool(column.primary_key and not column.partition_key)
+
+
+def _has_times(column: columns.Column) -> bool:
+    return not column.primary_key and not isinstance(column, _WITHOUT_TIMES)
 
 
 def _has_user_type(column: columns.Column) -> bool:

@@ -78,32 +78,48 @@ def save(database: Database, target: Target | Path, *, on_progress: Callable[[st
     """Back up the store. Older backups are deleted only after the new one was read back from its storage."""
     if isinstance(target, Path):
         target = Target(storages.Folder(target.parent), target.name)
-    keyspace, present = database.session.keyspace, tables.list_present(database)
+    keyspace = database.session.keyspace
+    _require_store(database)
+    seals.read_key()  # it must be in the backup, to open the records that tills get later
+    _require_disk(target)
+    generation = generations.record(keyspace) if target.is_recorded else Generation()
+    existing = _list_existing(target, keyspace, generation)
+    own = generation.select_own(existing)
+    damage = _find_damage(database, target, own)
+    base = None if damage else chains.find_base(database, target, own)
+    saved = None
+    if base:
+        with suppress(FullBackupNeeded):
+            saved = _save(database, target, generation, existing, base, on_progress)
+    if saved is None:
+        saved = _save(database, target, generation, existing, None, on_progress)
+    saved = replace(saved, damage=damage)
+    if target.watcher:
+        digest = target.storage.read_digest(Path(saved.address).name)
+        machine_files.NEWEST_BACKUP_DIGEST.write_or_log(f"{saved.address}\n{digest}")
+        _update_alarms(target.watcher, saved)
+    return saved
+
+
+def _require_store(database: Database) -> None:
+    """Raise unless the keyspace has a whole store that is recent enough for a backup."""
+    keyspace = database.session.keyspace
+    present = tables.list_present(database)
     if "orders" not in present:
         raise BackupFailed(f"There is no store in keyspace {keyspace}: check CASSANDRA_KEYSPACE")
     if "store_facts" not in present:
         raise BackupFailed(f"Keyspace {keyspace} is too old for a backup: take a snapshot, or run `schema sync` first")
     backup_records.require_finished_restore()
-    seals.read_key()  # it must be in the backup, to open the records that tills get later
+
+
+def _require_disk(target: Target) -> None:
+    """Begin the alarm and raise `BackupDiskMissing` if a managed installation's folder has lost its disk."""
     if target.watcher and isinstance(target.storage, storages.Folder):
         try:
             disk_marker.require_disk(target.storage)
         except BackupDiskMissing as error:
             alarms.begin(target.watcher, "BACKUP_DISK_MISSING", error.message)
             raise
-    generation = generations.record(keyspace) if target.is_recorded else Generation()
-    existing, saved = _list_existing(target, keyspace, generation), None
-    own = generation.select_own(existing)
-    damage = _find_damage(database, target, own)
-    if not damage and (base := chains.find_base(database, target, own)):
-        with suppress(FullBackupNeeded):
-            saved = _save(database, target, generation, existing, base, on_progress)
-    saved = replace(saved or _save(database, target, generation, existing, None, on_progress), damage=damage)
-    if target.watcher:
-        digest = target.storage.read_digest(Path(saved.address).name)
-        machine_files.NEWEST_BACKUP_DIGEST.write_or_log(f"{saved.address}\n{digest}")
-        _update_alarms(target.watcher, saved)
-    return saved
 
 
 def _find_damage(database: Database, target: Target, existing: list[str]) -> str:
@@ -145,53 +161,82 @@ def _save(
     base: BackupChain | None,
     on_progress: Callable[[str, int], object],
 ) -> Saved:
-    """Write an increment on top of `base`, or else a full backup."""
-    keyspace, began_at, storage = database.session.keyspace, clocks.now(), target.storage
-    dated = (
-        dated_backups.name_after(base.last_file, began_at)
-        if base
-        else dated_backups.name_of(
-            keyspace, began_at, generation.select_own(existing or _recall_last(storage)), generation.id
-        )
-    )
-    name = target.name or dated + (encryption.SUFFIX if target.recipients else "")
-    if not target.name:
-        marks.mark_generation(storage, storage.list_names(), keyspace, generation)
-    skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
-    since_us = int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
+    """Write an increment on top of `base`, or else a full backup. `existing` has the earlier ones, newest first."""
+    keyspace = database.session.keyspace
+    began_at = clocks.now()
     manifest = files.Manifest(keyspace, began_at.isoformat())
     if base:
-        manifest.previous, manifest.previous_began_at = base.last_file, base.began_at.isoformat()
+        manifest.previous = base.last_file
+        manifest.previous_began_at = base.began_at.isoformat()
+        dated_name = dated_backups.name_after(base.last_file, began_at)
+    else:
+        own = generation.select_own(existing or _recall_last(target.storage))
+        dated_name = dated_backups.name_of(keyspace, began_at, own, generation.id)
+    name = _choose_file_name(target, dated_name)
+    if not target.name:
+        marks.mark_generation(target.storage, target.storage.list_names(), keyspace, generation)
+
+    since_us = _find_earliest_write_time_us(database)
     chain = chains.begin(database, target, name, since_us, timedelta(seconds=MARGIN_S))
     with writing(target, name, manifest) as writer:
         arguments = tables.list_copiers(tables.list_present(database)), writer, since_us, on_progress
         copy = IncrementCopy(*arguments, base) if base else StoreCopy(*arguments)
         copy.run()
         _require_sound_files(database)
-        is_empty = not manifest.columns.keys() & {"products", "orders", "users"}
-        if is_empty and existing and not backup_records.was_empty(storage.address_of(existing[0])):
-            kept = storage.address_of(name) if target.name else storage
-            raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
-    address = storage.address_of(name)
+        is_empty = manifest.columns.keys().isdisjoint({"products", "orders", "users"})
+        if is_empty:
+            _refuse_to_bury_data(target, keyspace, existing)
+
+    address = target.storage.address_of(name)
     if target.is_recorded:
         backup_records.record_backup(began_at, address, is_empty=is_empty)
     duration = clocks.now() - began_at
     if target.is_recorded and not base:
         backup_records.record_duration(duration)
     if chain:
-        chain.file_end, chain.began_at, chain.open_shifts = writer.file_end, began_at, copy.list_open_shifts()
-        chain.duration_s = duration.total_seconds() if base else 0.0
-        chain.files_digest = chains.digest_files(target, [name], base.files_digest if base else "")
-        backup_chain_rows.save(chain)
+        chain.file_end = writer.file_end
+        chain.began_at = began_at
+        chain.open_shifts = copy.list_open_shifts()
+        _record_chain(target, chain, base, duration)
     if not target.name:
-        _delete_old(target, keyspace, name, [one for one in existing if one != name])
+        _delete_old(target, keyspace, name, existing)
     return Saved(address, manifest, writer.size_bytes, list_unsaved(database))
+
+
+def _choose_file_name(target: Target, dated_name: str) -> str:
+    """Return the name that the target gives, or else the dated one, with a suffix if the backup is encrypted."""
+    if target.name:
+        return target.name
+    return dated_name + encryption.SUFFIX if target.recipients else dated_name
+
+
+def _find_earliest_write_time_us(database: Database) -> int:
+    """Return the earliest write time that a write from now on may get: by the slowest node's clock, less the margin."""
+    skew_s = min((node.clock_skew_s or 0 for node in database.health().nodes), default=0)
+    return int((clocks.system_time().timestamp() + skew_s - MARGIN_S) * 1_000_000)
+
+
+def _refuse_to_bury_data(target: Target, keyspace: str, existing: list[str]) -> None:
+    """Raise `BackupFailed` for an empty store, unless there is no backup yet, or the newest is its own empty one."""
+    storage = target.storage
+    if existing and not backup_records.was_empty(storage.address_of(existing[0])):
+        kept = storage.address_of(target.name) if target.name else storage
+        raise BackupFailed(f"Keyspace {keyspace} has no products, orders or customers, so {kept} is left as it is")
+
+
+def _record_chain(target: Target, chain: BackupChain, base: BackupChain | None, duration: timedelta) -> None:
+    """Save the record on which the next increment builds. Its digest covers every file since the full backup."""
+    chain.duration_s = duration.total_seconds() if base else 0.0
+    earlier_digest = base.files_digest if base else ""
+    chain.files_digest = chains.digest_files(target, [chain.last_file], earlier_digest)
+    backup_chain_rows.save(chain)
 
 
 def _recall_last(storage: storages.Storage) -> list[str]:
     """Return the store's last backup if it was here. A newer generation may have deleted it, but its era goes on."""
     address = backup_records.find_file_and_failure()[0] or ""
-    return [name] if storage.address_of(name := Path(address).name) == address else []
+    name = Path(address).name
+    return [name] if storage.address_of(name) == address else []
 
 
 def _require_sound_files(database: Database) -> None:
@@ -247,7 +292,9 @@ def writing(target: Target, name: str, manifest: files.Manifest) -> Iterator[fil
         target.storage.put(name, encrypted)
 
 
-def _delete_old(target: Target, keyspace: str, newest: str, earlier: list[str]) -> None:
+def _delete_old(target: Target, keyspace: str, newest: str, existing: list[str]) -> None:
+    """Delete abandoned files and expired backups, but none that a kept backup or one of another generation needs."""
+    earlier = [name for name in existing if name != newest]
     expired = target.retention.choose_expired(newest, earlier) if target.retention and kept_backups.are_known() else []
     names = target.storage.list_names() if expired else []
     backups = dated_backups.select(names, keyspace)

@@ -12,7 +12,7 @@ import math
 import shutil
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 from zlib import crc32
 
 from store_manager import machine_files
@@ -35,7 +35,7 @@ _Parts = dict[str, tuple[int, int | None]]
 
 @dataclass
 class _Listing:
-    """The SSTables of a node, and the segments of its commit log.
+    """The SSTables of a node, and the segments of its commit log, each with whether it has writes.
 
     It `is_settled` if two looks in a row saw the same files. Otherwise a flush may be about to delete segments.
     """
@@ -52,7 +52,8 @@ class Inventory:
     """
 
     def __init__(self, directory: Path, is_interrupted: Callable[[], bool] = bool) -> None:
-        self._directory, self._is_interrupted = directory, is_interrupted
+        self._directory = directory
+        self._is_interrupted = is_interrupted
         self._file = machine_files.NODE_INVENTORY.inside(directory)
         self._findings = machine_files.DAMAGED_FILES.inside(directory)
         self.findings_path = self._findings.path
@@ -80,36 +81,55 @@ class Inventory:
     def _check(
         self, max_bytes: float, *, is_stopped: bool = False, only_changes: bool = False, unread: str = ""
     ) -> _Listing:
-        """Compare the files with the inventory, and return the next inventory."""
-        old, segments = self._read(), commit_logs.list_segments(self._directory)
+        """Compare the files with the inventory, and return the next inventory. Raises DataDamaged.
+
+        It reads up to `max_bytes` of the data and indexes, but not the part `unread`. With `only_changes`, it skips
+        the SSTables that are both listed and present. After findings, it reads without these two limits.
+        """
+        old = self._read()
+        segments = commit_logs.list_segments(self._directory)
         present, busy = sstables.list_all(self._directory)
-        suspects = ""
+        suspects: list[str] = []
         with suppress(FileNotFoundError):
-            suspects, max_bytes, only_changes = "\n".join(self._findings.read()), math.inf, False
-        has_newer_log = bool(segments.keys() - old.segments.keys())
-        listed = {
-            name: old.parts.get(name, {}) for name in {*present, *old.parts} if name not in busy or name in suspects
-        }
-        if is_stopped and has_newer_log:  # another program may have started the node, which then uses names again
-            for sstable in present & old.parts.keys():
-                if sstables.read_digest(self._directory, sstable) not in (None, listed[sstable][DATA][1]):
-                    listed[sstable] = {}
-        chosen = {name: parts for name, parts in listed.items() if not (only_changes and parts and name in present)}
+            suspects = self._findings.read()
+            max_bytes = math.inf
+            only_changes = False
+
+        listed = _list_expected(old, present, busy, suspects)
+        if is_stopped and _has_newer_segment(old, segments):
+            self._forget_reused_names(listed, present & old.parts.keys())
+        chosen = _select_changes(listed, present) if only_changes else listed
         faults = self._compare(chosen, max_bytes, unread, is_stopped=is_stopped)
-        deleted = self._find_deleted({name.rpartition("-")[0] for name in faults}, old)
-        faults = [name for name in faults if name.rpartition("-")[0] not in deleted or name in suspects]
+
+        deleted = self._find_deleted(set(map(_sstable_of, faults)), old)
+        faults = _drop_deleted(faults, deleted, suspects)
         if is_stopped:
-            may_have_flushed = not old.is_settled or has_newer_log or present - old.parts.keys()
-            if not (segments and may_have_flushed):
-                faults += [name for name, has_writes in old.segments.items() if has_writes and not segments.get(name)]
-            faults = faults or commit_logs.mend(self._directory)
+            faults += _list_lost_segments(old, present, segments)
+            if not faults:
+                faults = commit_logs.mend(self._directory)
         if faults:
-            with suppress(OSError):
-                self._findings.write(faults)
-            first = self._directory / min(faults)
-            raise damage_error(f"{first} {'has changed' if first.exists() else 'is missing'}")
-        is_settled = (present, segments) == (set(old.parts), old.segments)
+            self._report_damage(faults)
+
+        is_settled = present == old.parts.keys() and segments == old.segments
         return _Listing({sstable: listed[sstable] for sstable in present - deleted}, segments, is_settled)
+
+    def _forget_reused_names(self, listed: dict[str, _Parts], known: set[str]) -> None:
+        """Take as new each known SSTable for whose data Cassandra has recorded another checksum than the listed one.
+
+        Another program may have started the node, which then uses names again.
+        """
+        for sstable in known:
+            recorded_checksum = sstables.read_digest(self._directory, sstable)
+            _, listed_checksum = listed[sstable][DATA]
+            if recorded_checksum not in (None, listed_checksum):
+                listed[sstable] = {}
+
+    def _report_damage(self, faults: list[str]) -> NoReturn:
+        """Keep the faulty files for later checks, and raise DataDamaged about the first."""
+        with suppress(OSError):
+            self._findings.write(faults)
+        first = self._directory / min(faults)
+        raise damage_error(f"{first} {'has changed' if first.exists() else 'is missing'}")
 
     def _write(self, listing: _Listing) -> None:
         if not self._file.has_content(vars(listing)):
@@ -167,4 +187,50 @@ class Inventory:
         deleted = (busy | commit_logs.find_deleted(self._directory, faulty - present)) & faulty
         segments = commit_logs.list_segments(self._directory)
         # The proof of a deletion may have been in a segment that is gone.
-        return faulty - present if segments and segments.keys() != old.segments.keys() else deleted
+        has_log_changed = segments.keys() != old.segments.keys()
+        return faulty - present if segments and has_log_changed else deleted
+
+
+def _sstable_of(file: str) -> str:
+    """Return `nb-1-big` for `nb-1-big-Data.db`, with its folders."""
+    return file.rpartition("-")[0]
+
+
+def _is_suspect(name: str, suspects: list[str]) -> bool:
+    """Tell whether an earlier check has found this file faulty, or a file of this SSTable."""
+    return any(name in suspect for suspect in suspects)
+
+
+def _list_expected(old: _Listing, present: set[str], busy: set[str], suspects: list[str]) -> dict[str, _Parts]:
+    """Return the listed and the present SSTables, with their listed parts. A busy one counts only if it is suspect."""
+    return {
+        sstable: old.parts.get(sstable, {})
+        for sstable in {*present, *old.parts}
+        if sstable not in busy or _is_suspect(sstable, suspects)
+    }
+
+
+def _select_changes(listed: dict[str, _Parts], present: set[str]) -> dict[str, _Parts]:
+    """Return the SSTables that are new, and so have no listed parts, and those that have gone."""
+    return {sstable: parts for sstable, parts in listed.items() if not parts or sstable not in present}
+
+
+def _drop_deleted(faults: list[str], deleted: set[str], suspects: list[str]) -> list[str]:
+    """Return the faulty files without those of deleted SSTables. A deletion does not excuse an earlier finding."""
+    return [file for file in faults if _sstable_of(file) not in deleted or _is_suspect(file, suspects)]
+
+
+def _has_newer_segment(old: _Listing, segments: dict[str, bool]) -> bool:
+    return bool(segments.keys() - old.segments.keys())
+
+
+def _list_lost_segments(old: _Listing, present: set[str], segments: dict[str, bool]) -> list[str]:
+    """Return the segments that had writes, and are now missing or empty.
+
+    A flush deletes segments, but never all. So none counts as lost if some are left, and the node may have flushed.
+    """
+    has_new_sstable = bool(present - old.parts.keys())
+    may_have_flushed = not old.is_settled or _has_newer_segment(old, segments) or has_new_sstable
+    if segments and may_have_flushed:
+        return []
+    return [segment for segment, had_writes in old.segments.items() if had_writes and not segments.get(segment)]
