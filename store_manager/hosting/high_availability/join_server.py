@@ -140,27 +140,57 @@ class JoinServer:
 
 
 def require_room(view: View, replaced: Member | None) -> Member:
-    """Return the machine that admits. Raises DeploymentInvalid unless a machine may join now, in this place."""
+    """Return the machine that admits, which is the first that stays. Raises DeploymentInvalid unless one may join now.
+
+    The new machine takes the place of `replaced`, or for None a free one. The first row that applies refuses it:
+
+    | the data are  | it is refused if                                |
+    |---------------|-------------------------------------------------|
+    | any           | it replaces none, and the shop has three        |
+    | not shared    | it replaces the first machine                   |
+    | not shared    | the copying has begun                           |
+    | any           | the node that it replaces still works           |
+    | not shared    | the first machine's node is down                |
+    | shared        | the node of any machine that stays is down      |
+    """
     roster = view.roster
-    staying = [one for one in roster.members if one != replaced]
+    staying = [member for member in roster.members if member != replaced]
     if replaced is None and len(staying) == FULL_COUNT:
-        down = [one for one in staying if not view.works(one)]
-        advice = f" If {down[0]} is lost, add --replace {down[0].number}." if down else ""
-        raise DeploymentInvalid(f"The shop has its three machines.{advice}")
-    if not roster.is_shared and replaced and replaced.number == FIRST:
-        raise DeploymentInvalid("Only the first machine has all data so far. If it is lost, follow the restore sheet.")
-    if not roster.is_shared and roster.step != WAITING:
-        raise DeploymentInvalid("The data are being copied. Try again in a minute.")
-    is_silent = replaced and replaced.number not in view.statuses and roster.step in (FACTOR_3, READY)
-    if replaced and (view.has_node(replaced) or (is_silent and view.is_seen(replaced))):
+        raise _shop_is_full_error(view)
+    if not roster.is_shared:
+        _require_first_machine_waiting(view, replaced)
+    if replaced and _has_working_node(view, replaced):
         raise DeploymentInvalid(f"The node of {replaced} works. To replace that machine, switch it off first.")
-    for one in staying if roster.is_shared else staying[:1]:
-        if not view.has_node(one):
+    needed = staying if roster.is_shared else staying[:1]
+    for member in needed:
+        if not view.has_node(member):
             raise DeploymentInvalid(
-                f"This needs {one}, which is down. "
+                f"This needs {member}, which is down. "
                 "If it is lost too, run `store-manager machines rescue FILE` on the last machine."
             )
     return staying[0]
+
+
+def _shop_is_full_error(view: View) -> DeploymentInvalid:
+    down = [member for member in view.roster.members if not view.works(member)]
+    advice = f" If {down[0]} is lost, add --replace {down[0].number}." if down else ""
+    return DeploymentInvalid(f"The shop has its three machines.{advice}")
+
+
+def _require_first_machine_waiting(view: View, replaced: Member | None) -> None:
+    """Raise DeploymentInvalid unless the first machine, which alone has all data, stays and has not begun to copy."""
+    if replaced and replaced.number == FIRST:
+        raise DeploymentInvalid("Only the first machine has all data so far. If it is lost, follow the restore sheet.")
+    if view.roster.step != WAITING:
+        raise DeploymentInvalid("The data are being copied. Try again in a minute.")
+
+
+def _has_working_node(view: View, member: Member) -> bool:
+    """Tell whether a machine says that its node works, or is silent while another node still hears its node."""
+    if member.number in view.statuses:
+        return view.has_node(member)
+    has_joined = view.roster.step in (FACTOR_3, READY)  # earlier, the node with its token may be another machine's
+    return has_joined and view.is_seen(member)
 
 
 def _digest_of(request: Message) -> bytes:

@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from store_manager.hosting.high_availability.cluster_view import View
+    from store_manager.hosting.node.nodes import Node
     from store_manager.hosting.system.clock_monitor import Watch
     from store_manager.settings import Settings
 
@@ -144,50 +145,81 @@ def _await_turn(heartbeat: Heartbeat, attempt: NodeAttempt) -> View:
             return attempt.start_view
         if attempt.is_waiting:
             attempt.is_waiting = False
-            alarms.end(
-                heartbeat.settings, MachineAlone.code, *[MachineStopped.code] * (heartbeat.failed_serial is None)
-            )
+            alarms.end(heartbeat.settings, MachineAlone.code)
+            if heartbeat.failed_serial is None:
+                alarms.end(heartbeat.settings, MachineStopped.code)
             _save_connection([one.address for one in heartbeat.view().others if one.factor])
         time.sleep(POLL_S)
 
 
 def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
-    me, roster, local = view.me, view.roster, local_nodes.find_cluster_to_start(1)
-    is_new, folder = view.own.node_serial != me.serial, local.node(1).directory
-    if local.process(local.node(1)):
-        raise AlreadyRunning(f"The node in {folder} is already running; nothing was changed.")
+    """Prepare the folder, the certificate and the configuration of this machine's node. Raises NodeError.
+
+    The node is new if the roster gives this machine another serial than that of its last node. It then starts empty.
+    """
+    me = view.me
+    local = local_nodes.find_cluster_to_start(1)
+    node = local.node(1)
+    if local.process(node):
+        raise AlreadyRunning(f"The node in {node.directory} is already running; nothing was changed.")
+    is_new = view.own.node_serial != me.serial
     if is_new:
-        with suppress(OSError):
-            local.node(1).log_path.replace(machine_files.FORMER_NODE_LOG.inside(folder.parent).path)
-        joined, tried = heartbeat.membership.node_serial, heartbeat.membership.tried_serial
-        if roster.is_shared and joined is not None and tried in (None, joined) and folder.exists():
-            with translate_file_errors(folder):
-                local_nodes.say(f"This machine gets a new copy. Its old data are in {data_copies.set_aside(folder)}.")
-        version_switch.remove(folder)  # the node of an earlier attempt would bring deleted rows back
-    elif view.needs_partner and not any(folder.glob("data/*/orders-*")):
-        raise DataDamaged(f"{folder} is empty")
-    elif not view.needs_partner:
-        local_nodes.require_same_shop(heartbeat.settings, 1)
-    heard = [(view.statuses[one.number].address, one) for one in roster.members if one.number in view.statuses]
-    others = [(address, one) for address, one in heard if one != me and (roster.is_shared or one.number == FIRST)]
-    if is_new and not others:
+        _clear_former_node(heartbeat, view, node)
+    else:
+        _require_own_data(heartbeat, view, node)
+    contacts = _list_contacts(view)
+    if is_new and not contacts:
         raise StartAgain("The first machine does not answer.")
-    own_address = heartbeat.address or local.node(1).address  # the only machine sells without a network, too
-    _save_connection([own_address, *(address for address, _ in others)], certifies=True)
+    own_address = heartbeat.address or node.address  # the only machine sells without a network, too
+    _save_connection([own_address, *(address for address, _ in contacts)], certifies=True)
     if is_new:
         heartbeat.change(tried_serial=me.serial)
     config = NodeConfig(
         address=own_address,
         port=me.port,
         token=me.token,
-        others=tuple(f"{address}:{one.port}" for address, one in others),
+        others=tuple(f"{address}:{port}" for address, port in contacts),
         authority=machine_files.AUTHORITY.path,
         key=machine_files.NODE_KEY.path,
         is_new=is_new,
-        gets_rows=is_new and roster.is_shared,
-        replaces=roster.replaced if is_new else "",
+        gets_rows=is_new and view.roster.is_shared,
+        replaces=view.roster.replaced if is_new else "",
     )
     return MemberCluster(**vars(local), config=config)
+
+
+def _clear_former_node(heartbeat: Heartbeat, view: View, node: Node) -> None:
+    """Make room for an empty node. A node that has served the shared shop is set aside, and any other is deleted."""
+    folder = node.directory
+    with suppress(OSError):
+        node.log_path.replace(machine_files.FORMER_NODE_LOG.inside(folder.parent).path)
+    joined_serial = heartbeat.membership.node_serial
+    has_tried_another = heartbeat.membership.tried_serial not in (None, joined_serial)
+    has_joined = joined_serial is not None and not has_tried_another
+    if view.roster.is_shared and has_joined and folder.exists():
+        with translate_file_errors(folder):
+            kept = data_copies.set_aside(folder)
+            local_nodes.say(f"This machine gets a new copy. Its old data are in {kept}.")
+    version_switch.remove(folder)  # the node of an earlier attempt would bring deleted rows back
+
+
+def _require_own_data(heartbeat: Heartbeat, view: View, node: Node) -> None:
+    """Raise NodeError if a node that has run before has lost the shop's tables."""
+    if not view.needs_partner:
+        local_nodes.require_same_shop(heartbeat.settings, 1)
+    elif not any(node.directory.glob("data/*/orders-*")):
+        raise DataDamaged(f"{node.directory} is empty")
+
+
+def _list_contacts(view: View) -> list[tuple[str, int]]:
+    """Return the address and port of each other machine that is heard. Until the data are shared, only the first's."""
+    contacts = []
+    for member in view.roster.members:
+        is_heard = member != view.me and member.number in view.statuses
+        has_data = view.roster.is_shared or member.number == FIRST
+        if is_heard and has_data:
+            contacts.append((view.statuses[member.number].address, member.port))
+    return contacts
 
 
 def _save_connection(addresses: list[str], *, certifies: bool = False) -> None:

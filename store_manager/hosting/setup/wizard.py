@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from dataclasses import dataclass
 from pathlib import Path
 
 import click
@@ -54,52 +55,111 @@ def setup(
     _require_owner_on_linux()
     parent_watch.hang_up_with_terminal()
     logs.configure("ERROR", "console")
-    questions, nodes, before = Questions(is_asking=not yes), local_nodes.choose_nodes(nodes), load()
+    questions = Questions(is_asking=not yes)
+    nodes = local_nodes.choose_nodes(nodes)
+    before = load()
     presence.require_no_other_https(before)
     is_running = launcher.Store(nodes).is_running()
-    if trials.is_here() and not (source and set(local_nodes.list_shops()) <= {nodes}):
-        raise click.ClickException(f"{trials.NOTICE}, and can't become a shop. `make reset` deletes it.")
-    if source and (restore_trial.ask(questions) if trial is None else trial):
-        if any(one is not None for one in (name, address, backup_to)):
-            raise click.UsageError("A trial has no name, address or backups. Leave those options out.")
-        restore_trial.require_spare_folder(before, is_running=is_running)
-        with restore_step.opening(questions, before, source.strip(), key) as found:
-            link = restore_trial.restore(found, nodes, confirm, skip, keep_keys=keep_keys)
-        restore_trial.finish(link, nodes, starts=autostart)
-        return
-    if code is not None:
+    _require_no_trial_in_the_way(nodes, restores=bool(source))
+    wizard = _Wizard(questions, nodes, name=name, address=address, backup_to=backup_to, autostart=autostart)
+    restore = _Restore(source.strip(), key, confirm, skip, keep_keys) if source else None
+    if restore and trial is None:
+        trial = restore_trial.ask(questions)
+
+    if restore and trial:
+        wizard.try_restore(before, restore, is_running=is_running)
+    elif code is not None:
         invitations.join(code, before, is_running=is_running)
         invitations.start(autostart=autostart)
+    elif restore:
+        wizard.restore_shop(before, restore, is_running=is_running)
+    else:
+        wizard.set_up_shop(before, is_running=is_running)
+
+
+def _require_no_trial_in_the_way(nodes: int, *, restores: bool) -> None:
+    """Refuse in the folder of a trial, unless a restore with the same number of nodes takes its place."""
+    if not trials.is_here():
         return
-    if source:
-        with restore_step.opening(questions, before, source.strip(), key) as found:
-            restore_step.confirm_replacement(questions, found, nodes, is_running=is_running)
-            settings = _take_over(questions, before, found, nodes, name, address)
-            deployment = deployments.choose(nodes)
+    is_replaced = restores and set(local_nodes.list_shops()) <= {nodes}
+    if not is_replaced:
+        raise click.ClickException(f"{trials.NOTICE}, and can't become a shop. `make reset` deletes it.")
+
+
+@dataclass(frozen=True)
+class _Restore:
+    """The address of a backup, and the options for restoring it."""
+
+    source: str
+    key: Path | None
+    confirm: tuple[str, ...]
+    skip: tuple[str, ...]
+    keep_keys: bool
+
+
+@dataclass(frozen=True)
+class _Wizard:
+    """The three kinds of setup that ask questions. An option is None if the command line has not given it."""
+
+    questions: Questions
+    nodes: int
+    name: str | None
+    address: str | None
+    backup_to: str | None
+    autostart: bool
+
+    def try_restore(self, before: Settings, restore: _Restore, *, is_running: bool) -> None:
+        """Restore a backup as a trial, which only this machine reaches."""
+        if any(option is not None for option in (self.name, self.address, self.backup_to)):
+            raise click.UsageError("A trial has no name, address or backups. Leave those options out.")
+        restore_trial.require_spare_folder(before, is_running=is_running)
+        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+            link = restore_trial.restore(found, self.nodes, restore.confirm, restore.skip, keep_keys=restore.keep_keys)
+        restore_trial.finish(link, self.nodes, starts=self.autostart)
+
+    def restore_shop(self, before: Settings, restore: _Restore, *, is_running: bool) -> None:
+        """Make this machine the server of a backup's shop. Its backups go on as before, if the backup says how."""
+        with restore_step.opening(self.questions, before, restore.source, restore.key) as found:
+            restore_step.confirm_replacement(self.questions, found, self.nodes, is_running=is_running)
+            settings = _take_over(self.questions, before, found, self.nodes, self.name, self.address)
+            deployment = deployments.choose(self.nodes)
             with deployment.running_nodes(settings) as connected, restore_step.beginning_generation(found, settings):
-                startup.restore_shop(deployment, connected, found.backup, confirm, skip, keep_keys=keep_keys)
+                startup.restore_shop(
+                    deployment, connected, found.backup, restore.confirm, restore.skip, keep_keys=restore.keep_keys
+                )
         has_backups = found.shop is not None and bool(settings.backup_to)
-        before, values, is_running = settings, {}, False
-    else:
+        backups = self._choose_backups(settings) if self.backup_to or not has_backups else None
+        self._finish(settings, {}, backups, is_running=False)
+
+    def set_up_shop(self, before: Settings, *, is_running: bool) -> None:
+        """Choose the network, the address, the printers and the backups of a new shop, or of the one that is here."""
         if not before.store_address:
-            _confirm_move(questions, before, is_running=is_running)
+            _confirm_move(self.questions, before, is_running=is_running)
         values = _choose_network(before, is_running=is_running)
-        values |= _keep_name(before, name, address) or _choose_address(questions, before, values, name, address)
-        values["PRINTERS"] = _ask_for_printers(questions, before)
-        has_backups = False
-    choice = None
-    if backup_to or not has_backups:
-        choice = backup_step.choose(questions, before, backup_to, needs_sheet=not before.store_address)
-    if choice:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
-        values |= choice.values
-        restore_sheet.write(env_edits.preview(before, values), choice.secret_key)
-    settings = _save(before, values) if values else before
-    if autostart or launcher.Store(nodes).is_up_to_date():
-        _start(questions, settings, nodes, choice)
-    else:
-        backup_step.hand_over_sheet(questions)
-        verb = "Restart the store to use it" if is_running else f"{_name_run_commands(nodes)} starts the store"
-        click.echo(f"The shop is set up. {verb}{', which then makes a backup' if choice and choice.is_due else ''}.")
+        shared_name = _keep_name(before, self.name, self.address)
+        values |= shared_name or _choose_address(self.questions, before, values, self.name, self.address)
+        values["PRINTERS"] = _ask_for_printers(self.questions, before)
+        self._finish(before, values, self._choose_backups(before), is_running=is_running)
+
+    def _choose_backups(self, before: Settings) -> backup_step.Choice | None:
+        return backup_step.choose(self.questions, before, self.backup_to, needs_sheet=not before.store_address)
+
+    def _finish(
+        self, before: Settings, values: dict[str, str], backups: backup_step.Choice | None, *, is_running: bool
+    ) -> None:
+        """Save the new settings and those of new backups. Then start the store, or say how to do that."""
+        if backups:  # the sheet comes first, so that no backup is ever encrypted for a key that nobody has
+            values = values | backups.values
+            restore_sheet.write(env_edits.preview(before, values), backups.secret_key)
+        settings = _save(before, values) if values else before
+        if self.autostart or launcher.Store(self.nodes).is_up_to_date():
+            _start(self.questions, settings, self.nodes, backups)
+            return
+        backup_step.hand_over_sheet(self.questions)
+        advice = "Restart the store to use it" if is_running else f"{_name_run_commands(self.nodes)} starts the store"
+        if backups and backups.is_due:
+            advice += ", which then makes a backup"
+        click.echo(f"The shop is set up. {advice}.")
 
 
 def _name_run_commands(nodes: int) -> str:
