@@ -70,6 +70,8 @@ class _Literals(Encoder):
     """Writes values as CQL. The driver by itself knows a user type only after `sync_type` in the same process."""
 
     def cql_encode_object(self, val: Any) -> str:
+        if isinstance(val, str):  # the driver looks a type up exactly, so it misses the members of an enum
+            return str(self.cql_encode_str(str(val)))
         if not isinstance(val, UserType):
             return str(val)
         fields = (f"{field.cql}: {self.cql_encode_all_types(val[name])}" for name, field in val._fields.items())

@@ -64,7 +64,7 @@ def issue(
     `InvoiceExists` if it has other details, `OperationNotAllowed` and `UpgradeUnfinished`.
     """
     upgrades.TO_1_2.require_finished("An invoice")
-    is_first_edition = not upgrades.TO_1_3.is_finished()  # a server of version 1.2.0 knows no later one
+    is_first_edition = not upgrades.TO_1_3.is_finished_by_now()  # a server of version 1.2.0 knows no later one
     order = lifecycle.get(order_id, serial=True)
     booking = receipts.choose_booking(order, entry)
     locations.require_allowed(order.location, booking.figures.location)
@@ -212,7 +212,7 @@ def _read_settlement(order: Order, booking: bookings.Booking) -> _Settlement:
 def _as_first_edition(draft: Invoice) -> Invoice:
     """Return a draft as a server of version 1.2.0 can show it. Raises `UpgradeUnfinished` if it has newer details."""
     if draft.buyer.province or draft.buyer_order_number or draft.exemption_kind:
-        upgrades.TO_1_3.require_finished("A province, an order number or a kind of exemption on an invoice")
+        raise upgrades.unfinished_error("A province, an order number or a kind of exemption on an invoice")
     return draft.replace(on_account=min(draft.on_account, draft.total))
 
 

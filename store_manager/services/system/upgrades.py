@@ -63,16 +63,16 @@ class Upgrade:
         """Tell whether all older servers have stopped for good. Only a process's first call may send statements."""
         return self not in list_unfinished()
 
+    def is_finished_by_now(self) -> bool:
+        """As `is_finished`, but read a closed gate again: the operator may have finished the upgrade a moment ago."""
+        if not self.is_finished():
+            read()
+        return self.is_finished()
+
     def require_finished(self, what: str) -> None:
         """Raise `UpgradeUnfinished` while the gate is closed. `what` begins the message, as in "An opening balance"."""
-        if not self.is_finished():
-            read()  # the operator may have finished the upgrade a moment ago
-        if not self.is_finished():
-            # Not only those before this release: the command opens the gates of later releases too.
-            raise UpgradeUnfinished(
-                f"{what} is not possible until the upgrade is finished: stop all servers of older versions, then "
-                "run `store-manager audit --finish-upgrade`"
-            )
+        if not self.is_finished_by_now():
+            raise unfinished_error(what)
 
     def was_unfinished_at(self, moment: datetime) -> bool:
         """Tell whether older servers may have run at this time (naive UTC)."""
@@ -90,6 +90,15 @@ UPGRADES = (
 
 _unfinished = StoreCache[list[Upgrade] | None](lambda: None)
 """The state as this process last read it."""
+
+
+def unfinished_error(what: str) -> UpgradeUnfinished:
+    """Return the refusal of something that waits for a gate. `what` begins the message."""
+    # Not only those before this release: the command opens the gates of later releases too.
+    return UpgradeUnfinished(
+        f"{what} is not possible until the upgrade is finished: stop all servers of older versions, then "
+        "run `store-manager audit --finish-upgrade`"
+    )
 
 
 def list_unfinished() -> list[Upgrade]:

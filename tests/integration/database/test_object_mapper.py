@@ -22,6 +22,7 @@ from store_manager.errors import DatabaseUnavailable, RequestInvalid
 from store_manager.http.representations import given_field
 from store_manager.models import Product, Stock, StockMovement
 from store_manager.models.base import StoreModel, WriteRefused
+from store_manager.models.orders import OrderStatus
 from store_manager.services.catalogue import products
 from store_manager.settings import to_environment
 from tests.support.database.schemas import drop_tables, make_table
@@ -54,6 +55,14 @@ def _table(database):
 
 def stored(note):
     return GuestNote.get(book_id=note.book_id, page=note.page)
+
+
+def test_the_member_of_an_enum_is_stored_as_its_text():
+    paid = OrderStatus.PAID
+    note = GuestNote.create(text=paid, tags={paid}, replies=[paid], votes={paid: 1})
+    GuestNote.objects(book_id=note.book_id, page=note.page).iff(text=paid).update(text=OrderStatus.FULFILLED)
+    found = stored(note)
+    assert (found.text, found.tags, found.replies, found.votes) == ("FULFILLED", {"PAID"}, ["PAID"], {"PAID": 1})
 
 
 def test_the_audit_scans_a_column_that_is_stored_under_another_name():

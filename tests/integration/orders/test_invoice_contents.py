@@ -12,12 +12,14 @@ from lxml import etree
 
 from store_manager import clocks
 from store_manager.dao import invoices as invoice_rows
+from store_manager.dao import metadata as metadata_rows
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.invoices import InvoiceCheck
 from store_manager.models.invoices import Invoice, InvoiceLine, InvoiceTax
 from store_manager.models.parties import Party
 from store_manager.services.orders import invoices
+from store_manager.services.system import upgrades
 from tests.support.crashes import crash_in
 from tests.support.shop.invoices import BUYER, GERMAN, IBAN, SELLER, invoicing_shop
 from tests.support.shop.locations import limit_caller
@@ -384,3 +386,11 @@ def test_beside_servers_of_1_2_an_invoice_has_only_what_they_show(api, item):
         api.call("PATCH", "/shop", status=409, province="QC"),
     ]
     assert {refusal["code"] for refusal in refusals} == {"UPGRADE_UNFINISHED"}
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_3")
+def test_an_invoice_has_the_second_edition_as_soon_as_another_process_has_finished_the_upgrade(api, item):
+    sale = api.sell(item)
+    metadata_rows.record(upgrades.TO_1_3.fact, clocks.now().isoformat())
+    stored = invoices.get(issue(api, sale, buyer_order_number="7")["number"])
+    assert (stored.edition, stored.buyer_order_number) == (2, "7")

@@ -230,9 +230,7 @@ def release_twice(planted: pytest.MonkeyPatch) -> None:
         if reservation is None or reservation.state != OperationState.RELEASED:
             return release(balance, operation, reservation)
         held = reservation.held
-        return unit_rules.accept(
-            balance, operation, reserved_delta=-held, state=OperationState.RELEASED, reservation=reservation
-        )
+        return unit_rules.accept(balance, operation, reserved_delta=-held, state=OperationState.RELEASED, held=held)
 
     planted.setattr(unit_rules, "_release", release_again)
 
