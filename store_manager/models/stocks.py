@@ -175,8 +175,8 @@ class Stock(StockPartition):
     """The balance of one product at one location. Serves: read and change a stock. Owned by LWT on `version`.
 
     To change a stock, call `services.stock.balances`, which counts, adjusts and revalues it. Sales and orders go
-    through `services.stock.reservations`. Both write the new balance and its movement in one batch, which applies only
-    if `version` is still the one that was read.
+    through `services.stock.reservations`, and deliveries and transfers through `services.stock.consignment_moves`. All
+    write the new balance and its movement in one batch, which applies only if `version` is the one that was read.
 
     cqlengine's `create`, `save`, `update` and `delete` raise `WriteRefused` (ADR 002). They are plain writes, which
     check no version. One of them could overwrite a sale that another till has just made, and would leave no movement.

@@ -14,7 +14,7 @@ from store_manager.models.consignments import MAX_LINES, STATUSES, ConsignmentRo
 from store_manager.services.indexes.consignment_listings import OPEN
 from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import queries
-from store_manager.services.purchasing.steps import Item
+from store_manager.services.purchasing.steps import DraftDetails, Item
 
 if TYPE_CHECKING:
     from store_manager.models.consignments import Consignment
@@ -50,8 +50,18 @@ def items_field(item: Input, description: str, *, required: bool = True) -> Fiel
 
 
 def read_items(body: dict[str, Any]) -> list[Item]:
-    """Take the items out of a body."""
-    return [Item(**_in_base_unit(item)) for item in body.pop("items", ())]
+    """Return the items of a body."""
+    return [Item(**_in_base_unit(item)) for item in body.get("items", ())]
+
+
+def read_details(body: dict[str, Any]) -> DraftDetails:
+    """Return those of the `DRAFT_FIELDS` that a body changes."""
+    details = DraftDetails()
+    if "note" in body:
+        details["note"] = body["note"]
+    if "expected_on" in body:
+        details["expected_on"] = body["expected_on"]
+    return details
 
 
 def _in_base_unit(item: dict[str, Any]) -> dict[str, Any]:
@@ -115,8 +125,16 @@ def represent(name: str, id_name: str, own: Fields, line: Fields, step: Fields, 
 
 def find_page(kind: str, query: dict[str, Any]) -> Page[Consignment]:
     """Return the page that a query with the `FILTERS` asks for."""
-    typed = query.pop("number")
+    typed = query["number"]
     number = typed and read_number(typed)
     if typed and not number:
         raise field_error("number", "must have eight letters or digits, such as 7KQ4-M2XD")
-    return queries.find_page(kind, number=number, **query)
+    return queries.find_page(
+        kind,
+        limit=query["limit"],
+        cursor=query["cursor"],
+        status=query["status"],
+        location=query["location"],
+        supplier_id=query.get("supplier_id"),
+        number=number,
+    )

@@ -11,8 +11,7 @@ from store_manager.models.batches import LineOutcome
 from store_manager.models.claims import ResourceState
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.locations import MAIN
-from store_manager.models.product_details import DEFAULTS
-from store_manager.models.products import FIXED, Product
+from store_manager.models.products import DETAIL_DEFAULTS, FIXED, Product
 from store_manager.services.batches import new_products, product_stocks, restored_products, steps, stock_lines, waves
 from store_manager.services.batches.kinds import ProductName, find_named
 from store_manager.services.batches.product_stocks import STOCK_FIELDS, GivenStock
@@ -190,7 +189,8 @@ class ProductKind(ResourceKind[Product]):
 
     def _undo_creation(self, batch: Batch, line: Line, product: Product) -> str:
         """Take the units off a new product, and retire it. Raises if others have changed, stocked or ordered it."""
-        as_created = dict.fromkeys(self.changeable) | DEFAULTS | (product_stocks.without_stock(line).after or {})
+        unset = dict.fromkeys((*self.changeable, "requested_claims")) | DETAIL_DEFAULTS
+        as_created = unset | (product_stocks.without_stock(line).after or {})
         if product.updated_at != product.created_at and not has_values(product, as_created):
             raise changed_since_error()
         everywhere = [replace(line, location=location.location) for location in shop.read().all_locations]
@@ -225,7 +225,7 @@ def _find_base(base: _GivenBase, *, is_needed: bool) -> dict[str, UUID]:
 
 
 def _has_branches_to_count(line: Line) -> bool:
-    """Tell whether a line has created its product, which then has its units only at the main location."""
+    """Tell whether a line has created its product and counts it at a branch. The creation counts only at `main`."""
     planned = product_stocks.list_planned_locations(line)
     return line.outcome == LineOutcome.CREATED and any(location != MAIN for location in planned)
 

@@ -73,7 +73,7 @@ class GivenPurchase:
     number: str
     supplier: str
     """The supplier's name."""
-    status: str | None
+    status: ConsignmentStatus | None
     note: str | None
     expected_on: date | None
     freight: Decimal | None
@@ -84,7 +84,7 @@ class GivenPurchase:
         return cls(
             number=values["number"],
             supplier=values["supplier"],
-            status=values.get("status"),
+            status=ConsignmentStatus(values["status"]) if values.get("status") else None,
             note=values.get("note"),
             expected_on=values.get("expected_on"),
             freight=values.get("freight"),

@@ -90,7 +90,11 @@ def _read_request(line: Line) -> StockRequest[Count | Adjustment]:
     allow_short = bool(values.get("allow_short"))
     if "delta" in values:
         adjustment = Adjustment(
-            values["delta"], values["reason"], note=note, unit_cost=values.get("unit_cost"), allow_short=allow_short
+            values["delta"],
+            MovementReason(values["reason"]),
+            note=note,
+            unit_cost=values.get("unit_cost"),
+            allow_short=allow_short,
         )
         return StockRequest(line, adjustment)
     count = Count(values["quantity"], counted_at=values.get("counted_at"), note=note, allow_short=allow_short)
@@ -409,6 +413,8 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     the stock was counted later, and that count was not undone        Conflict
     the line is a count on which a later movement relies              Conflict
     the line removed units, and the batch as a whole can't be undone  Conflict
+    the undo brings back a shortage, and 1.3.0 may still run          UpgradeUnfinished
+    the line added units too long ago to replay their cost            TooLateToCorrect
     otherwise                                                         an adjustment by the opposite units
 
     For example, a line added 10 units to a stock of 5, and 3 were sold since. The undo is an adjustment by -10 at the

@@ -6,7 +6,7 @@ import dataclasses
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from fractions import Fraction
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 from uuid import UUID
 
 from store_manager import money
@@ -22,7 +22,7 @@ from store_manager.models.consignments import (
 from store_manager.services.catalogue import suppliers
 from store_manager.services.purchasing import steps
 from store_manager.services.purchasing.costs import UsualCosts
-from store_manager.services.purchasing.steps import ConsignmentKind, Item, Plan
+from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
 from store_manager.services.stock import cost_adjustments
 from store_manager.services.stock.moving_average import Lot
@@ -66,13 +66,13 @@ def create(
     return PURCHASE_ORDERS.create(key, plan)
 
 
-def change(order_id: UUID, version: int | None = None, items: Sequence[Item] = (), **values: Any) -> Consignment:
+def change(order_id: UUID, version: int | None, items: Sequence[Item], details: DraftDetails) -> Consignment:
     """Replace the items of a draft, its `note` or its `expected_on`. An item keeps its line's cost and pack size."""
 
     def plan_lines(draft: Consignment) -> list[ConsignmentRow]:
         return _plan_lines(draft.head, items, {key: line.row for key, line in draft.lines.items()})
 
-    return PURCHASE_ORDERS.change(order_id, version, values, plan_lines if items else None)
+    return PURCHASE_ORDERS.change(order_id, version, details, plan_lines if items else None)
 
 
 def _plan_lines(head: ConsignmentRow, items: Sequence[Item], old: Lines) -> list[ConsignmentRow]:

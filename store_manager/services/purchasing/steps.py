@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypedDict
 from uuid import UUID, uuid4
 
 from store_manager import clocks
@@ -58,7 +58,7 @@ from store_manager.services.system import upgrades
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterable, Mapping, Sequence
     from contextlib import AbstractContextManager
-    from datetime import datetime
+    from datetime import date, datetime
     from decimal import Decimal
 
     from store_manager.errors import Conflict, NotFound
@@ -68,6 +68,13 @@ if TYPE_CHECKING:
 
 
 _DRAFT_STEP = 0
+
+
+class DraftDetails(TypedDict, total=False):
+    """New details of a draft. One that is left out stays, and None clears one."""
+
+    note: str | None
+    expected_on: date | None
 
 
 class Item(NamedTuple):
@@ -181,20 +188,20 @@ class ConsignmentKind:
         self,
         consignment_id: UUID,
         version: int | None,
-        values: Mapping[str, Any],
+        details: DraftDetails,
         plan_lines: Callable[[Consignment], Sequence[ConsignmentRow]] | None = None,
     ) -> Consignment:
         """Give a draft another `note`, `expected_on` or lines, or a sent one another day. Raises as `advance`."""
-        changes_only_day = set(values) == {"expected_on"} and not plan_lines
+        changes_only_day = set(details) == {"expected_on"} and not plan_lines
 
         def write_change(consignment: Consignment) -> Consignment | None:
             if consignment.head.status == ConsignmentStatus.SENT and changes_only_day:
                 with self._with_intent(consignment):
-                    head = consignment.head.replace(**values, updated_at=clocks.now())
+                    head = consignment.head.replace(**details, updated_at=clocks.now())
                     return consignment_rows.change_day(consignment, head)
             self.require_status(consignment, "changed", ConsignmentStatus.DRAFT)
             lines = plan_lines(consignment) if plan_lines else consignment.rows[1:]
-            head = consignment.head.replace(**values, updated_at=clocks.now())
+            head = consignment.head.replace(**details, updated_at=clocks.now())
             changed = Consignment(_number_rows(consignment_id, _DRAFT_STEP, [head, *lines]))
             with self._with_intent(consignment):
                 return consignment_rows.change_draft(consignment, changed)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from store_manager.errors import TooManyUnits, TransferNotFound, field_error
 from store_manager.models.consignments import (
@@ -12,7 +12,7 @@ from store_manager.models.consignments import (
     StepAction,
 )
 from store_manager.services.purchasing import steps
-from store_manager.services.purchasing.steps import ConsignmentKind, Item, Plan
+from store_manager.services.purchasing.steps import ConsignmentKind, DraftDetails, Item, Plan
 from store_manager.services.shop import locations
 from store_manager.services.stock.moving_average import share_of
 from store_manager.services.system import upgrades
@@ -54,9 +54,9 @@ def create(
     return TRANSFERS.create(key, plan)
 
 
-def change(transfer_id: UUID, version: int | None = None, items: Sequence[Item] = (), **values: Any) -> Consignment:
+def change(transfer_id: UUID, version: int | None, items: Sequence[Item], details: DraftDetails) -> Consignment:
     """Replace the items of a draft, its `note` or its `expected_on`."""
-    return TRANSFERS.change(transfer_id, version, values, (lambda _: _plan_lines(items)) if items else None)
+    return TRANSFERS.change(transfer_id, version, details, (lambda _: _plan_lines(items)) if items else None)
 
 
 def _plan_lines(items: Sequence[Item]) -> list[ConsignmentRow]:

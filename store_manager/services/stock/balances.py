@@ -93,8 +93,7 @@ class Adjustment:
     """A request to add `delta` units to a stock, or to remove some if `delta` is negative."""
 
     delta: int
-    reason: str
-    """A `MovementReason`."""
+    reason: MovementReason
     note: str | None = None
     unit_cost: Decimal | None = None
     """What the added units cost, for as many units as the product's price."""

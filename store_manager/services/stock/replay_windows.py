@@ -228,7 +228,7 @@ class _WalkBack:
 
 
 def _is_possible_stock(stock: Lot) -> bool:
-    """Tell whether a stock can have these units and this value: neither is negative, and no units have no value."""
+    """Tell whether a stock can have these units and this value: neither is negative, and an empty one is worth 0."""
     value = stock.value or ZERO
     if stock.units == 0:
         return value == 0
