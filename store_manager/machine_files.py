@@ -1,7 +1,8 @@
 """Every file and folder that the store keeps on its machine, apart from Cassandra's own and the systemd unit.
 
 The second half of this file declares each one: its folder, its name, its format, whether it `is_durable`, and when
-`store-manager reset` removes it. Other modules read, write and delete through these declarations.
+`store-manager reset` removes it. Other modules read, write and delete through these declarations. Only a bare
+`Entry` has no format here, because other code writes it. Its comment says which.
 
 Older and newer versions read the same files, so a path or a format must not change.
 """
@@ -340,6 +341,9 @@ HOME = _Home(STORE_FOLDER, "", reset=Reset.NEVER)
 """The folder that LAB_HOME names, or else `.lab`."""
 JARS = Folder(HOME, "jars", reset=Reset.NEVER)
 """The downloaded Cassandra, which all clusters share."""
+JARS_LOCK = Lock(JARS, ".lock", reset=Reset.NEVER)
+CLASS_ARCHIVE = Entry(JARS, "classes.jsa", reset=Reset.NEVER)
+"""A node starts sooner if it exists. Java writes it for `hosting/lab/class_archive.py`, and a power cut may lose it."""
 CLOCK_LOCK = Lock(HOME, ".clock.lock", reset=Reset.NEVER)
 """It keeps a second `run` away, also while the first has stopped its node."""
 RESTORE_TRIAL = PrivateFile(HOME, "restore-trial", TEXT, is_durable=True, reset=Reset.WITH_LAST_SHOP)
@@ -364,6 +368,8 @@ SHARED_CERTIFICATE = PrivateFile(CERTIFICATES, "{}.crt", TEXT, is_durable=True, 
 """The file of a setting such as SMTP_TLS_CA, by that name in lowercase. A joining machine gets it from the shop."""
 ADDRESS_CERTIFICATES = Folder(CERTIFICATES, "{}", reset=Reset.NEVER)
 """By the shop's address."""
+FORMER_CERTIFICATES = Folder(CERTIFICATES, "{}.until-{}", reset=Reset.NEVER)
+"""Those of a root that another one has replaced, with its key. By the address and the time."""
 ROOT_CERTIFICATE = PrivateFile(ADDRESS_CERTIFICATES, "root.crt", TEXT, is_durable=True, reset=Reset.NEVER)
 ROOT_KEY = PrivateFile(ADDRESS_CERTIFICATES, "root.key", TEXT, is_durable=True, reset=Reset.NEVER)
 SERVER_CERTIFICATE = PrivateFile(ADDRESS_CERTIFICATES, "server.pem", TEXT, is_durable=True, reset=Reset.NEVER)
@@ -403,7 +409,7 @@ NODE_STOPPED = Mark(NODE, "stopped", reset=Reset.WITH_FOLDER)
 NODE_INVENTORY = File(NODE, "inventory", CHECKED_JSON, is_durable=True, reset=Reset.WITH_FOLDER)
 """The sizes and checksums of the node's files, as a `_Listing` of `file_checksums.py`."""
 DAMAGED_FILES = File(NODE, "damaged", SORTED_LINES, is_durable=True, reset=Reset.WITH_FOLDER)
-"""The files that the last check has found damaged. It is empty if only Cassandra has reported damage."""
+"""The files that the last check has found damaged. It is empty, and not flushed, if only Cassandra has found damage."""
 
 # What a machine knows of its shop's machines. It is outside the node's folder, which may be lost.
 
@@ -421,7 +427,10 @@ AUTHORITY_KEY = PrivateFile(MACHINES, "nodes.key", TEXT, is_durable=True, reset=
 MACHINE_KEY = PrivateFile(MACHINES, "machine.pem", TEXT, is_durable=True, reset=Reset.WITH_FOLDER)
 NODE_KEY = PrivateFile(MACHINES, "node.pem", TEXT, is_durable=True, reset=Reset.WITH_FOLDER)
 SUPERSEDED = PrivateFile(MACHINES, "superseded", LENIENT_TEXT, is_durable=True, reset=Reset.WITH_LAST_SHOP)
-"""It exists once the machine has found the shop restored elsewhere. It has that restore's `RESTORED_AT`."""
+"""It exists once the machine has found the shop restored elsewhere. It has that restore's `RESTORED_AT`.
+
+It also goes with its folder.
+"""
 
 # The alarms, and the other notes of a managed installation
 

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, WAITING
+from store_manager.services.system.machine_states import GrowthStep
 from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(1800)]
@@ -27,7 +27,7 @@ def shop(tmp_path_factory):
 
 
 def await_copying(shop):
-    shop.await_step(FACTOR_2)
+    shop.await_step(GrowthStep.FACTOR_2)
     shop.wait(lambda: "Performing streaming repair" in shop.first.read_node_log()[-20_000:], "rows are copied")
 
 
@@ -54,25 +54,25 @@ def test_a_machine_dies_while_it_joins(shop):
     with shop.without_failure():
         shop.wait(lambda: "JOINING: sleeping" in shop.second.read_node_log(), "it joins")
         shop.second.kill()
-        shop.await_step(WAITING)
+        shop.await_step(GrowthStep.WAITING)
     shop.second.start()
 
 
 def test_the_first_machine_dies_while_the_others_join(shop):
-    shop.await_step(JOINING)
+    shop.await_step(GrowthStep.JOINING)
     shop.wait(
         lambda: shop.second.membership["node_serial"] == shop.second.membership["roster"]["members"][1]["serial"],
         "one has joined",
     )
     restart(shop.first)
-    shop.await_step(WAITING)
+    shop.await_step(GrowthStep.WAITING)
     shop.await_sales()
 
 
 def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop):
     await_copying(shop)
     shop.second.kill()
-    shop.await_step(WAITING)
+    shop.await_step(GrowthStep.WAITING)
     shop.await_sales()
     assert shop.server.send("DELETE", f"/users/{shop.doomed['user_id']}").status == 204
     shop.wait(lambda: shop.first.type("cluster", "status").count("dc1/rack1") == 1, "the other nodes are removed")
@@ -84,20 +84,20 @@ def test_the_second_machine_dies_at_factor_2_and_the_first_goes_back_alone(shop)
 def test_the_first_machine_dies_at_factor_2(shop):
     await_copying(shop)
     restart(shop.first)
-    shop.await_step(WAITING)
+    shop.await_step(GrowthStep.WAITING)
     shop.await_sales()
 
 
 def test_the_first_machine_dies_as_soon_as_it_has_recorded_factor_3(shop):
-    shop.await_step(FACTOR_3)
+    shop.await_step(GrowthStep.FACTOR_3)
     restart(shop.first)
     shop.await_store(shop.first)
     shop.await_sales()
-    assert shop.first.step != WAITING
+    assert shop.first.step != GrowthStep.WAITING
 
 
 def test_a_machine_dies_at_factor_3_and_the_shop_sells_on(shop):
-    assert shop.first.step == FACTOR_3
+    assert shop.first.step == GrowthStep.FACTOR_3
     with shop.without_failure():
         shop.second.kill()
         shop.wait(lambda: shop.summarize(shop.first) == (3, 2, 0), "the loss is seen")

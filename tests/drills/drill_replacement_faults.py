@@ -21,7 +21,7 @@ from store_manager.hosting.node.nodes import CQL_PORT, DATA_CENTER
 from store_manager.maintenance.cluster import management
 from store_manager.maintenance.cluster.errors import ManagementError
 from store_manager.maintenance.cluster.repairs import FULL_OPTIONS
-from store_manager.services.system.machine_states import FACTOR_3, STREAMING, SURVIVORS
+from store_manager.services.system.machine_states import GrowthStep
 from tests.support.hosting.grown_shop import Computer, opened
 
 pytestmark = [pytest.mark.three_machines, pytest.mark.timeout(1800)]
@@ -126,7 +126,7 @@ def test_after_a_holiday_only_the_machine_that_went_off_first_is_refilled(shop):
             record.update({name: max(record[name] - THREE_WEEKS_S, 0) for name in record if name.endswith("_s")})
         (machine.folder / ".lab/machines/membership.json").write_text(json.dumps(membership))
         machine.start()
-    shop.await_step(SURVIVORS)
+    shop.await_step(GrowthStep.SURVIVORS)
     shop.await_sales()
     with shop.without_failure():
         shop.await_protection(*machines)
@@ -152,13 +152,13 @@ def test_another_machine_takes_its_place_despite_a_power_cut(shop):
     machines = shop.first, shop.second, shop.third
     with shop.without_failure():
         shop.join(shop.third, shop.invite(shop.second, "--replace", "3"))
-        shop.await_step(STREAMING)
+        shop.await_step(GrowthStep.STREAMING)
     shop.wait(lambda: "JOINING: sleeping" in shop.third.read_node_log(), "it is about to stream")
     for machine in machines:
         machine.kill()
     for machine in machines:
         machine.start()
-    shop.await_step(SURVIVORS)
+    shop.await_step(GrowthStep.SURVIVORS)
     shop.await_sales()
     with shop.without_failure():
         shop.await_protection(*machines)
@@ -176,7 +176,7 @@ def test_a_machine_that_was_away_is_repaired_although_another_is_dead(shop):
     shop.first.kill()
     membership = shop.third.membership  # as if it had been away for an hour
     membership["roster"]["members"][2]["absent_since_s"] = clocks.system_time().timestamp() - 3600
-    membership["roster"] |= {"step": FACTOR_3, "version": membership["roster"]["version"] + 1}
+    membership["roster"] |= {"step": GrowthStep.FACTOR_3, "version": membership["roster"]["version"] + 1}
     (shop.third.folder / ".lab/machines/membership.json").write_text(json.dumps(membership))
     shop.third.start()
     shop.wait(lambda: list_absent() == [3], "the absence is known")

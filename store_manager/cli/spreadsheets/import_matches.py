@@ -17,7 +17,7 @@ from store_manager.models.suppliers import MAX_CASE_SIZE
 from store_manager.services.catalogue import products
 from store_manager.services.spreadsheets.layout.kinds import FROM_SUPPLIERS
 from store_manager.services.spreadsheets.readers.known_costs import UNUSUAL_COST
-from store_manager.services.spreadsheets.sheets import FOUND, OPEN
+from store_manager.services.spreadsheets.sheets import ItemState
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -34,7 +34,7 @@ _prompt: Callable[..., Any] = partial(click.prompt, err=True)
 
 def describe(sheet: Sheet, shown: int, currency: str) -> None:
     """Print the product of each row of a supplier's file, and its sum."""
-    found = (item for item in sheet.items if item.status == FOUND and sheet.kind.name in FROM_SUPPLIERS)
+    found = (item for item in sheet.items if item.status == ItemState.FOUND and sheet.kind.name in FROM_SUPPLIERS)
     for number, item in enumerate(islice(found, shown)):
         out.print(f"  {_describe_item(item)}" if number else f"Products:\n  {_describe_item(item)}")
     if next(found, None):
@@ -121,7 +121,7 @@ def _create(item: Item, currency: str) -> str:
 
 
 def _has_question(item: Item) -> bool:
-    return item.status == OPEN and item.reason in (*_OF_THE_PRODUCT, *_WITH_CHOICES, "no_case_size")
+    return item.status == ItemState.OPEN and item.reason in (*_OF_THE_PRODUCT, *_WITH_CHOICES, "no_case_size")
 
 
 def _name_of(item: Item) -> str:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from store_manager.hosting.high_availability.absences import Absence
 from store_manager.hosting.high_availability.round_state import Retry
 from store_manager.maintenance.cluster.repair_schedule import FULL_INTERVAL
-from store_manager.services.system.machine_states import FACTOR_3, FULL_COUNT, READY, STREAMING, SURVIVORS
+from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 
 if TYPE_CHECKING:
     from store_manager.hosting.high_availability.cluster_view import View
@@ -86,14 +86,14 @@ def _list_partners(now: Round) -> list[Member]:
 
 
 def _can_run_scheduled_repairs(view: View) -> bool:
-    return view.roster.step == READY and view.is_connected and all(map(view.works, view.roster.members))
+    return view.roster.step == GrowthStep.READY and view.is_connected and all(map(view.works, view.roster.members))
 
 
 def _may_overlap_another_repair(view: View) -> bool:
     """Tell whether a machine whose status is silent may be repairing, or the leader is about to repair all three."""
     has_silent_machine = any(view.sees(member) and member.number not in view.statuses for member in view.roster.members)
     sees_both_others = len(view.own.sees or ()) == FULL_COUNT - 1
-    is_full_repair_next = view.roster.step == FACTOR_3 and (view.is_complete or sees_both_others)
+    is_full_repair_next = view.roster.step == GrowthStep.FACTOR_3 and (view.is_complete or sees_both_others)
     return has_silent_machine or is_full_repair_next
 
 
@@ -122,4 +122,4 @@ def _can_be_partner(view: View, member: Member) -> bool:
     if member.number in view.statuses:
         return view.has_node(member)
     # In a replacement, the node with the newcomer's token may still be the old one.
-    return member != view.roster.newest or view.roster.step not in (SURVIVORS, STREAMING)
+    return member != view.roster.newest or view.roster.step not in (GrowthStep.SURVIVORS, GrowthStep.STREAMING)

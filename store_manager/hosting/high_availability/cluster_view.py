@@ -13,7 +13,7 @@ from store_manager.hosting.high_availability import absences, rosters
 from store_manager.hosting.high_availability.absences import Absence
 from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
 from store_manager.services.system.alarms import OUTAGES
-from store_manager.services.system.machine_states import FULL_COUNT, JOINING, READY, STREAMING, WAITING
+from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -162,7 +162,9 @@ class View:
     @property
     def audits(self) -> bool:
         """Whether it is this machine's turn to audit. It does not slow the copying down."""
-        return self.leads and (self.roster.step in (WAITING, READY) or len(self.statuses) < FULL_COUNT)
+        return self.leads and (
+            self.roster.step in (GrowthStep.WAITING, GrowthStep.READY) or len(self.statuses) < FULL_COUNT
+        )
 
     @property
     def gets_name(self) -> bool:
@@ -180,8 +182,10 @@ class View:
         if self.own.node_serial == self.me.serial or not self.needs_partner:
             return True
         # One joins after the other, or the third could ask the first for a range that the second has just taken.
-        is_next = self.roster.step == JOINING and all(map(self.has_node, self.roster.members[: self.me.number - 1]))
-        return (is_next or self.roster.step == STREAMING) and self.is_joining(self.me)
+        is_next = self.roster.step == GrowthStep.JOINING and all(
+            map(self.has_node, self.roster.members[: self.me.number - 1])
+        )
+        return (is_next or self.roster.step == GrowthStep.STREAMING) and self.is_joining(self.me)
 
     @property
     def needs_partner(self) -> bool:

@@ -21,7 +21,7 @@ from store_manager.hosting.high_availability.cluster_view import Status
 from store_manager.hosting.high_availability.rosters import FIRST, NODE_PORTS
 from store_manager.hosting.network import shop_certificates
 from store_manager.hosting.node.nodes import CQL_PORT
-from store_manager.services.system.machine_states import FACTOR_3, FULL_COUNT, READY, SURVIVORS, WAITING
+from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -121,7 +121,7 @@ class JoinServer:
         heartbeat, view = self._heartbeat, self._heartbeat.view()
         replaced, address = self._require_invitation(request, view), str(IPv4Address(request["address"]))
         number = replaced.number if replaced else len(view.roster.members) + 1
-        step = SURVIVORS if view.roster.is_shared else WAITING
+        step = GrowthStep.SURVIVORS if view.roster.is_shared else GrowthStep.WAITING
         roster = view.roster.with_new_node(step, number, str(request["machine_id"]), str(request["name"])[:64])
         root = shop_certificates.read_root(heartbeat.settings)
         acceptance = {
@@ -181,7 +181,7 @@ def _require_first_machine_waiting(view: View, replaced: Member | None) -> None:
     """Raise DeploymentInvalid unless the first machine, which alone has all data, stays and has not begun to copy."""
     if replaced and replaced.number == FIRST:
         raise DeploymentInvalid("Only the first machine has all data so far. If it is lost, follow the restore sheet.")
-    if view.roster.step != WAITING:
+    if view.roster.step != GrowthStep.WAITING:
         raise DeploymentInvalid("The data are being copied. Try again in a minute.")
 
 
@@ -189,7 +189,10 @@ def _has_working_node(view: View, member: Member) -> bool:
     """Tell whether a machine says that its node works, or is silent while another node still hears its node."""
     if member.number in view.statuses:
         return view.has_node(member)
-    has_joined = view.roster.step in (FACTOR_3, READY)  # earlier, the node with its token may be another machine's
+    has_joined = view.roster.step in (
+        GrowthStep.FACTOR_3,
+        GrowthStep.READY,
+    )  # earlier, the node with its token may be another machine's
     return has_joined and view.is_seen(member)
 
 

@@ -16,17 +16,13 @@ from store_manager.hosting.high_availability.rosters import FIRST
 from store_manager.hosting.high_availability.round_state import Retry
 from store_manager.hosting.node.lifecycle import JOIN_TIMEOUT_S
 from store_manager.services.system.machine_states import (
-    FACTOR_2,
-    FACTOR_3,
     FULL_COUNT,
-    JOINING,
-    READY,
-    STREAMING,
-    SURVIVORS,
-    WAITING,
+    GrowthStep,
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from store_manager.hosting.high_availability.cluster_view import View
     from store_manager.hosting.high_availability.rosters import Roster
     from store_manager.hosting.high_availability.round_state import Round
@@ -51,7 +47,7 @@ def lead(now: Round) -> None:
     """Add the commands that the present step asks for."""
     view = now.view
     try:
-        if view.me.number == FIRST and view.roster.step in (JOINING, FACTOR_2):
+        if view.me.number == FIRST and view.roster.step in (GrowthStep.JOINING, GrowthStep.FACTOR_2):
             _require_all_nodes(now)
         if view.leads and not view.is_late(view.me) and (roster := _take_step(now)):
             now.commands.append(Advance(roster))
@@ -72,9 +68,9 @@ def take_result(now: Round, task_name: str, failure: str) -> None:
 def _give_up(now: Round, reason: str) -> None:
     """Begin the step again later. A growth goes back, and the others need new nodes, because they now miss writes."""
     roster = now.view.roster
-    if roster.step in (JOINING, FACTOR_2):
+    if roster.step in (GrowthStep.JOINING, GrowthStep.FACTOR_2):
         for one in roster.members[1:]:
-            roster = roster.with_new_node(WAITING, one.number, one.machine_id, one.name)
+            roster = roster.with_new_node(GrowthStep.WAITING, one.number, one.machine_id, one.name)
         now.commands.append(Advance(roster))
     now.state.done.clear()
     now.postpone(now.state.step_retry, reason)
@@ -84,7 +80,7 @@ def _require_all_nodes(now: Round) -> None:
     view = now.view
     for one in view.roster.members:
         is_missing = not (
-            view.has_node(one) or (view.is_joining(one) if view.roster.step == JOINING else view.sees(one))
+            view.has_node(one) or (view.is_joining(one) if view.roster.step == GrowthStep.JOINING else view.sees(one))
         )
         if is_missing and (not view.own.can_sell or now.lasts("node missing", SILENCE_S)):  # else it may only be slow
             raise _Disturbed(f"The node of {one} does not answer.")
@@ -93,7 +89,7 @@ def _require_all_nodes(now: Round) -> None:
 def _take_step(now: Round) -> Roster | None:
     """Work on the present step, and return the next roster once that is due."""
     view = now.view
-    if view.roster.step == WAITING and not _stand_alone(now):
+    if view.roster.step == GrowthStep.WAITING and not _stand_alone(now):
         return None
     if view.roster.is_shared:
         if not _replicate(now, FULL_COUNT):
@@ -118,19 +114,19 @@ def _refill_late_machine(view: View) -> Roster | None:
     """Let a late machine replace its own node, as soon as the two others are sound."""
     for one in filter(view.is_late, view.roster.members):
         others = [other for other in view.roster.members if other != one]
-        if one.number in view.statuses and view.roster.step != SURVIVORS and all(map(view.is_sound, others)):
-            return view.roster.with_new_node(SURVIVORS, one.number, one.machine_id, one.name)
+        if one.number in view.statuses and view.roster.step != GrowthStep.SURVIVORS and all(map(view.is_sound, others)):
+            return view.roster.with_new_node(GrowthStep.SURVIVORS, one.number, one.machine_id, one.name)
     return None
 
 
 def _show_long_absence(view: View) -> Roster | None:
     """Put a long absence into the roster, where version 1.3.0 reads it. All three are repaired after it."""
-    for one in view.roster.members if view.roster.step in (FACTOR_3, READY) else ():
+    for one in view.roster.members if view.roster.step in (GrowthStep.FACTOR_3, GrowthStep.READY) else ():
         absence = view.absences[one.number]
         if not one.absent_since_s and absence.until_s - absence.since_s > LONG_ABSENCE_S and not view.has_node(one):
-            return view.roster.at(FACTOR_3, replace(one, absent_since_s=absence.since_s))
+            return view.roster.at(GrowthStep.FACTOR_3, replace(one, absent_since_s=absence.since_s))
         if one.absent_since_s and not absence.is_behind and not view.is_complete:
-            return view.roster.at(FACTOR_3, replace(one, absent_since_s=0))
+            return view.roster.at(GrowthStep.FACTOR_3, replace(one, absent_since_s=0))
     return None
 
 
@@ -139,19 +135,21 @@ def _begin(now: Round) -> Roster | None:
     is_ready = len(view.statuses) == FULL_COUNT and all(
         one.roster == view.roster and abs(one.skew_s) <= MAX_SKEW_S for one in view.others
     )
-    return view.roster.at(JOINING) if is_ready and view.own.can_sell and not view.list_differences() else None
+    return (
+        view.roster.at(GrowthStep.JOINING) if is_ready and view.own.can_sell and not view.list_differences() else None
+    )
 
 
 def _await_nodes(now: Round) -> Roster | None:
     if now.view.is_complete and len(now.readings.owners) == FULL_COUNT - 1:
-        return now.view.roster.at(FACTOR_2)
+        return now.view.roster.at(GrowthStep.FACTOR_2)
     _limit_wait(now, "The nodes did not join in time.")
     return None
 
 
 def _copy_twice(now: Round) -> Roster | None:
     if "copy" in now.state.done:
-        return now.view.roster.at(FACTOR_3)
+        return now.view.roster.at(GrowthStep.FACTOR_3)
     if _replicate(now, 2) and _is_factor_in_force(now, 2):
         now.start("copy")
     return None
@@ -160,7 +158,7 @@ def _copy_twice(now: Round) -> Roster | None:
 def _copy_thrice(now: Round) -> Roster | None:
     view, members = now.view, now.view.roster.members
     if "repair_all" in now.state.done:
-        return view.roster.at(READY, *(replace(one, absent_since_s=0) for one in members))
+        return view.roster.at(GrowthStep.READY, *(replace(one, absent_since_s=0) for one in members))
     if view.is_complete and _is_factor_in_force(now, FULL_COUNT) and view.is_connected:
         now.start("repair_all", repairs=members)
     return None
@@ -184,16 +182,16 @@ def _repair_survivors(now: Round) -> Roster | None:
         now.start("remove_nodes", [old_node])
         return None
     now.absences.append(Absence(newcomer.serial, view.own.time_s, view.own.time_s))  # its source may miss later writes
-    return replace(view.roster.at(STREAMING), replaced=old_node if is_replaced else "")
+    return replace(view.roster.at(GrowthStep.STREAMING), replaced=old_node if is_replaced else "")
 
 
 def _await_newcomer(now: Round) -> Roster | None:
     view, one = now.view, now.view.roster.newest
     if view.is_complete:
-        return replace(view.roster.at(FACTOR_3), replaced="")
+        return replace(view.roster.at(GrowthStep.FACTOR_3), replaced="")
     if (status := view.statuses.get(one.number)) and status.failed_serial == one.serial != status.node_serial:
         now.postpone(now.state.step_retry, f"The node of {one} did not join.")
-        return view.roster.with_new_node(SURVIVORS, one.number, one.machine_id, one.name)
+        return view.roster.with_new_node(GrowthStep.SURVIVORS, one.number, one.machine_id, one.name)
     return None
 
 
@@ -226,12 +224,12 @@ def _limit_wait(now: Round, reason: str) -> None:
         raise _Disturbed(reason)
 
 
-_STEPS = {
-    WAITING: _begin,
-    JOINING: _await_nodes,
-    FACTOR_2: _copy_twice,
-    SURVIVORS: _repair_survivors,
-    STREAMING: _await_newcomer,
-    FACTOR_3: _copy_thrice,
-    READY: _maintain,
+_STEPS: dict[str, Callable[[Round], Roster | None]] = {
+    GrowthStep.WAITING: _begin,
+    GrowthStep.JOINING: _await_nodes,
+    GrowthStep.FACTOR_2: _copy_twice,
+    GrowthStep.SURVIVORS: _repair_survivors,
+    GrowthStep.STREAMING: _await_newcomer,
+    GrowthStep.FACTOR_3: _copy_thrice,
+    GrowthStep.READY: _maintain,
 }

@@ -9,13 +9,7 @@ import click
 
 from store_manager.services.system import alarms, machine_states
 from store_manager.services.system.machine_states import (
-    FACTOR_2,
-    FACTOR_3,
-    JOINING,
-    READY,
-    STREAMING,
-    SURVIVORS,
-    WAITING,
+    GrowthStep,
     Machine,
     Machines,
 )
@@ -36,7 +30,13 @@ DIFFERENT_AFTER_S = 3600.0
 MAX_CLOCK_SPREAD_S = 5.0
 """The store's sums rely on clocks that differ by no more."""
 
-PERCENTS = {JOINING: (0, 10), FACTOR_2: (10, 55), SURVIVORS: (0, 35), STREAMING: (35, 55), FACTOR_3: (55, 99)}
+PERCENTS: dict[str, tuple[int, int]] = {
+    GrowthStep.JOINING: (0, 10),
+    GrowthStep.FACTOR_2: (10, 55),
+    GrowthStep.SURVIVORS: (0, 35),
+    GrowthStep.STREAMING: (35, 55),
+    GrowthStep.FACTOR_3: (55, 99),
+}
 """Where the progress stands at the beginning and at the end of each step."""
 
 
@@ -102,11 +102,11 @@ class Reporter:
             for code, detail in status.alarms.items()
             if status is not view.own and code not in alarms.OUTAGES
         }
-        if (step := view.roster.step) in (WAITING, READY):
-            return Machines(members, step, 100 * (step == READY), told)
+        if (step := view.roster.step) in (GrowthStep.WAITING, GrowthStep.READY):
+            return Machines(members, step, 100 * (step == GrowthStep.READY), told)
         first, last = PERCENTS[step]
         repaired = max(one.repaired for one in view.statuses.values())
-        return Machines(members, machine_states.COPYING, first + 5 * int((last - first) * repaired / 5), told)
+        return Machines(members, GrowthStep.COPYING, first + 5 * int((last - first) * repaired / 5), told)
 
 
 def describe_clocks(view: View) -> str:

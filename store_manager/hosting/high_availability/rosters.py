@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, READY, WAITING
+from store_manager.services.system.machine_states import GrowthStep
 from store_manager.utils.token_ring import FIRST_TOKEN
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ class Roster:
     """The members, by number. `replaced` is the address and port of the node whose place the newest member takes."""
 
     members: tuple[Member, ...]
-    step: str = WAITING
+    step: str = GrowthStep.WAITING
     version: int = 0
     replaced: str = ""
 
@@ -74,7 +74,7 @@ class Roster:
     @property
     def is_shared(self) -> bool:
         """Whether the first machine has asked for three replicas. It can never go on alone again."""
-        return self.step not in (WAITING, JOINING, FACTOR_2)
+        return self.step not in (GrowthStep.WAITING, GrowthStep.JOINING, GrowthStep.FACTOR_2)
 
     @property
     def newest(self) -> Member:
@@ -101,5 +101,5 @@ class Roster:
         serial, ports = self.newest.serial + 1, {one.number: one.port for one in self.members}
         free = [port for port in NODE_PORTS if port not in ports.values()]
         next_free = min(free, key=lambda one: (one - self.newest.port) % len(NODE_PORTS))
-        port = ports[number] if self.step in (FACTOR_3, READY) else next_free
+        port = ports[number] if self.step in (GrowthStep.FACTOR_3, GrowthStep.READY) else next_free
         return self.at(step, Member(number, machine_id, name, serial, port))

@@ -19,7 +19,7 @@ from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.node import jars, java, processes
-from store_manager.hosting.node.nodes import CLASS_ARCHIVE
+from store_manager.machine_files import CLASS_ARCHIVE
 
 NETWORK = "127.0.250"
 
@@ -33,7 +33,7 @@ def create(home: Path) -> Path:
     with tempfile.TemporaryDirectory(prefix="store-manager-archive-") as work:
         class_list = _list_classes(Path(work), directory)
         class_path = ":".join(str(jar) for jar in jars.fetch(directory))
-        new = directory / f".{CLASS_ARCHIVE}.{os.getpid()}"
+        new = directory / f".{CLASS_ARCHIVE.name}.{os.getpid()}"
         command = [
             *(str(java.find_java()), "-Xshare:dump", "-XX:+UseSerialGC"),
             *(f"-XX:SharedClassListFile={class_list}", f"-XX:SharedArchiveFile={new}", "-cp", class_path),
@@ -43,7 +43,7 @@ def create(home: Path) -> Path:
             new.unlink(missing_ok=True)
             said = dumped.stderr.strip() or dumped.stdout[-500:]
             raise NodeError(f"Java could not archive Cassandra's classes: {said}")
-    return new.replace(directory / CLASS_ARCHIVE)
+    return new.replace(CLASS_ARCHIVE.inside(directory).path)
 
 
 def _list_classes(scratch: Path, jar_directory: Path) -> Path:

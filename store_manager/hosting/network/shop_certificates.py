@@ -93,7 +93,8 @@ def save_root(settings: Settings, root: Identity) -> None:
     folder = folder_of(settings)
     certificate_file = machine_files.ROOT_CERTIFICATE.inside(folder)
     if has_root(settings) and certificate_file.read_bytes() != root.certificate_pem.encode():
-        folder.rename(folder.with_name(f"{folder.name}.until-{clocks.system_time():%Y%m%dT%H%M%S.%f}"))
+        former = machine_files.FORMER_CERTIFICATES.named(folder.name, f"{clocks.system_time():%Y%m%dT%H%M%S.%f}")
+        folder.rename(former.inside(folder.parent).path)
     private_files.write(machine_files.ROOT_KEY.inside(folder), root.key_pem)
     private_files.write(certificate_file, root.certificate_pem)  # last: without it, the next call starts again
 

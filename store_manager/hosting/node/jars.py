@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any
 from rich.console import Console
 from rich.progress import BarColumn, DownloadColumn, Progress, TextColumn, TimeRemainingColumn
 
+from store_manager import machine_files
 from store_manager.errors import NodeError
 from store_manager.hosting.node import releases
 from store_manager.hosting.node.errors import translate_file_errors
@@ -105,7 +106,7 @@ def checksum_of(path: Path) -> str:
 def _exclusive(directory: Path) -> Iterator[None]:
     """Keep other processes out of the directory, and remove what a killed one left in it."""
     directory.mkdir(parents=True, exist_ok=True)
-    with (directory / ".lock").open("w") as lock:
+    with machine_files.JARS_LOCK.inside(directory).open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # the kernel releases it when the process ends, so it never outlives it
         for partial_download in directory.glob(".download-*"):
             shutil.rmtree(partial_download, ignore_errors=True)

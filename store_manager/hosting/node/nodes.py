@@ -25,8 +25,6 @@ if TYPE_CHECKING:
 JAVA_AGENT_PREFIX = "jamm-"
 """How the file name of the jar begins with which Cassandra measures objects in memory."""
 
-CLASS_ARCHIVE = "classes.jsa"
-"""The file beside the jars from which a node starts sooner, if there is one (`hosting.lab.class_archive`)."""
 
 CQL_PORT = int(os.environ.get("LAB_CQL_PORT") or 9042)  # an upgrade checks its copy on another port
 STORAGE_PORT = 7010 if sys.platform == "darwin" else 7000  # AirPlay has 7000
@@ -231,7 +229,7 @@ class Node:
 
     def _java_flags(self, jars: list[Path]) -> list[str]:
         agent = next(jar for jar in jars if jar.name.startswith(JAVA_AGENT_PREFIX))
-        class_archive = agent.with_name(CLASS_ARCHIVE)
+        class_archive = machine_files.CLASS_ARCHIVE.inside(agent.parent).path
         has_archive = self.release == releases.DEFAULT and class_archive.exists()
         return [
             f"-javaagent:{agent}",

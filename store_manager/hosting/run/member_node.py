@@ -189,7 +189,10 @@ def _prepare_node(heartbeat: Heartbeat, view: View) -> MemberCluster:
 
 
 def _clear_former_node(heartbeat: Heartbeat, view: View, node: Node) -> None:
-    """Make room for an empty node. A node that has served the shared shop is set aside, and any other is deleted."""
+    """Make room for an empty node.
+
+    A folder with the data of the shared shop is set aside. Any other is deleted, such as that of a failed join.
+    """
     folder = node.directory
     with suppress(OSError):
         node.log_path.replace(machine_files.FORMER_NODE_LOG.inside(folder.parent).path)

@@ -31,7 +31,7 @@ from store_manager.maintenance.backups import dated_backups, encryption, generat
 from store_manager.maintenance.backups.targets import Target
 from store_manager.schema.replications import write_replication
 from store_manager.services.system import backup_records
-from store_manager.services.system.machine_states import FACTOR_3, FULL_COUNT
+from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 from store_manager.services.system.repair_alarms import FULL
 from store_manager.settings import load
 from store_manager.utils.clock_records import to_moment
@@ -107,7 +107,7 @@ def _require_survivor() -> Membership:
 
 def has_rows_from_before_growth(membership: Membership) -> bool:
     """Tell whether the copy has the rows from before the growth. The third machine gets them by its last repair."""
-    if membership.roster.step != FACTOR_3 or membership.member != membership.roster.members[-1]:
+    if membership.roster.step != GrowthStep.FACTOR_3 or membership.member != membership.roster.members[-1]:
         return True
     return (repair := repair_rows.find_repair(FULL)) is not None and repair.nodes == FULL_COUNT
 

@@ -29,7 +29,7 @@ from store_manager.hosting.setup import launcher
 from store_manager.hosting.system import version_switch
 from store_manager.hosting.system.version_switch import NEXT, NEXT_COMMIT, PAUSE, UNFINISHED, UPGRADING, VENV
 from store_manager.services.system import leases, machine_states
-from store_manager.services.system.machine_states import FULL_COUNT, WAITING
+from store_manager.services.system.machine_states import FULL_COUNT, GrowthStep
 from store_manager.settings import Settings, load
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def _upgrade_to(commit: str) -> None:
     settings, timeout_s = load(), CHECK_TIMEOUT_S * (1 + _require_room() / 2**30)
     click.echo(f"Downloading {commit}. The shop can sell meanwhile.")
     _download()
-    if (membership := member_state.find()) and membership.roster.step != WAITING:
+    if (membership := member_state.find()) and membership.roster.step != GrowthStep.WAITING:
         raise click.ClickException("The data are being copied to the other machines. Upgrade when that is done.")
     was_running, was_ready = version_switch.is_store_running(), readiness.is_ready(settings)
     with version_switch.locking(PAUSE):

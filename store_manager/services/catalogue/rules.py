@@ -151,7 +151,7 @@ def _find_wrong_variant(product: Product) -> Iterator[FieldError]:
 
 
 def _find_wrong_measure(product: Product) -> Iterator[FieldError]:
-    """Yield an error for each detail that only a product which is weighed or measured can have."""
+    """Yield an error for each detail that needs a `unit`. For a scale code, an open price will do too."""
     if product.unit:
         return
     if product.price_per != 1:

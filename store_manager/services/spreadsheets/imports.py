@@ -233,7 +233,7 @@ def plan(sheet: Sheet, reference: str, read_lines: ReadLines) -> Plan:
 
     begun = [header for header in headers if header.batch_id in begun_ids]
     return Plan(
-        # A key accepts only the same request again, so the reference keeps its first spelling.
+        # A key accepts only the same request again, so the reference keeps the spelling of the begun batches.
         reference=begun[0].reference if begun else reference,
         key=key,
         begun=frozenset(piece_by_batch_id[batch_id] for batch_id in begun_ids),

@@ -33,7 +33,7 @@ from store_manager.services.spreadsheets.readers.purchases import ArrivalReader,
 from store_manager.services.spreadsheets.readers.rows import Row, Skip, Source
 from store_manager.services.spreadsheets.readers.suppliers import OfferReader
 from store_manager.services.spreadsheets.readers.values import ValueReader
-from store_manager.services.spreadsheets.sheets import OPEN, SKIPPED, Sheet, SkippedRow
+from store_manager.services.spreadsheets.sheets import ItemState, Sheet, SkippedRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -223,12 +223,12 @@ def _keep_item(row: Row, skip: Skip | None, sheet: Sheet) -> None:
     if not (item.code or item.name):
         return
     if skip:
-        item.status, item.reason, item.message = SKIPPED, skip.reason, skip.say(sheet.language)
+        item.status, item.reason, item.message = ItemState.SKIPPED, skip.reason, skip.say(sheet.language)
     elif row.line.wrong:
-        item.status, (_, item.reason, item.message) = OPEN, row.line.wrong[0]
+        item.status, (_, item.reason, item.message) = ItemState.OPEN, row.line.wrong[0]
     elif item.product is None:
         fault = Fault("no_such_product", text=item.code or item.name)
-        item.status, item.reason, item.message = OPEN, fault.reason, fault.say(sheet.language)
+        item.status, item.reason, item.message = ItemState.OPEN, fault.reason, fault.say(sheet.language)
     sheet.items.add(item)
 
 

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Self, TypeVar
 
 import orjson
 
+from store_manager.models.text_enums import TextEnum
 from store_manager.services.spreadsheets.faults import Fault
 from store_manager.services.spreadsheets.layout.names import letter_of
 
@@ -27,8 +28,15 @@ SPOOLED = 8 << 20
 
 MAX_ROWS_NAMED = 10
 
-FOUND, OPEN, SKIPPED = "found", "open", "skipped"
-"""What an item can be. An open one waits for an answer or a correction."""
+
+class ItemState(TextEnum):
+    """What an item can be."""
+
+    FOUND = "found"
+    OPEN = "open"
+    """It waits for an answer or a correction."""
+    SKIPPED = "skipped"
+
 
 SOURCES = {
     "quantity": "on_hand",
@@ -138,7 +146,7 @@ class Item:
     """The case sizes that would answer its question."""
     quantity: int | None = None
     amount: Decimal | None = None
-    status: str = FOUND
+    status: str = ItemState.FOUND
     reason: str | None = None
     message: str | None = None
     """Why it is open or skipped."""

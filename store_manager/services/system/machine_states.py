@@ -15,14 +15,25 @@ from dataclasses import asdict, dataclass, field
 from typing import TYPE_CHECKING
 
 from store_manager import machine_files
+from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
     from store_manager.settings import Settings
 
-WAITING, JOINING, FACTOR_2, FACTOR_3, READY = "waiting", "joining", "factor-2", "factor-3", "ready"
-SURVIVORS, STREAMING = "survivors", "streaming"
-COPYING = "copying"
-"""What the owner is shown for every step between WAITING and READY."""
+
+class GrowthStep(TextEnum):
+    """How far a shop has come on its way to three machines, or with the replacement of one."""
+
+    WAITING = "waiting"
+    JOINING = "joining"
+    FACTOR_2 = "factor-2"
+    FACTOR_3 = "factor-3"
+    READY = "ready"
+    SURVIVORS = "survivors"
+    STREAMING = "streaming"
+    COPYING = "copying"
+    """What the owner is shown for every step between WAITING and READY."""
+
 
 FULL_COUNT = 3
 """The number of machines in a shop that has grown."""
@@ -43,7 +54,7 @@ class Machines:
     """`members` is empty until the shop has invited a machine. `alarms` has those of the others, with their details."""
 
     members: list[Machine] = field(default_factory=list)
-    step: str = WAITING
+    step: str = GrowthStep.WAITING
     percent: int = 0
     alarms: dict[str, str] = field(default_factory=dict)
     answering_nodes: int = FULL_COUNT
@@ -62,7 +73,7 @@ class Machines:
     @property
     def may_fail(self) -> int:
         """How many machines may fail now without harm: 0 or 1."""
-        return int(self.step == READY and self.up == self.answering_nodes == FULL_COUNT)
+        return int(self.step == GrowthStep.READY and self.up == self.answering_nodes == FULL_COUNT)
 
     def describe(self) -> str:
         """Say whether a machine may fail now."""
@@ -70,7 +81,7 @@ class Machines:
             return "The shop has three machines, and any one of them may fail."
         if self.up < self.count:
             return f"{self.up} of the shop's {self.count} machines work, so none may fail now."
-        if self.step == COPYING:
+        if self.step == GrowthStep.COPYING:
             return f"The data are being copied between the machines: {self.percent} %."
         if self.count < FULL_COUNT:
             return f"The shop has {self.count} of three machines. `store-manager machines invite` adds the next one."

@@ -187,10 +187,6 @@ def test_the_files_that_the_pages_of_version_1_4_show_still_work(tmp_path, setti
         for name in ("tutorials/first-hour", "contributing")
     )
     copy_with_all_changes(tmp_path, tutorial, page)
-    # The page added an endpoint to this file of the store, which no longer imports these names for itself.
-    patched = tmp_path / "store_manager/controllers/catalogue/products.py"
-    names = "from store_manager.http.operations import Contract, operation"
-    patched.write_text(patched.read_text(encoding="utf-8").replace("\nns = ", f"\n{names}\nns = "), encoding="utf-8")
     run_tests_of_the_page(tmp_path, settings, database, cassandra)
 
 

@@ -3,7 +3,7 @@
 from random import Random
 
 from store_manager.hosting.high_availability import rounds
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, STREAMING
+from store_manager.services.system.machine_states import GrowthStep
 from tests.support.simulation.world import DAY, HOUR, World
 
 GROWN = ("wait", 40)
@@ -24,7 +24,12 @@ def make_fault(pick):
             [("kill_node", number)],
             [("sleep", number), pause, ("on", number)],
             [("lose_message",)],
-            [("destroy", number), pause, ("replace", number), ("until", pick([STREAMING, FACTOR_3]))],
+            [
+                ("destroy", number),
+                pause,
+                ("replace", number),
+                ("until", pick([GrowthStep.STREAMING, GrowthStep.FACTOR_3])),
+            ],
             [leave, ("wait", 12), ("replace", number), pause, ("old_on",)],
         ]
     )
@@ -34,7 +39,10 @@ def make_history(seed):
     """Return up to four faults, of which two may overlap. A third of the histories have them during the growth."""
     pick = Random(seed).choice
     faults = [make_fault(pick) for _ in range(pick([1, 2, 3, 4]))]
-    history = [GROWN if seed % 3 else ("until", pick([JOINING, FACTOR_2, FACTOR_3])), ("wait", pick(PAUSES_S[:5]))]
+    history = [
+        GROWN if seed % 3 else ("until", pick([GrowthStep.JOINING, GrowthStep.FACTOR_2, GrowthStep.FACTOR_3])),
+        ("wait", pick(PAUSES_S[:5])),
+    ]
     while faults := [one for one in faults if one]:
         history.append(pick(faults[:2]).pop(0))
     return history

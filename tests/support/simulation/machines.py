@@ -14,7 +14,7 @@ from store_manager.hosting.high_availability.rosters import Member
 from store_manager.hosting.high_availability.round_state import NodeState, Readings, State
 from store_manager.hosting.node.errors import StartAgain
 from store_manager.maintenance.cluster.repair_schedule import FULL_INTERVAL
-from store_manager.services.system.machine_states import READY
+from store_manager.services.system.machine_states import GrowthStep
 
 START_S, STREAM_S, REPAIR_S, REMOVAL_S, RESTART_S = 12, 32, 20, 34, 20
 
@@ -163,7 +163,7 @@ class Machine:
             case commands.RecordAbsences(absences):
                 self.absences = absences
             case commands.Advance(roster):
-                if roster.step == READY and any(
+                if roster.step == GrowthStep.READY and any(
                     self.wanted & ~self.world.deletions & ~one.rows for one in self.node.list_nodes()
                 ):
                     raise Broken("INCOMPLETE", "the shop is ready, but a node lacks old rows")

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from store_manager.hosting.high_availability import rounds
 from store_manager.hosting.high_availability.commands import Advance, RecordAbsences, StartTask
-from store_manager.services.system.machine_states import WAITING
+from store_manager.services.system.machine_states import GrowthStep
 
 
 def skipping(name):
@@ -28,5 +28,5 @@ FAULTY_ROUNDS = {
     "no repair of two": skipping("repair_pair"),
     "no absence": dropping(lambda one: isinstance(one, RecordAbsences)),
     "no fence": never_alone,
-    "no going back": dropping(lambda one: isinstance(one, Advance) and one.roster.step == WAITING),
+    "no going back": dropping(lambda one: isinstance(one, Advance) and one.roster.step == GrowthStep.WAITING),
 }

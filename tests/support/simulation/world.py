@@ -18,7 +18,7 @@ from store_manager.hosting.errors import DeploymentInvalid
 from store_manager.hosting.high_availability.join_server import require_room
 from store_manager.hosting.high_availability.rosters import FIRST, Member, Roster
 from store_manager.schema.table_options import DEFAULT_GC_GRACE_S
-from store_manager.services.system.machine_states import READY, SURVIVORS, WAITING
+from store_manager.services.system.machine_states import GrowthStep
 from tests.support.simulation.machines import Broken, Machine, Node, unite
 
 TICK_S, HOUR, DAY = 4, 3600, 86400
@@ -37,8 +37,8 @@ class World:
         self.rows, self.deletions, self.forgotten = 2**64 - 1, 0, 0
         self.stopped_nodes, self.refilled, self._summary, self._quorums = 0, [], None, None
         roster = Roster((Member(FIRST, "a", "a", 0),))
-        roster = roster.with_new_node(WAITING, 2, "b", "b").with_new_node(WAITING, 3, "c", "c")
-        roster = roster.at(READY) if is_grown else roster
+        roster = roster.with_new_node(GrowthStep.WAITING, 2, "b", "b").with_new_node(GrowthStep.WAITING, 3, "c", "c")
+        roster = roster.at(GrowthStep.READY) if is_grown else roster
         self.places = {one.number: Machine(self, one.machine_id, roster) for one in roster.members}
         members = roster.members[: 3 if is_grown else 1]
         for one in members:
@@ -128,14 +128,16 @@ class World:
         return is_member and machine.node.missed_s < machine.node.repaired_s - UNNOTICED_S
 
     def check_refill(self, before, after):
-        if after.step == SURVIVORS and after.newest.serial > before.newest.serial:
+        if after.step == GrowthStep.SURVIVORS and after.newest.serial > before.newest.serial:
             if self._has_whole_copy(after.newest.number):
                 raise Broken("NEEDLESS", f"{after.newest} has missed nothing")
             self.refilled.append(after.newest.number)
 
     def _is_ready(self):
         views = [one.view for one in self.places.values()]
-        return all(one and one.roster.step == READY and all(map(one.works, one.roster.members)) for one in views)
+        return all(
+            one and one.roster.step == GrowthStep.READY and all(map(one.works, one.roster.members)) for one in views
+        )
 
     def _may_lose(self, number):
         """Tell whether the shop promises to survive the loss of this disk."""
@@ -214,7 +216,7 @@ class World:
                     and view.roster == host.roster
                     and require_room(view, view.roster.members[number - 1]) == view.me
                 ):
-                    step = SURVIVORS if view.roster.is_shared else WAITING
+                    step = GrowthStep.SURVIVORS if view.roster.is_shared else GrowthStep.WAITING
                     host.roster = view.roster.with_new_node(step, number, name, name)
                     self.places[number] = Machine(self, name, host.roster)
                     self.on(number)

@@ -14,12 +14,14 @@ from store_manager.models.orders import OrderStatus
 from store_manager.models.stocks import MovementReason, OperationState
 from store_manager.models.till_records import RecordOutcome, Remark
 from store_manager.services.shop.currencies import CurrencyState
+from store_manager.services.system.machine_states import GrowthStep
 
 STORED_BY_1_4 = {
     CardAction: "OPENING VOID NEW_CODE LIMIT PAYMENT WRITE_OFF",
     ConsignmentStatus: "DRAFT SENT CLOSED VOID",
     CurrencyState: "OPEN CHANGING FIXED",
     EntryKind: "PAYMENT REFUND CORRECTION",
+    GrowthStep: "waiting joining factor-2 factor-3 ready survivors streaming copying",
     HandoverKind: "HANDED_OVER RETURNED GIVEN_UP",
     LineOutcome: "created changed unchanged refused unknown",
     MailStatus: "WAITING SENT FAILED DELETED",

@@ -15,7 +15,7 @@ from store_manager.hosting.run import clock_guard, deployments, member_node, sta
 from store_manager.hosting.run.deployments import ExternalCluster, LocalNodes, MemberMachine, SingleMachine
 from store_manager.schema.errors import MigrationChanged, NodeAway
 from store_manager.services.system import upgrades
-from store_manager.services.system.machine_states import JOINING, READY, WAITING
+from store_manager.services.system.machine_states import GrowthStep
 from store_manager.settings import Settings
 
 MEMBERS = tuple(Member(number, f"id{number}", f"host{number}", serial=number - 1) for number in (1, 2, 3))
@@ -66,7 +66,7 @@ def start(monkeypatch):
 def test_the_environment_the_nodes_and_the_membership_choose(monkeypatch, hosts, nodes, is_member, chosen):
     monkeypatch.setenv("CASSANDRA_HOSTS", hosts)
     if is_member:
-        grow(WAITING, machines=1)
+        grow(GrowthStep.WAITING, machines=1)
     assert type(deployments.choose(nodes)) is chosen
 
 
@@ -102,7 +102,7 @@ def test_a_member_stops_acting_alone_when_its_shop_grows_while_it_runs(start, mo
     monkeypatch.setattr(clock_guard, "watched", lambda *_, **__: nullcontext(watch))
     monkeypatch.setattr(member_node, "exchanging_heartbeats", lambda *_: nullcontext(heartbeat))
     monkeypatch.setattr(presence, "on_network", lambda settings, _: nullcontext(settings))
-    grow(WAITING, machines=1)
+    grow(GrowthStep.WAITING, machines=1)
     member = deployments.choose(1)
 
     def observe():
@@ -111,9 +111,9 @@ def test_a_member_stops_acting_alone_when_its_shop_grows_while_it_runs(start, mo
 
     with member.monitoring(Settings()):
         assert observe() == {"finishes": True, "shares": False, "clock": watch}
-        grow(JOINING)
+        grow(GrowthStep.JOINING)
         assert observe() == {"finishes": True, "shares": False, "clock": None}
-        grow(READY)
+        grow(GrowthStep.READY)
         assert observe() == {"finishes": False, "shares": True, "clock": None}
         for leads in (True, False):
             heartbeat.view.return_value.audits = leads
@@ -122,11 +122,11 @@ def test_a_member_stops_acting_alone_when_its_shop_grows_while_it_runs(start, mo
 
 def test_only_a_member_of_a_grown_shop_serves_a_schema_that_it_may_not_change(capsys):
     newer, away = MigrationChanged("A newer version ran."), NodeAway("A node is down.")
-    grow(WAITING, machines=1)
+    grow(GrowthStep.WAITING, machines=1)
     for deployment in (ExternalCluster(), LocalNodes(3), SingleMachine(), MemberMachine()):
         with pytest.raises(MigrationChanged):
             deployment.handle_refused_sync(newer)
-    grow(READY)
+    grow(GrowthStep.READY)
     MemberMachine().handle_refused_sync(newer)
     assert "serves without changing the shop's tables. A newer version ran." in capsys.readouterr().err
     with pytest.raises(MachineStopped, match="needs all machines"):
@@ -136,6 +136,6 @@ def test_only_a_member_of_a_grown_shop_serves_a_schema_that_it_may_not_change(ca
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_the_folder_of_a_member_is_restored_only_by_the_setup(nodes):
     deployments.choose(nodes).require_restorable()
-    grow(READY)
+    grow(GrowthStep.READY)
     with pytest.raises(click.UsageError, match="setup --restore"):
         startup.run(nodes, "backup.tar", die_with_parent=False)

@@ -26,7 +26,9 @@ from store_manager.hosting.high_availability.rosters import Member, Roster
 from store_manager.hosting.network import mdns
 from store_manager.hosting.node.networked_node import Contacts, Ring
 from store_manager.hosting.run import data_copies
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, READY, STREAMING, SURVIVORS, WAITING
+from store_manager.services.system.machine_states import (
+    GrowthStep,
+)
 from store_manager.settings import load
 from store_manager.settings.names import NAMES
 from store_manager.utils import durable_files
@@ -36,7 +38,8 @@ pytestmark = needs_linux
 
 RIGHT_CLOCK = SimpleNamespace(measure_lag_s=lambda: 0)
 THREE = Roster(
-    tuple(Member(number, f"id{number}", f"host{number}", number - 1, 6999 + number) for number in (1, 2, 3)), READY
+    tuple(Member(number, f"id{number}", f"host{number}", number - 1, 6999 + number) for number in (1, 2, 3)),
+    GrowthStep.READY,
 )
 SELLING = {"factor": 3, "is_serving": True, "can_sell": True}
 CODES = st.builds(
@@ -72,23 +75,23 @@ def test_a_mistyped_code_is_refused(code, place, nonsense):
 
 @given(st.lists(st.integers(1, 3), max_size=30))
 def test_a_new_node_never_has_the_port_of_a_present_one_and_outranks_the_former(numbers):
-    roster = THREE.at(WAITING)
+    roster = THREE.at(GrowthStep.WAITING)
     for number in numbers:
-        before, roster = roster, roster.with_new_node(WAITING, number, "new", "host")
+        before, roster = roster, roster.with_new_node(GrowthStep.WAITING, number, "new", "host")
         assert roster.newest.port not in {one.port for one in before.members}
         assert roster.rank > replace(before, version=1000).rank
 
 
 def test_a_replacement_has_the_port_of_the_node_that_it_replaces():
-    assert THREE.with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7001
+    assert THREE.with_new_node(GrowthStep.SURVIVORS, 2, "new", "host").newest.port == 7001
 
 
 def test_after_an_unfinished_replacement_the_next_node_has_another_port():
-    assert THREE.at(STREAMING).with_new_node(SURVIVORS, 2, "new", "host").newest.port == 7003
+    assert THREE.at(GrowthStep.STREAMING).with_new_node(GrowthStep.SURVIVORS, 2, "new", "host").newest.port == 7003
 
 
 def test_no_roster_from_before_factor_3_outranks_a_later_one():
-    assert THREE.rank > THREE.with_new_node(WAITING, 2, "id2", "host2").rank
+    assert THREE.rank > THREE.with_new_node(GrowthStep.WAITING, 2, "id2", "host2").rank
 
 
 @pytest.mark.parametrize(
@@ -108,8 +111,8 @@ def test_one_machine_gets_the_name(statuses, holder):
 
 def test_only_the_first_machine_leads_before_factor_3():
     others = {2: SELLING, 3: SELLING}
-    assert [view_of(me, others, THREE.at(FACTOR_2)).leads for me in others] == [False, False]
-    assert [view_of(me, others, THREE.at(FACTOR_3)).leads for me in others] == [True, False]
+    assert [view_of(me, others, THREE.at(GrowthStep.FACTOR_2)).leads for me in others] == [False, False]
+    assert [view_of(me, others, THREE.at(GrowthStep.FACTOR_3)).leads for me in others] == [True, False]
 
 
 @pytest.mark.parametrize(
@@ -131,7 +134,7 @@ def test_a_machine_with_a_wrong_clock_stops(own, others, fault):
 
 def test_beside_1_3_0_a_late_machine_must_be_replaced_but_all_may_be_off_for_longer():
     later = {"time_s": 1000 + MAX_BEHIND_S + 1}
-    roster = THREE.at(FACTOR_3, replace(THREE.members[2], absent_since_s=1000))
+    roster = THREE.at(GrowthStep.FACTOR_3, replace(THREE.members[2], absent_since_s=1000))
     assert "--replace 3" in view_of(3, {1: SELLING, 3: later}, roster).find_fault()
     assert view_of(3, {1: SELLING, 3: later}).find_fault() is None
 
@@ -211,7 +214,7 @@ def test_a_shop_that_can_not_grow_is_told_why(arguments, shops, setting, reason)
 def test_a_node_whose_first_start_was_interrupted_is_not_started_again():
     set_up("--name", "Léa")
     member_state.found("127.0.108.1")
-    waiting = member_state.Membership("id3", THREE.at(STREAMING), "127.0.108.1")
+    waiting = member_state.Membership("id3", THREE.at(GrowthStep.STREAMING), "127.0.108.1")
     assert Heartbeat(load(), waiting, RIGHT_CLOCK).view().needs_node
     assert not Heartbeat(load(), replace(waiting, tried_serial=2), RIGHT_CLOCK).view().needs_node
 
@@ -225,7 +228,10 @@ def test_a_machine_with_a_full_disk_still_answers_the_others(monkeypatch):
     member_state.found("127.0.108.1")
     heartbeat = Heartbeat(load(), member_state.Membership("id3", THREE, "127.0.108.1", node_serial=2), RIGHT_CLOCK)
     monkeypatch.setattr(durable_files, "write", refuse)
-    assert heartbeat.exchange(Status("id1", "127.0.109.1", THREE.at(FACTOR_3))).roster.step == FACTOR_3
+    assert (
+        heartbeat.exchange(Status("id1", "127.0.109.1", THREE.at(GrowthStep.FACTOR_3))).roster.step
+        == GrowthStep.FACTOR_3
+    )
 
 
 @pytest.mark.usefixtures("folder")

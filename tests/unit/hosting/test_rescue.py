@@ -20,15 +20,15 @@ from store_manager.hosting.run import data_copies, local_nodes
 from store_manager.hosting.setup import rescue
 from store_manager.hosting.system import version_switch
 from store_manager.maintenance.backups.generations import Generation
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, READY, STREAMING, SURVIVORS
+from store_manager.services.system.machine_states import GrowthStep
 from store_manager.settings import Settings
 from store_manager.settings.names import NAMES
 from tests.support.plugins.skips import needs_linux
 
 pytestmark = needs_linux
 
-THREE = Roster(tuple(Member(one, f"id{one}", f"host{one}", one - 1, 6999 + one) for one in (1, 2, 3)), READY)
-WITHOUT_THIRD = THREE.with_new_node(SURVIVORS, 3, "id4", "host4")
+THREE = Roster(tuple(Member(one, f"id{one}", f"host{one}", one - 1, 6999 + one) for one in (1, 2, 3)), GrowthStep.READY)
+WITHOUT_THIRD = THREE.with_new_node(GrowthStep.SURVIVORS, 3, "id4", "host4")
 THIRD = member_state.Membership("id3", THREE, "127.0.108.3", {"id1": "127.0.108.1"}, node_serial=2)
 ORDERS = Path(".lab/store-1/node1/data/store_manager/orders-1")
 NOON = datetime.fromisoformat("2026-05-04T12:00:00")
@@ -65,9 +65,9 @@ def test_an_interrupted_rescue_leaves_no_copy_even_after_one_that_was_killed():
     ("changes", "reason"),
     [
         ({"roster": WITHOUT_THIRD}, "was replaced"),
-        ({"roster": THREE.at(FACTOR_2)}, "does not have all"),
-        ({"roster": THREE.at(STREAMING), "node_serial": None}, "does not have all"),
-        ({"roster": THREE.at(FACTOR_2), "machine_id": "id1", "node_serial": 0}, "store-manager backup"),
+        ({"roster": THREE.at(GrowthStep.FACTOR_2)}, "does not have all"),
+        ({"roster": THREE.at(GrowthStep.STREAMING), "node_serial": None}, "does not have all"),
+        ({"roster": THREE.at(GrowthStep.FACTOR_2), "machine_id": "id1", "node_serial": 0}, "store-manager backup"),
     ],
 )
 def test_a_machine_that_is_no_survivor_is_refused(changes, reason):
@@ -86,8 +86,8 @@ def test_a_superseded_machine_is_refused(is_member):
 @pytest.mark.parametrize(("repair", "is_complete"), [(None, False), (Mock(nodes=1), False), (Mock(nodes=3), True)])
 def test_the_third_machine_has_all_rows_only_after_the_last_repair_of_the_growth(monkeypatch, repair, is_complete):
     monkeypatch.setattr(repair_rows, "find_repair", lambda _: repair)
-    assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(FACTOR_3))) is is_complete
-    assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(FACTOR_3), machine_id="id2"))
+    assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(GrowthStep.FACTOR_3))) is is_complete
+    assert rescue.has_rows_from_before_growth(replace(THIRD, roster=THREE.at(GrowthStep.FACTOR_3), machine_id="id2"))
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from store_manager.hosting.high_availability import rounds
 from store_manager.hosting.high_availability.commands import StartTask
-from store_manager.services.system.machine_states import FACTOR_2, FACTOR_3, JOINING, READY, STREAMING
+from store_manager.services.system.machine_states import GrowthStep
 from tests.support.simulation.histories import GROWN, make_history, play
 from tests.support.simulation.machines import Broken
 from tests.support.simulation.planted_faults import FAULTY_ROUNDS
@@ -16,7 +16,7 @@ HOLIDAY = ("close", 21 * DAY)
 REPLACEMENT = [("destroy", 3), ("wait", 12), ("replace", 3)]
 CUT_AND_REPLACED = [GROWN, ("cut", 3, None), ("wait", 12), ("replace", 3)]
 STORIES = {
-    "growth": ([("until", READY)], []),
+    "growth": ([("until", GrowthStep.READY)], []),
     "all close together": ([GROWN, HOLIDAY], []),
     "one stays on during the holiday": ([GROWN, ("off", 2), ("off", 3), ("wait", 21 * DAY)], []),
     "a restart before the holiday": ([GROWN, ("off", 3), ("wait", 60), ("on", 3), ("wait", 300), HOLIDAY], []),
@@ -25,7 +25,7 @@ STORIES = {
     "holiday": ([GROWN, ("off", 3), ("wait", 1800), ("off", 2), ("wait", 1800), HOLIDAY], [3]),
     "short absence": ([GROWN, ("off", 3), ("wait", 60), HOLIDAY], [3]),
     "off while streaming": (
-        [GROWN, *REPLACEMENT, ("until", STREAMING), ("off", 2), ("wait", 14 * DAY)],
+        [GROWN, *REPLACEMENT, ("until", GrowthStep.STREAMING), ("off", 2), ("wait", 14 * DAY)],
         [2],
     ),
     "blocked port": ([GROWN, ("cut", 3, "node"), ("wait", 11 * DAY)], [3]),
@@ -36,8 +36,8 @@ STORIES = {
         [3],
     ),
     "hung repair": ([GROWN, ("off", 3), ("wait", DAY), ("lose_message",), ("on", 3), ("wait", 11 * DAY)], []),
-    "hung growth": ([("until", JOINING), ("lose_message",)], []),
-    "dead at factor 2": ([("until", FACTOR_2), ("wait", 12), ("destroy", 2)], []),
+    "hung growth": ([("until", GrowthStep.JOINING), ("lose_message",)], []),
+    "dead at factor 2": ([("until", GrowthStep.FACTOR_2), ("wait", 12), ("destroy", 2)], []),
     "a survivor is behind": ([GROWN, ("cut", 2, None), ("wait", 8), ("heal",), *REPLACEMENT], []),
     "replaced while cut off": ([*CUT_AND_REPLACED, ("wait", HOUR)], []),
     "replaced but still seen": (
@@ -84,7 +84,7 @@ def test_only_a_repair_without_progress_is_ended_in_the_node(has_progress):
         decided.extend(found * is_first_day)
         return found
 
-    play([("until", FACTOR_3), ("lose_message",), ("wait", DAY)], decide=decide)
+    play([("until", GrowthStep.FACTOR_3), ("lose_message",), ("wait", DAY)], decide=decide)
     assert (StartTask("end_repairs") in decided) != has_progress
 
 

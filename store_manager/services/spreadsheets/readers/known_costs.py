@@ -15,7 +15,7 @@ from store_manager.models.products import Product
 from store_manager.services.spreadsheets.faults import Fault, show_amount
 from store_manager.services.spreadsheets.options import Target
 from store_manager.services.spreadsheets.readers.rows import Row, Source
-from store_manager.services.spreadsheets.sheets import OPEN, Item, Named, Sheet
+from store_manager.services.spreadsheets.sheets import Item, ItemState, Named, Sheet
 
 FACTOR = 2
 """A cost is unusual from this multiple of the known one, and from this fraction of it."""
@@ -116,7 +116,7 @@ def _leave_open(row: Row, product: Product, question: Fault, sheet: Sheet) -> No
         code=product.sku,
         name=product.name,
         product=Named.of(product),
-        status=OPEN,
+        status=ItemState.OPEN,
         reason=UNUSUAL_COST,
         message=question.say(sheet.language),
     )

@@ -15,7 +15,8 @@ import store_manager.hosting.node.nodes
 from store_manager.errors import NodeError
 from store_manager.hosting.lab.clusters import Cluster
 from store_manager.hosting.lab.fast_start import FAST_START_FLAGS, LabNode
-from store_manager.hosting.node.nodes import CLASS_ARCHIVE, Node, joining_node, replacing_node
+from store_manager.hosting.node.nodes import Node, joining_node, replacing_node
+from store_manager.machine_files import CLASS_ARCHIVE
 from store_manager.utils.token_ring import RING_SIZE
 
 JARS = [Path("/jars/jamm-0.3.2.jar"), Path("/jars/cassandra-all-4.1.10.jar")]
@@ -102,9 +103,9 @@ def test_nodes_use_the_first_compiler_alone_unless_asked_otherwise(tmp_path: Pat
 def test_a_node_uses_the_archive_of_its_classes_where_there_is_one(tmp_path: Path) -> None:
     node, jars = _nodes(tmp_path)[0], [tmp_path / "jamm-0.3.2.jar"]
     without = node.command(Path("/java"), jars)
-    (tmp_path / CLASS_ARCHIVE).touch()
+    (tmp_path / CLASS_ARCHIVE.name).touch()
     assert set(node.command(Path("/java"), jars)) - set(without) == {
-        f"-XX:SharedArchiveFile={tmp_path}/{CLASS_ARCHIVE}"
+        f"-XX:SharedArchiveFile={tmp_path}/{CLASS_ARCHIVE.name}"
     }
 
 
