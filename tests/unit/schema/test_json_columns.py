@@ -55,7 +55,7 @@ COLUMNS = """
 """`before` and `after` of a batch only copy columns. So do the sealed records of tills."""
 STORED_DUMPS = "handovers journal order_money column_choices records records records sales_totals pending"
 OTHER_DUMPS = (
-    "machine_states table_copies table_copies table_copies runs http_sender promotions backup_downloads "
+    "table_copies table_copies table_copies runs http_sender promotions backup_downloads "
     "sales_folders sales_folders sheets sheets stored stored writing writing"
 )
 """The module of each call of `dumps` below the controllers. The other calls make digests, sizes, messages and files."""
