@@ -172,3 +172,12 @@ def test_a_count_that_is_taken_back_at_once_leaves_the_value_after_any_history(s
             stock = apply(stock, action, units, value=dice.choice(["1.00", "77.77", "4000.00"])).after
         mistyped = apply(stock, Action.COUNT, dice.choice([0, 3, 25, 400])).after
         assert apply(mistyped, Action.COUNT, stock.on_hand).after.value == stock.value
+
+
+def test_a_sale_ahead_keeps_the_loss_of_a_recount_reversible_and_a_delivery_does_not():
+    stocked = apply(Balance(), Action.ADJUST, 3, unit_cost="10.37").after
+    counted = apply(stocked, Action.COUNT, 0).after
+    assert [change for _, change in counted.recounted] == [(-3, Decimal("-31.11"))]
+    for_sale = Operation(Action.ADJUST, uuid4(), 1, reason="FOUND", finds=Finds.SOLD_AHEAD, product=product_of("9"))
+    assert decide(counted, for_sale, None).after.recounted == counted.recounted
+    assert apply(counted, Action.RECEIVE, 1, value="11.00").after.recounted == ()
