@@ -13,6 +13,7 @@ from store_manager.services.batches import runs
 from store_manager.services.catalogue.products import PRODUCTS
 from store_manager.services.indexes import busy_days
 from store_manager.services.stock import balances
+from store_manager.services.unique_values import lookups
 from tests.support.database.statements import counted
 from tests.support.shop.owners import made, sign_in
 from tests.support.shop.shops import new_key
@@ -75,7 +76,7 @@ def test_an_import_with_its_preview(command, ids, headers, cells, name, value):
     cells = cells.format(now=clocks.now().isoformat())
     with counted() as stats:
         command("import", "--yes", content=f"sku,{headers}¶" + "¶".join(f"{sku},{cells}" for sku in SKUS))
-    stored = (PRODUCTS if name == "price" else balances).find_many(ids)
+    stored = lookups.find_many(PRODUCTS, ids) if name == "price" else balances.find_many(ids)
     assert {getattr(one, name) for one in stored.values()} == {value}
     assert ROWS < stats.statements <= 2 * ROWS
 
