@@ -65,6 +65,13 @@ def during_upgrade_to_1_4(database):  # noqa: ARG001
         yield
 
 
+@pytest.fixture
+def during_upgrade_to_1_5(database):  # noqa: ARG001
+    """Servers of version 1.4.0 may still run, but no older ones."""
+    with unfinished_upgrade(upgrades.TO_1_5):
+        yield
+
+
 @pytest.fixture(autouse=True)
 def _open_without_database(request, monkeypatch):
     """A unit test has no database to ask. To close gates, it lets `upgrades.list_unfinished` return them."""

@@ -33,6 +33,7 @@ servers of  removed in  shim
 1.3.0       2.0.0       every use of `TO_1_4`
 1.3.0       2.0.0       every use of `needsUpgrade` in the pages: `web/static/shared/upgrades.js`
 1.3.0       2.0.0       they take an upgrade back with the link `setup/switches.py`
+1.4.0       2.0.0       every use of `TO_1_5`
 """
 
 from __future__ import annotations
@@ -85,6 +86,7 @@ UPGRADES = (
     TO_1_2 := Upgrade("1.2.0", "0010_begin_the_upgrade_to_1_2", "upgrade_from_1_1_finished"),
     TO_1_3 := Upgrade("1.3.0", "0012_begin_the_upgrade_to_1_3", "upgrade_from_1_2_finished"),
     TO_1_4 := Upgrade("1.4.0", "0013_begin_the_upgrade_to_1_4", "upgrade_from_1_3_finished"),
+    TO_1_5 := Upgrade("1.5.0", "0015_begin_the_upgrade_to_1_5", "upgrade_from_1_4_finished"),
 )
 """One for each release, oldest first."""
 
