@@ -113,6 +113,8 @@ class ShopVersion(StoreModel):
     favourites = columns.List(columns.UUID)
     saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
     payment_methods = columns.List(columns.UserDefinedType(PaymentMethod))
+    set_up_until = columns.Map(columns.Text, columns.Date)
+    """The last day of set-up of each location that has one, by the location's code."""
     street = detail("street")
     postcode = detail("postcode")
     city = detail("city")

@@ -142,6 +142,8 @@ def change(text: str, changes: dict[str, Any]) -> Location:
         given = Location.from_json({"location": present.location, "name": present.name, **changes})
         if given.closed and given.location == MAIN:
             raise field_error("closed", "must be false for the main location: requests without a location use it")
+        if not before.locations and changes.keys() == {"set_up_until"}:
+            return replace(before, sole_set_up_until=given.set_up_until)
         return _with_location(before, replace(present, **{name: getattr(given, name) for name in changes}))
 
     return get(text, shop.update(apply))
@@ -156,4 +158,4 @@ def _with_location(settings: Shop, location: Location) -> Shop:
     if errors := list(validation.find_class_errors(settings, location)):
         raise RequestInvalid("The taxes of this location are not valid.", errors)
     by_code = {one.location: one for one in (*settings.all_locations, location)}
-    return replace(settings, locations=tuple(by_code.values()))
+    return replace(settings, locations=tuple(by_code.values()), sole_set_up_until=None)

@@ -34,7 +34,7 @@ FOR_PAPERS = {"province": "A province", "iban": "An IBAN", "logo_id": "A logo"}
 def from_row(row: ShopVersion, known: Shop) -> Shop:
     """Return the settings of a stored version. Its promotions are read, unless `known` has the same ones."""
     return replace(
-        Shop.decode(row.document),
+        Shop.decode(row.document).with_set_up_days(row.set_up_until),
         promotions=_read_promotions(row, known),
         promotions_id=row.promotions_id,
         loyalty=row.loyalty,
@@ -55,8 +55,10 @@ def insert(shop: Shop, listed: Change | None) -> bool:
     """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
     names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
     defaults = {name: getattr(Shop, name) for name in names}
-    document = replace(shop, **defaults).encode()  # the JSON leaves defaults out
+    document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
+    if shop.set_up_days:
+        columns["set_up_until"] = shop.set_up_days
     change_id = uuid4()
     write = partial(shop_version_rows.insert, shop.version, document or "{}", change_id=change_id, **columns)
     return change_plans.make(listed, write, plan_id=change_id, shop_version=shop.version)
@@ -74,3 +76,5 @@ def require_upgrades(before: Shop, after: Shop) -> None:
             upgrades.TO_1_3.require_finished(what)
     if after.payment_methods != before.payment_methods:
         upgrades.TO_1_4.require_finished("A payment method")
+    if after.set_up_days != before.set_up_days:
+        upgrades.TO_1_5.require_finished("A last day of set-up")

@@ -17,7 +17,7 @@ from store_manager.services.shop import savings
 from store_manager.services.text import addresses, normalization, scale_labels
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Mapping
 
     from store_manager.models import User
 
@@ -75,6 +75,8 @@ class Location(JsonValue):
     tax_classes: tuple[TaxClass, ...] = ()
     """The classes that have other taxes here."""
     closed: bool = False
+    set_up_until: date | None = None
+    """The last local day of its set-up. Counts, corrections and revaluations until then are initial stock."""
     request: tuple[str, ...] = ()
     """The idempotency key and the digest of the request that added it."""
 
@@ -105,7 +107,9 @@ class Shop(JsonValue):
     default_tax_class: str | None = None
     tills: tuple[Till, ...] = ()
     locations: tuple[Location, ...] = ()
-    """Empty until the first location is added or changed."""
+    """Empty until the first location is added or changed. Read `all_locations`."""
+    sole_set_up_until: date | None = None
+    """The main location's `set_up_until` while `locations` is empty, so that its name still follows the shop's."""
     accounts: tuple[Account, ...] = ()
     scale_label_layout: str = scale_labels.FIVE_DIGITS
     scale_label_value: str = scale_labels.QUANTITY
@@ -135,7 +139,12 @@ class Shop(JsonValue):
     @property
     def all_locations(self) -> tuple[Location, ...]:
         """The locations, open and closed, the main one first."""
-        return self.locations or (Location(MAIN, self.name or "Main"),)
+        return self.locations or (Location(MAIN, self.name or "Main", set_up_until=self.sole_set_up_until),)
+
+    @property
+    def set_up_days(self) -> dict[str, date]:
+        """The last day of set-up of each location that has one, by the location's code."""
+        return {one.location: one.set_up_until for one in self.all_locations if one.set_up_until}
 
     @property
     def is_chain(self) -> bool:
@@ -168,6 +177,14 @@ class Shop(JsonValue):
     def find_location(self, code: str) -> Location | None:
         """Return the location with this code."""
         return next((one for one in self.all_locations if one.location == code), None)
+
+    def with_set_up_days(self, days: Mapping[str, date]) -> Shop:
+        """Return the settings in which only these locations have a last day of set-up."""
+        return replace(
+            self,
+            locations=tuple(replace(one, set_up_until=days.get(one.location)) for one in self.locations),
+            sole_set_up_until=None if self.locations else days.get(MAIN),
+        )
 
     def location_of_till(self, till: str) -> str | None:
         """Return the location of a till, or None if the settings lack the till."""

@@ -30,13 +30,16 @@ def chain_of_shops():
 
 @contextmanager
 def locations_restored():
-    """Remove the locations that the block adds, which no request can do. Their stocks and orders stay."""
+    """Remove the locations that the block adds, which no request can do. Their stocks and orders stay.
+
+    The other locations get their former details back.
+    """
     former = shop.read()
     former_codes = {location.location for location in former.all_locations}
 
     def restore(present):
         tills = tuple(till for till in present.tills if till.location in former_codes)
-        return replace(present, locations=former.locations, tills=tills)
+        return replace(present, locations=former.locations, sole_set_up_until=former.sole_set_up_until, tills=tills)
 
     try:
         yield
