@@ -34,8 +34,13 @@ from tests.support.increments import SECRET, Chain
 from tests.support.stateful import books
 from tests.support.waiting import until
 
-RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178", "0146a8d1", "a6b444c3")
-CLOSED_GATES = {"ee3c0178": upgrades.UPGRADES[1:], "0146a8d1": upgrades.UPGRADES[2:], "a6b444c3": upgrades.UPGRADES[3:]}
+RELEASES = ("7af6d83", "ad2872d", "1b4ecfe", "ee3c0178", "0146a8d1", "a6b444c3", "6ec018a6")
+CLOSED_GATES = {
+    "ee3c0178": upgrades.UPGRADES[1:],
+    "0146a8d1": upgrades.UPGRADES[2:],
+    "a6b444c3": upgrades.UPGRADES[3:],
+    "6ec018a6": upgrades.UPGRADES[4:],
+}
 NETWORK = "127.0.66"
 ROOT = Path(__file__).parents[2]
 COMMAND = "from store_manager.cli import main; main()"
@@ -239,8 +244,8 @@ def test_a_later_release_keeps_its_features_beside_a_new_server_and_after_a_roll
 
 
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("release", ["a6b444c3"])
-def test_the_last_release_restores_a_backup_from_before_the_upgrade_is_finished(release, cassandra, tmp_path):
+@pytest.mark.parametrize("release", ["a6b444c3", "6ec018a6"])
+def test_a_release_restores_a_backup_from_before_the_upgrade_is_finished(release, cassandra, tmp_path):
     checkout, settings, _ = fill_shop(release, tmp_path, cassandra)
     run_python(ROOT, settings, COMMAND, "schema", "sync")
     with new_server(settings) as client:
@@ -275,7 +280,7 @@ def test_increments_follow_version_1_1_which_takes_none_for_a_full_backup(cassan
 
 
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("release", ["0146a8d1", "a6b444c3"])
+@pytest.mark.parametrize("release", ["0146a8d1", "a6b444c3", "6ec018a6"])
 def test_a_shop_that_a_release_set_up_is_upgraded_and_its_increments_are_restored(release, cassandra, tmp_path):
     machine, disk = Computer(tmp_path / "shop", "127.0.67.1", source=checkouts.find(release)), tmp_path / "disk"
     (machine.folder / ".env").write_text(f"CASSANDRA_HOSTS={machine.address}\nBACKUP_INCREMENTS=always\n")

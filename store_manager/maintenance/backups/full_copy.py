@@ -22,7 +22,7 @@ from store_manager.maintenance.audit.claims import PRODUCTS, USERS
 from store_manager.maintenance.backups.cost_adjustments import RecentAdjustments
 from store_manager.maintenance.backups.errors import BackupFailed
 from store_manager.maintenance.backups.purchasing import CopiedConsignments
-from store_manager.maintenance.backups.tables import NEW_INDEXES, NEW_MIGRATIONS
+from store_manager.maintenance.backups.tables import ADDITIONS, NEW_INDEXES, NEW_MIGRATIONS, Additions
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.claims import ResourceState
 from store_manager.models.order_money import Entry
@@ -104,7 +104,8 @@ class StoreCopy:
         for table in self._tables:
             if table not in (*first, *NEW_INDEXES):
                 self._copy_table(table)
-        self._copy_upgrade()
+        for additions in ADDITIONS:
+            self._copy_additions(additions)
         self._writer.manifest.recent_orders = list(map(str, self._recent))
 
     def list_open_shifts(self) -> dict[str, int]:
@@ -117,18 +118,19 @@ class StoreCopy:
             self._add(table, key, rows)
             self._on_progress(table, done := done + len(rows))
 
-    def _copy_upgrade(self) -> None:
-        """Add what version 1.3.0 refuses, if the upgrade is finished.
+    def _copy_additions(self, additions: Additions) -> None:
+        """Add what the release before an upgrade refuses, if that upgrade is finished.
 
         This comes last: if the gate is still closed now, the copy has read nothing that waits for it.
         """
-        if not self._new_migrations:
+        migrations = [row for row in self._new_migrations if row.values["name"] in additions.migrations]
+        if not migrations:
             return
         retry_until_response(upgrades.read)
-        if upgrades.TO_1_4.is_finished():
-            self._writer.add("schema_migrations", (BOOK,), self._new_migrations)
-            self._note_migrations(BOOK, self._new_migrations)
-            for table in sorted(self._tables.keys() & NEW_INDEXES):
+        if additions.upgrade.is_finished():
+            self._writer.add("schema_migrations", (BOOK,), migrations)
+            self._note_migrations(BOOK, migrations)
+            for table in sorted(self._tables.keys() & additions.indexes):
                 self._copy_table(table)
 
     def _copy_again(self, table: str, *key: Any) -> list[RowCopy]:
