@@ -26,12 +26,12 @@ from store_manager.services.orders import (
 from store_manager.services.purchasing import steps
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from tests.support.audits import find_wrong
-from tests.support.database.keyspaces import own_keyspace, reset, used
+from tests.support.database.keyspaces import own_keyspace, used
 from tests.support.planted import planted_goods_bugs as goods
 from tests.support.planted import planted_money_bugs as money
 from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.owners import sign_in
-from tests.support.stateful import books, clerk, machine, shelves
+from tests.support.stateful import books, clerk, machine, shelf_stories
 
 
 @pytest.mark.timeout(3600)  # 4,000 actions
@@ -161,12 +161,6 @@ def test_the_books_of_many_products_close_after_every_action(database, settings,
         assert StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(keeper.key)) == []
 
 
-@pytest.mark.parametrize("first_seed", range(0, 200, 50))
-@pytest.mark.timeout(1800)  # 1,500 actions
-def test_the_store_offers_what_is_on_many_shelves(database, settings, first_seed):
-    reset(database)  # the planted bugs have left findings
-    [client] = sign_in(create_app(settings, database), "Ada")
-    with chain_of_shops():
-        for seed in range(first_seed, first_seed + 50):
-            shelves.Staff(client, Random(seed)).work(actions=30)
-        assert find_wrong() == []
+@pytest.mark.parametrize("seed", range(300))
+def test_many_shelves_and_their_books_agree_with_the_model(database, settings, seed):
+    shelf_stories.play(shelf_stories.draw(seed), create_app(settings, database), database)

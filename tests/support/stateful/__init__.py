@@ -2,9 +2,11 @@
 
 `machine` sends honest requests to the store, and `model` predicts each result. `clerk` tries to cheat, and `oracle`
 judges what that has cost. `books` requires that the reports on stock value agree with each other.
-`shelves` compares what the store offers with a real shelf.
+`shelves` compares what the store offers with a real shelf. `shelf_stories` lets its staff work across a month's end,
+and compares the accountant's page with what `accountant` predicts.
 """
 
 import pytest
 
-pytest.register_assert_rewrite(*(f"{__name__}.{name}" for name in ("machine", "clerk", "oracle", "books", "shelves")))
+_JUDGES = ("machine", "clerk", "oracle", "books", "shelves", "shelf_stories")
+pytest.register_assert_rewrite(*(f"{__name__}.{name}" for name in _JUDGES))

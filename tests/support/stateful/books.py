@@ -19,7 +19,7 @@ UNIT_COSTS = ("0.3333", "2.035", "17.00", "400.00")
 
 def judge(get, product_id, *, sku=None):
     """Judge a product's books at each location. With its `sku`, no order is open, and the margins are judged too."""
-    since = f"from={clocks.now() - timedelta(days=2):%F}&location=all"
+    since = f"from={clocks.now() - timedelta(days=7):%F}&location=all"
     only = f"product_id={product_id}"
     held = {
         one["location"]: cents(one["value"] or 0) + cents(one["in_transit_value"] or 0)

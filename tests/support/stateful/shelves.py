@@ -2,12 +2,14 @@
 
 The model has no rule of the store. It knows the units on two real shelves, what customers were promised, and what the
 store has not been told yet. Goods leave a shelf only if they lie on it, whatever the store believes.
+An `Accountant` hears all that the staff tell the store, and predicts the accountant's page.
 """
 
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta
+from decimal import Decimal
 from unittest.mock import patch
 from uuid import uuid4
 
@@ -17,11 +19,26 @@ from store_manager.services.orders import crash_recovery
 from tests.support.crashes import CrashError
 from tests.support.shop.owners import made
 from tests.support.stateful import books
+from tests.support.stateful.accountant import Accountant, Event, Kind
 from tests.support.stateful.goods import LOCATIONS
 
 PACK_UNITS, TYPO = 2, 30
+PRICE, PACK_PRICE = Decimal("10.37"), Decimal("19.00")
 CARD = {"method": "CARD"}
 REFUSALS = ("STOCK_SHORT", "COUNT_BELOW_RESERVED")
+
+
+@dataclass(frozen=True)
+class Costs:
+    """Where the product's cost comes from: its own fields, and what its deliveries cost."""
+
+    of_product: dict
+    of_deliveries: tuple
+    is_set_later: bool = False
+
+
+SEVERAL_COSTS = Costs({"cost": "1.00"}, books.UNIT_COSTS)
+MISTYPED_COST = "41.30"
 
 
 @dataclass(eq=False)
@@ -62,35 +79,65 @@ class Shelf:
 class Staff:
     """Works with one new product and its pack, makes everyday mistakes, and books many things late."""
 
-    def __init__(self, client, random):
+    def __init__(self, client, random, costs=SEVERAL_COSTS):
         self.client, self.random, self.sku = client, random, uuid4().hex
-        product = {"sku": self.sku, "name": self.sku, "price": "10.00", "cost": "1.00"}
-        self.key = self.post("/products", **product)["product_id"]
-        pack = {"sku": f"{self.sku}-2", "name": "Two", "price": "19.00", "pack_of": self.key, "pack_units": PACK_UNITS}
-        self.pack_key = self.post("/products", **pack)["product_id"]
+        self.costs, self.accountant = costs, Accountant()
+        self.key = self.post("/products", sku=self.sku, name=self.sku, price=str(PRICE))["product_id"]
+        pack = {"sku": f"{self.sku}-2", "name": "Two", "pack_of": self.key, "pack_units": PACK_UNITS}
+        self.pack_key = self.post("/products", **pack, price=str(PACK_PRICE))["product_id"]
         self.supplier_id = self.post("/suppliers", name=self.sku)["supplier_id"]
         self.shelves, self.sales = [Shelf(location) for location in LOCATIONS], []
+        self.late_costs = []
+        """The corrections of mistyped costs that are still to be booked."""
+        self.shelf = self.shelves[0]
         self.insisted = Counter()
         """How often each kind of request needed `allow_short`."""
-        for shelf in self.shelves:
-            self.shelf = shelf
-            self.shelve_a_delivery()
-            self.pick(self.count, self.book_everything, self.judge)()
+        if not costs.is_set_later:
+            self.name_the_cost()
 
-    def work(self, actions):
-        """Do some random actions. Then book everything, and end the orders so that the margins can be judged."""
-        for action in self.random.choices(list(self.ACTIONS), list(self.ACTIONS.values()), k=actions):
-            [self.shelf] = self.random.choices(self.shelves, (5, 1))
-            print(f"-- {action.__name__}: {self.shelf.units} at {self.shelf.location}")  # noqa: T201
-            action(self)
-            self.judge()
-        for shelf in self.shelves:
-            self.shelf = shelf
-            self.book_everything()
-            while self.shelf.promises:
-                self.cancel()
-            self.judge()
-        books.judge(self.get, self.key, sku=self.sku)
+    def finish(self):
+        """Book everything, and end the orders so that the margins can be judged."""
+        self.book_everything()
+        while self.late_costs:
+            self.book_a_late_cost()
+        while self.shelf.promises:
+            self.cancel()
+
+    # What the accountant hears
+
+    def tell(self, kind, units=0, *, at=None, cost=None, **more):
+        """Tell the accountant what the store has just accepted. `at` is the time that the request has named."""
+        moment = datetime.fromisoformat(at.removesuffix("Z")) if at else clocks.now()
+        costs = {moment: Decimal(cost)} if cost else {}
+        return self.accountant.hear(Event(kind, self.shelf.location, moment, units, costs=costs, **more))
+
+    def tell_sale(self, item, sign=1, *, at=None):
+        """Tell a sale, or with the `sign` -1 a return that is restocked."""
+        self.tell(Kind.SALE, -sign * self.units_of(item), at=at)
+        self.tell_payment(item, sign, at=at)
+
+    def tell_payment(self, item, sign=1, *, at=None):
+        price = PACK_PRICE if item["product_id"] == self.pack_key else PRICE
+        self.tell(Kind.PAYMENT, at=at, revenue=sign * item["quantity"] * price)
+
+    def told_when_undone(self, event, undo):
+        """Return a function that tries an undo, tells the accountant of its success, and returns whether it could."""
+
+        def undo_and_tell():
+            if is_undone := undo():
+                event.undone_at = clocks.now()
+            return is_undone
+
+        return undo_and_tell
+
+    def name_the_cost(self):
+        if fields := self.costs.of_product:
+            made(self.send("PATCH", f"/products/{self.key}", **fields))
+            self.accountant.product_costs[clocks.now()] = Decimal(fields.get("cost") or fields["purchase_cost"])
+
+    def name_the_last_day_of_set_up(self, day):
+        made(self.send("PATCH", f"/locations/{self.shelf.location}", set_up_until=f"{day}"))
+        self.accountant.set_up_until[self.shelf.location] = day
 
     # Judgements
 
@@ -163,25 +210,53 @@ class Staff:
         def undo():
             return not self.send("DELETE", f"/batches/{batch['batch_id']}").json["lines"][0]["problem"]
 
-        return None if batch["lines"][0]["problem"] else undo
+        if batch["lines"][0]["problem"]:
+            return None
+        if kind == "counts":
+            event = self.tell(Kind.COUNT, line["quantity"], at=line.get("counted_at"))
+        else:
+            event = self.tell(Kind.DELIVERY, line["delta"], cost=line.get("unit_cost"))
+        return self.told_when_undone(event, undo)
 
     def receive_by_hand(self, units):
-        self.post(self.stock_path("/adjustments"), delta=units, reason="RECEIVED", **self.some_cost())
+        named = self.some_cost_or_none()
+        self.post(self.stock_path("/adjustments"), delta=units, reason="RECEIVED", **named)
+        self.tell(Kind.DELIVERY, units, cost=named.get("unit_cost"))
 
-    def receive_in_a_batch(self, units):
-        return self.run_batch("adjustments", delta=units, reason="RECEIVED", **self.some_cost())
+    def receive_in_a_batch(self, units, cost=None):
+        named = {"unit_cost": cost} if cost else self.some_cost_or_none()
+        return self.run_batch("adjustments", delta=units, reason="RECEIVED", **named)
 
-    def receive_a_purchase(self, units):
+    def receive_a_purchase(self, units, cost=None):
+        path, event = self.buy(units, cost or self.some_cost())
         items = [self.item(units)]
-        order = {"supplier_id": self.supplier_id, "items": [items[0] | self.some_cost()]}
+        return self.told_when_undone(
+            event, lambda: self.send("POST", f"{path}/corrections", items=items).json.get("code") != "STOCK_SHORT"
+        )
+
+    def receive_at_a_mistyped_cost(self, units):
+        path, event = self.buy(units, MISTYPED_COST)
+
+        def correct():
+            cost = self.some_cost()
+            self.post(f"{path}/costs", items=[{"product_id": self.key, "unit_cost": cost}])
+            event.costs[clocks.now()] = Decimal(cost)
+
+        self.late_costs.append(correct)
+
+    def buy(self, units, cost):
+        """Return the path of a purchase order that has arrived, and what the accountant has heard of it."""
+        items = [self.item(units)]
+        order = {"supplier_id": self.supplier_id, "items": [items[0] | {"unit_cost": cost}]}
         draft = self.post("/purchase-orders", **order, location=self.shelf.location)
         path = f"/purchase-orders/{draft['purchase_order_id']}"
         self.post(f"{path}/dispatch")
         self.post(f"{path}/arrivals", items=items)
-        return lambda: self.send("POST", f"{path}/corrections", items=items).json.get("code") != "STOCK_SHORT"
+        return path, self.tell(Kind.DELIVERY, units, cost=cost)
 
     def ring_up(self, item):
         sale = self.insist("sale", "POST", "/sales", fits=self.units_of(item) <= self.free, **self.basket(item))
+        self.tell_sale(item)
         return f"/orders/{sale['order_id']}"
 
     # Random parts
@@ -202,7 +277,12 @@ class Staff:
         return (packs if packs["quantity"] and self.pick(0, 0, 1) else self.item(units)) if units else None
 
     def some_cost(self):
-        return {"unit_cost": self.pick(*books.UNIT_COSTS)}
+        return self.pick(*self.costs.of_deliveries)
+
+    def some_cost_or_none(self):
+        """A delivery may leave its cost out if the product has the only one."""
+        is_plain = self.accountant.product_costs and len(self.costs.of_deliveries) == 1 and not self.late_costs
+        return {} if is_plain and self.pick(0, 0, 1) else {"unit_cost": self.some_cost()}
 
     def some_promise(self):
         return self.pick(*self.shelf.promises or [None])
@@ -211,9 +291,46 @@ class Staff:
 
     def shelve_a_delivery(self):
         units = self.pick(1, 2, 3, 6)
-        receive = self.pick(self.receive_by_hand, self.receive_in_a_batch, self.receive_a_purchase)
+        ways = self.receive_by_hand, self.receive_in_a_batch, self.receive_a_purchase, self.receive_at_a_mistyped_cost
+        receive = self.pick(*ways)
         self.shelf.units += units
         self.shelf.unbooked.append(Unbooked(units, lambda: receive(units)))
+
+    def receive_a_delivery(self):
+        self.shelve_a_delivery()
+        self.shelf.unbooked.pop().book()
+
+    def own_goods(self):
+        """Goods lie on the shelf before the store has heard of them."""
+        units = self.pick(2, 5, 12)
+        self.shelf.units += units
+        self.shelf.unbooked.append(Unbooked(units, self.count))
+
+    def book_a_late_cost(self):
+        if self.late_costs:
+            self.late_costs.pop(0)()
+
+    def revalue(self):
+        if (units := self.read_stock()["quantity"]) > 0:
+            cost = self.some_cost()
+            self.post(self.stock_path("/revaluations"), unit_cost=cost)
+            self.tell(Kind.REVALUATION, units, cost=cost)
+
+    def misplace(self):
+        """Units vanish or turn up. Somebody corrects the stock later, or counts it."""
+        shelf, units = self.shelf, max(self.pick(-2, -1, 1, 2), -self.shelf.units)
+
+        def correct():
+            if shelf.needs_count or shelf.booked < 0 or self.pick(0, 1):
+                self.count()
+            else:
+                path = self.stock_path("/adjustments")
+                self.insist("correction", "POST", path, fits=None, delta=units, reason="CORRECTION")
+                self.tell(Kind.CORRECTION, units)
+
+        if units:
+            shelf.units += units
+            shelf.unbooked.append(Unbooked(units, correct))
 
     def book(self, *kinds):
         """Make one of the late bookings, of any kind by default. Return whether there was one."""
@@ -231,6 +348,7 @@ class Staff:
         shelf = self.shelf
         fits = shelf.units >= self.promised or None
         self.insist("count", "PUT", self.stock_path(), fits=fits, quantity=shelf.units)
+        self.tell(Kind.COUNT, shelf.units)
         shelf.needs_count = False
         shelf.unbooked = [Unbooked(0, one.book, one.kind) for one in shelf.unbooked if one.kind == "offline"]
 
@@ -259,8 +377,8 @@ class Staff:
                 self.count()
 
     def book_a_delivery_that_never_came(self):
-        units = self.pick(1, 4, TYPO)
-        self.notice(units, self.pick(self.receive_in_a_batch, self.receive_a_purchase)(units), "delivery")
+        units, receive = self.pick(1, 4, TYPO), self.pick(self.receive_in_a_batch, self.receive_a_purchase)
+        self.notice(units, receive(units, self.pick(self.some_cost(), self.some_cost(), MISTYPED_COST)), "delivery")
 
     def mistype_a_count(self):
         self.book_everything("offline", "paper")
@@ -274,7 +392,8 @@ class Staff:
             if self.shelf.booked < 1:
                 self.book_everything()
             path = self.stock_path("/adjustments")
-            self.insist("damage", "POST", path, fits=self.free >= 1, delta=-1, reason="DAMAGED")
+            self.insist("damage", "POST", path, fits=self.free >= 1, delta=-1, reason=self.pick("DAMAGED", "LOST"))
+            self.tell(Kind.WRITE_OFF, -1)
             self.shelf.units -= 1
 
     def transfer(self):
@@ -284,8 +403,14 @@ class Staff:
             draft = self.post("/transfers", items=items, to=other.location, **{"from": source.location})
             path = f"/transfers/{draft['transfer_id']}"
             self.post(f"{path}/dispatch")
+            dispatch = self.tell(Kind.DISPATCH, -units)
+
+            def receive():
+                self.post(f"{path}/arrivals", items=items)
+                self.tell(Kind.ARRIVAL, units, dispatch=dispatch)
+
             source.units, other.units = source.units - units, other.units + units
-            other.unbooked.append(Unbooked(units, lambda: self.post(f"{path}/arrivals", items=items)))
+            other.unbooked.append(Unbooked(units, receive))
 
     # At the till
 
@@ -297,13 +422,24 @@ class Staff:
     def sell_offline(self):
         if item := self.some_item(self.shelf.units):
             sale = self.basket(item) | {"sold_at": books.note_moment()}
+
+            def upload():
+                self.post("/sales", **sale)
+                self.tell_sale(item, at=sale["sold_at"])
+
             self.shelf.units -= self.units_of(item)
-            self.shelf.unbooked.append(Unbooked(-self.units_of(item), lambda: self.post("/sales", **sale), "offline"))
+            self.shelf.unbooked.append(Unbooked(-self.units_of(item), upload, "offline"))
 
     def mistype_a_sale(self):
         """Ring up units that never leave. A return corrects that."""
         path = self.ring_up(item := self.item(TYPO))
-        self.notice(-TYPO, lambda: self.post(f"{path}/returns", items=[item]))
+
+        def take_back():
+            self.post(f"{path}/returns", items=[item])
+            self.tell_sale(item, -1)
+            return True
+
+        self.notice(-TYPO, take_back)
 
     def abandon_a_basket(self):
         """Sell anyway what was mistyped. The payment is refused, or the server dies, and the customer leaves."""
@@ -329,11 +465,14 @@ class Staff:
         is_typo = shelf.units <= offered or self.pick(0, 1)
         lacking = TYPO if is_typo else shelf.units - offered
         self.post(path, delta=lacking, reason="FOUND", for_sale=True)
+        announcement = self.tell(Kind.ANNOUNCEMENT, lacking)
         self.judge_units_for_sale(offered + lacking)
         if is_typo:
-            self.pick(self.count, lambda: self.post(path, delta=-lacking, reason="CORRECTION"))()
+            correct = self.told_when_undone(announcement, lambda: self.post(path, delta=-lacking, reason="CORRECTION"))
+            self.pick(self.count, correct)()
         else:
             self.post("/sales", **self.basket(self.item(shelf.units)))
+            self.tell_sale(self.item(shelf.units))
             shelf.units, shelf.needs_count = 0, shelf.needs_count or bool(self.promised)
 
     def judge_units_for_sale(self, offered):
@@ -345,6 +484,8 @@ class Staff:
             (path, item), restock = self.sales.pop(), self.pick(1, 2, 3) > 1
             path, more = self.pick((f"{path}/returns", {}), ("/returns", CARD))
             self.post(path, items=[item | {"restock": restock}], location=self.shelf.location, **more)
+            self.tell(Kind.SALE, self.units_of(item) * restock)
+            self.tell_payment(item, -1)
             self.shelf.units += self.units_of(item) * restock
 
     def exchange(self):
@@ -352,6 +493,8 @@ class Staff:
             path, item = self.sales.pop()
             basket = self.basket(self.item(self.units_of(item) + 1))
             self.insist("exchange", "POST", f"{path}/exchanges", fits=self.free >= 1, returned=[item], **basket)
+            self.tell_sale(item, -1)
+            self.tell_sale(*basket["items"])
             self.shelf.units -= 1
 
     # Orders
@@ -373,6 +516,7 @@ class Staff:
         if promise := self.some_promise():
             if promise.is_paid:
                 self.post(f"{promise.path}/cancellations", items=[promise.item])
+                self.tell_payment(promise.item, -1)
             else:
                 made(self.send("DELETE", promise.path))
             self.shelf.promises.remove(promise)
@@ -384,9 +528,11 @@ class Staff:
             return
         if not promise.is_paid:
             promise.is_paid = bool(self.post(f"{promise.path}/payment", **CARD))
+            self.tell_payment(promise.item)
         is_ready = self.units_of(item) <= self.units_of(promise.item) - self.lacking_for(promise)
         body = {} if item == promise.item and self.pick(0, 1) else {"items": [item]}
         self.insist("handover", "POST", f"{promise.path}/fulfilment", fits=is_ready if shelf.is_known else None, **body)
+        self.tell(Kind.SALE, -self.units_of(item))
         shelf.units -= self.units_of(item)
         promise.item = item | {"quantity": promise.item["quantity"] - item["quantity"]}
         if not promise.item["quantity"]:
@@ -396,7 +542,9 @@ class Staff:
         **dict.fromkeys((shelve_a_delivery, place), 5),
         **dict.fromkeys((sell, hand_over, book), 4),
         **dict.fromkeys((sell_offline, book_everything, book_a_delivery_that_never_came), 2),
-        **dict.fromkeys((edit, cancel, exchange, break_a_unit), 2),
-        **dict.fromkeys((count, count_on_paper, mistype_a_count, transfer, take_back), 1),
+        **dict.fromkeys((edit, cancel, exchange, break_a_unit, count, transfer), 2),
+        **dict.fromkeys((count_on_paper, mistype_a_count, take_back), 1),
         **dict.fromkeys((mistype_a_sale, abandon_a_basket, sell_anyway_at_an_older_till), 1),
+        **dict.fromkeys((misplace, revalue, book_a_late_cost), 1),
     }
+    FIRST_ACTIONS = (count, count, receive_a_delivery, sell, sell_offline, place, mistype_a_count, count_on_paper)

@@ -1,0 +1,136 @@
+"""The accountant's page in a shop's first weeks: short sales, costs that come late, and counts during the set-up."""
+
+from datetime import datetime, timedelta
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager import clocks
+from tests.support.database.keyspaces import reset
+from tests.support.shop.locations import NORTH, add_location
+from tests.support.shop.stock_api import Stockroom
+
+LINES = (
+    *("revenue", "cost_of_sales", "losses", "surpluses", "revaluations", "result"),
+    *("initial_stock", "purchases", "transfers", "closing_stock", "sold_ahead"),
+)
+
+
+class NewShop:
+    """An empty store on 28 December of next year, with one product that sells for 10.00."""
+
+    def __init__(self, api, travel):
+        self.api, self.travel, self.year = api, travel, clocks.now().year + 1
+        self.go_to("12-28")
+
+    def date_of(self, day):
+        return f"{self.year if day.startswith('12') else self.year + 1}-{day}"
+
+    def go_to(self, day):
+        ahead = datetime.fromisoformat(f"{self.date_of(day)}T12:00") - clocks.now()
+        self.travel.by(milliseconds=ahead // timedelta(milliseconds=1))
+
+    def create_product(self, **costs):
+        product = self.api.call("POST", "/products", sku=uuid4().hex, name="Mug", price="10.00", **costs)
+        self.item = {"product_id": product["product_id"]}
+
+    def change_product(self, **costs):
+        self.api.call("PATCH", f"/products/{self.item['product_id']}", **costs)
+
+    def set_up_until(self, day):
+        self.api.call("PATCH", "/locations/main", set_up_until=self.date_of(day))
+
+    def count(self, quantity):
+        self.api.call("PUT", f"/stocks/{self.item['product_id']}", quantity=quantity)
+
+    def receive(self, units, unit_cost="4.00"):
+        self.api.adjust(self.item, units, unit_cost=unit_cost)
+
+    def sell(self, units, **more):
+        items = [self.item | {"quantity": units}]
+        return self.api.call("POST", "/sales", items=items, payments=[{"method": "CARD"}], **more)
+
+    def page(self, first="12-01", last="01-31"):
+        """Return the amounts that are not zero."""
+        page = self.api.get(f"/journal/period?from={self.date_of(first)}&to={self.date_of(last)}&location=main")
+        return {line: amount for line in LINES if (amount := Decimal(page.get(line, 0)))}
+
+
+@pytest.fixture
+def shop(app, database, travel):
+    reset(database)
+    add_location(NORTH)
+    return NewShop(Stockroom(app), travel)
+
+
+def test_goods_that_are_sold_short_with_only_a_purchase_cost_cost_once(shop):
+    shop.create_product(purchase_cost="4.00")
+    shop.sell(3, allow_short=True)
+    shop.receive(10)
+    assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "purchases": 40, "closing_stock": 28}
+    [margin] = shop.api.get(f"/orders/reports/margins?from={shop.date_of('12-01')}")["margins"]
+    assert margin["cost"] == "12.00"
+
+
+def test_a_cost_that_is_set_after_a_short_sale_corrects_that_sale(shop):
+    shop.create_product()
+    shop.count(2)
+    shop.sell(5, allow_short=True)
+    shop.change_product(cost="4.00")
+    shop.receive(10)
+    income = {"revenue": 50, "cost_of_sales": 20, "result": 30}
+    assert shop.page() == income | {"initial_stock": 8, "purchases": 40, "closing_stock": 28}
+
+
+def test_a_year_that_ends_with_a_shortage_owes_the_goods_and_has_no_surplus(shop):
+    shop.create_product(cost="4.00")
+    shop.receive(2)
+    shop.go_to("12-31")
+    shop.sell(5, sold_at=f"{shop.date_of('12-30')}T15:00:00Z")
+    shop.go_to("01-04")
+    shop.receive(10)
+    december = {"revenue": 50, "cost_of_sales": 20, "result": 30, "purchases": 8, "sold_ahead": 12}
+    assert shop.page(last="12-31") == december
+    assert shop.page(first="01-01") == {"purchases": 40, "closing_stock": 28}
+
+
+SOLD_ONE_OF_TEN = {"revenue": 10, "cost_of_sales": 4, "result": 6, "initial_stock": 40, "closing_stock": 36}
+
+
+def test_a_mistyped_first_count_that_is_corrected_during_the_set_up_is_no_loss(shop):
+    shop.set_up_until("12-28")
+    shop.create_product(cost="4.00")
+    shop.count(100)
+    shop.sell(1)
+    shop.count(9)
+    assert shop.page() == SOLD_ONE_OF_TEN
+
+
+def test_a_mistyped_cost_that_is_revalued_during_the_set_up_corrects_the_sales_too(shop):
+    shop.set_up_until("12-28")
+    shop.create_product(cost="40.00")
+    shop.count(10)
+    shop.sell(1)
+    shop.api.revalue(shop.item, "4.00")
+    assert shop.page() == SOLD_ONE_OF_TEN
+
+
+def test_goods_that_are_first_counted_after_a_sale_and_a_delivery_are_no_profit(shop):
+    shop.create_product(cost="4.00")
+    shop.sell(3, allow_short=True)
+    shop.receive(24)
+    shop.count(71)
+    shop.go_to("01-04")
+    shop.set_up_until("12-31")
+    income = {"revenue": 30, "cost_of_sales": 12, "result": 18}
+    assert shop.page() == income | {"initial_stock": 200, "purchases": 96, "closing_stock": 284}
+
+
+@pytest.mark.parametrize(("enter", "line"), [(NewShop.receive, "purchases"), (NewShop.count, "initial_stock")])
+def test_the_first_units_of_a_new_product_in_a_trading_shop_are_bought_or_owned_and_never_a_profit(shop, enter, line):
+    shop.set_up_until("12-28")
+    shop.go_to("01-04")
+    shop.create_product(cost="4.00")
+    enter(shop, 12)
+    assert shop.page() == {line: 48, "closing_stock": 48}
