@@ -43,7 +43,7 @@ from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
 from store_manager.http import apis, hosts, middleware, rates
 from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.http.operations import NEEDS
-from store_manager.services.access import roles
+from store_manager.services.access import first_key, roles
 from store_manager.services.access.callers import AccessKeys
 from store_manager.services.catalogue import logos
 from store_manager.services.indexes import legacy_search
@@ -125,8 +125,11 @@ def create_app(
     With a given connection nothing runs in the background, and no access key is needed until `keys.read()`.
 
     While the database is down, at the start or later, the application responds with 503. Raises SettingError if the
-    prices of the store are in another currency. Unless it `connects`, the database counts as down for good.
+    prices of the store are in another currency, or `STORE_FIRST_KEY` is malformed. Unless it `connects`, the database
+    counts as down for good.
     """
+    if settings.store_first_key:
+        first_key.require_well_formed(settings.store_first_key)
     app = _StoreApp(__name__, static_folder=WEB / "static", template_folder=WEB / "templates")
     app.config["MAX_CONTENT_LENGTH"] = settings.max_body_bytes
     access_keys = AccessKeys(is_open=settings.is_local)
@@ -162,6 +165,8 @@ def _check_data(settings: Settings, keys: AccessKeys) -> None:
     upgrades.read()
     seals.read_key()
     store_id.read_id()
+    if settings.store_first_key:
+        first_key.create_once(settings.store_first_key)
     keys.read()
 
 
@@ -187,10 +192,13 @@ def require_key(settings: Settings) -> None:
     keys = AccessKeys(is_open=False)
     with suppress(DatabaseUnavailable, SchemaBehind), closing(connect(settings)) as database:
         database.prepare()
+        if settings.store_first_key and first_key.is_allowed():
+            return
         keys.read()
         if not keys.are_made():
+            ignored = ". STORE_FIRST_KEY is ignored after a restore or `keys clear`" if settings.store_first_key else ""
             raise SettingError(
                 "Other machines reach this service (HTTP_HOST, HTTP_TRUSTED_PROXIES), but there is no access key yet: "
-                "create the first one with `store-manager keys create NAME --role owner`",
+                f"create the first one with `store-manager keys create NAME --role owner`{ignored}",
                 setting="HTTP_HOST",
             )

@@ -15,8 +15,8 @@ from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
+from store_manager.services.access import callers, leaks, staff
 from store_manager.services.access import keys as access_keys
-from store_manager.services.access import leaks, staff
 from store_manager.services.shop import locations
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
@@ -114,6 +114,15 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
     segno.make(address, error="l").terminal(out=sys.stderr, compact=True)
     click.echo(f"Within {access_keys.LINK_MINUTES} minutes, {name} types {new.code} on a device, or opens:", err=True)
     click.echo(address)
+
+
+@keys.command()
+def generate() -> None:
+    """Print a random key for STORE_FIRST_KEY.
+
+    It needs no database. The key works once a new store has started with that setting.
+    """
+    click.echo(callers.make_secret())
 
 
 @keys.command("list")

@@ -383,6 +383,12 @@ class Settings:
     store_session_hours: int = _declare(
         12, "How long a browser stays signed in (by PIN, at most 12 hours)", between(1, 720, int), unit="h"
     )
+    store_first_key: str = _declare(
+        "",
+        "An owner's access key from `store-manager keys generate`, for a store that has never had a key",
+        TEXT,
+        secret=True,
+    )
     store_roles: tuple[str, ...] = _declare(
         (),
         "More roles, or others in place of the built-in ones, such as packer=viewer+list_orders+fulfil_order",

@@ -143,8 +143,13 @@ def insert(kind: str, name: str, role: str | None, ends_at: datetime, locations:
         ends_at=ends_at,
         locations=set(locations),
     )
-    change_plans.make(_describe(key, CREATED, key.created_at), partial(access_key_rows.insert, key, _ttl_s(key)))
+    save_new(key)
     return NewKey(key, secret, code)
+
+
+def save_new(key: AccessKey) -> None:
+    """Write a key and list that change, unless a key of its id exists."""
+    change_plans.make(_describe(key, CREATED, key.created_at), partial(access_key_rows.insert, key, _ttl_s(key)))
 
 
 def _describe(key: AccessKey, action: str, at: datetime) -> Change:
