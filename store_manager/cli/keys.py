@@ -15,14 +15,14 @@ from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.services.access import callers, leaks, staff
+from store_manager.services.access import callers, leaks, roles, staff
 from store_manager.services.access import keys as access_keys
 from store_manager.services.shop import locations
 from store_manager.settings import load
 from store_manager.utils.tables import print_table
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Collection, Iterator
 
     from store_manager.models import AccessKey, StaffMember
     from store_manager.settings import Settings
@@ -35,11 +35,10 @@ def _connected(settings: Settings) -> Iterator[None]:
         yield
 
 
-def _check(settings: Settings, name: str, role: str) -> str:
+def _check(name: str, role: str, known_roles: Collection[str]) -> str:
     """Return the name of a new key in the form in which the API would keep it. Raises BadParameter."""
-    roles = roles_of(settings)
-    if role not in roles:
-        raise click.BadParameter(f"must be one of {', '.join(roles)}", param_hint="--role")
+    if role not in known_roles:
+        raise click.BadParameter(f"must be one of {', '.join(known_roles)}", param_hint="--role")
     errors: list[FieldError] = []
     given = LINK_NEW.read({"name": name, "role": role}, errors)
     for error in errors:
@@ -67,7 +66,7 @@ def keys() -> None:
 
 @keys.command()
 @click.argument("name")
-@click.option("--role", required=True, help="viewer, clerk, manager, owner, monitor, or one of STORE_ROLES.")
+@click.option("--role", required=True, help="viewer, clerk, manager, owner, monitor, webshop, or one of STORE_ROLES.")
 @click.option(
     "--days",
     type=click.IntRange(1, access_keys.MAX_DAYS),
@@ -82,8 +81,9 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
     It is shown only once.
     """
     settings = load()
-    name = _check(settings, name, role)
+    name = _check(name, role, roles.of_keys(roles_of(settings)))
     with _connected(settings):
+        roles.require_available(role, roles_of(settings))
         new = access_keys.create(name, role, days, _read_limit(named))
     click.echo(
         f"{name} has access as {_describe_access(new.key)} until {new.key.ends_at:%Y-%m-%d}, with this key:", err=True
@@ -93,7 +93,7 @@ def create(name: str, role: str, days: int, named: tuple[str, ...]) -> None:
 
 @keys.command()
 @click.argument("name")
-@click.option("--role", required=True, help="As for `create`.")
+@click.option("--role", required=True, help="As for `create`, except webshop.")
 @click.option("--url", help="The address by which that device reaches the store.")
 @_location_option
 def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
@@ -104,7 +104,7 @@ def link(name: str, role: str, url: str | None, named: tuple[str, ...]) -> None:
     import segno  # noqa: PLC0415 - only this command needs it
 
     settings = load()
-    name = _check(settings, name, role)
+    name = _check(name, role, roles_of(settings))
     # Other settings have only the address of this machine or container.
     if url is None and not (settings.is_local or settings.store_address):
         raise click.UsageError("Add --url and the address by which that device reaches the store")

@@ -82,7 +82,7 @@ ORDER_COLUMNS = (
         "payment_reference",
         "stock_version",
     ),
-    *("reference", "line_note", "indexes_payments", "customer_set_at", "has_late_points"),
+    *("reference", "line_note", "indexes_payments", "customer_set_at", "has_late_points", "web_shop"),
     *("stock_values", "sku", "name"),
 )
 """The columns of an order that the audit checks."""

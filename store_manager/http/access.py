@@ -20,10 +20,11 @@ from store_manager.http.fields import COST_IS_SHOWN, SEES_COST, SEES_PEOPLE, STA
 from store_manager.http.problems import OriginNotAllowed
 from store_manager.models.access_keys import DEVICE, KEY, SESSION
 from store_manager.models.locations import ALL
-from store_manager.services.access import callers
-from store_manager.services.access.roles import EVERY_ROLE, NO_KEY
+from store_manager.services.access import callers, web_shop_rights
+from store_manager.services.access.roles import EVERY_ROLE, NO_KEY, is_web_shop, of_keys
 from store_manager.services.shop import locations
 from store_manager.services.system import alarms, upgrades
+from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
     from flask import Response
 
     from store_manager.http.contexts import StoreContext
-    from store_manager.services.access.callers import AccessKeys, Caller
+    from store_manager.services.access.callers import Caller
 
 SCHEME = "access key"
 """What Swagger calls the way in which callers say who they are."""
@@ -85,25 +86,31 @@ def admit(
         raise DatabaseUnavailable("The database has not responded yet, so no access key can be checked.")
     if not keys.are_needed:
         return True
-    caller = _identify(keys)
+    caller = _identify(context)
     callers.set_caller(caller)
     rates.count_request(caller)
     if approvals.ENVIRON_KEY in request.environ:
         callers.set_caller(approvals.apply(caller, is_keyed=is_keyed))
-    allowed = context.roles.get(caller.role, frozenset())
+    allowed = operations_of(caller, context)
     STAFF_IS_SHOWN.set(SEES_PEOPLE in allowed)
     COST_IS_SHOWN.set(SEES_COST in allowed)
-    if needed != EVERY_ROLE and operation not in allowed and alternative not in allowed:
+    is_also_open = caller.web_shop is None and (needed == EVERY_ROLE or alternative in allowed)
+    if operation not in allowed and not is_also_open:
         _require(operation, f"does not include {operation}")
     return True
 
 
+def operations_of(caller: Caller, context: StoreContext) -> frozenset[str]:
+    """Return the operations of a caller's role."""
+    return web_shop_rights.OPERATIONS if caller.web_shop else context.roles.get(caller.role, frozenset())
+
+
 def may(operation: str) -> bool:
     """Tell whether the role of the caller has an operation, or that of a colleague who approved this request."""
-    caller, roles = callers.caller(), store().roles
-    return caller is None or any(
-        operation in roles.get(role, ()) for role in (caller.role, caller.approver_role) if role
-    )
+    caller, context = callers.caller(), store()
+    if caller is None or operation in operations_of(caller, context):
+        return True
+    return operation in context.roles.get(caller.approver_role or "", ())
 
 
 def require_operation(name: str, action: str | None = None) -> None:
@@ -128,9 +135,10 @@ def require_exemption_allowed(customer: Mapping[str, object]) -> None:
         require_price_change("grant a `tax_exemption`")
 
 
-def require_grantable(role: str) -> None:
+def require_grantable(role: str, *, to_program: bool = False) -> None:
     """Raise unless the caller may make, or revoke, a key of this role: nobody gives or takes more than they have."""
-    roles, caller = store().roles, callers.caller()
+    roles = of_keys(store().roles) if to_program else store().roles
+    caller = callers.caller()
     if caller is None:
         if "create_key" not in roles.get(role, ()):  # everybody would be locked out, the caller included
             message = "must be owner for the first key: from then on, only a key with that permission can create others"
@@ -160,19 +168,22 @@ def _require_within_own_limit(limit: Collection[str]) -> None:
 def require_revocable(role: str, limit: Collection[str] = ()) -> None:
     """Raise unless the caller may end or change the access of somebody with this role and these locations."""
     _require_within_own_limit(limit)
-    if role in store().roles:  # a role that the settings no longer have is of no use to anybody
-        require_grantable(role)
+    if role in of_keys(store().roles):  # a role that the settings no longer have is of no use to anybody
+        require_grantable(role, to_program=True)
 
 
-def _identify(keys: AccessKeys) -> Caller:
+def _identify(context: StoreContext) -> Caller:
     """Return who calls. Raises AccessKeyNeeded."""
     scheme, _, secret = request.environ.get("HTTP_AUTHORIZATION", "").partition(" ")
     if scheme.lower() == "bearer":
-        return keys.identify(secret.strip(), KEY)
+        caller = context.keys.identify(secret.strip(), KEY)
+        if is_web_shop(caller.role, context.roles):
+            return caller._replace(web_shop=normalization.normalize_code(caller.name))
+        return caller
     cookie = request.cookies.get(cookie_name()) if "HTTP_COOKIE" in request.environ else None
     if cookie is None:
         raise callers.access_key_needed_error()
-    caller = keys.identify(cookie, SESSION)
+    caller = context.keys.identify(cookie, SESSION)
     if request.method not in SAFE_METHODS:
         require_own_page()
     return caller

@@ -271,7 +271,7 @@ PROBLEM = Representation(
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
-        "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it"),
+        "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
         "order_status": TextField(description="With `ORDER_STATE_CONFLICT`: the present status", example="PAID"),

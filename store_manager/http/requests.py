@@ -303,6 +303,8 @@ def _make_plain(value: Any) -> Any:
 
 def _derive_id(key: str) -> UUID:
     path = "".join(request.path.lower().split()).rstrip("/")
+    if web_shop := callers.web_shop():  # no key has a space, so a web shop never meets another caller's key
+        key = f"{web_shop} {key}"
     return derive_id(f"{request.method} {path}", key)
 
 

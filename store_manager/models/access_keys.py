@@ -48,7 +48,8 @@ class AccessKey(StoreModel):
     )
     role = writable(
         columns.Text(),
-        "What it may do: `viewer`, `clerk`, `manager`, `owner`, `monitor` or a role of `STORE_ROLES`",
+        "What it may do: `viewer`, `clerk`, `manager`, `owner`, `monitor` or a role of `STORE_ROLES`. "
+        "A key, but no link, can also have `webshop`",
         example="clerk",
         required=True,
         minLength=1,

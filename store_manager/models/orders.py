@@ -231,6 +231,8 @@ class OrderRow(VersionedModel):
     """When it got its customer, if it was placed without one."""
     has_late_points = hidden(columns.Boolean(static=True))
     """Whether it was fully paid by then. Its points are then earned at that time, and not by its last payment."""
+    web_shop = hidden(columns.Text(static=True))
+    """The normalized name of the key with the role `webshop` that has placed it. It never changes."""
 
     product_id = shown(columns.UUID(), "The ordered product", nullable=False)
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7", nullable=False)
@@ -562,7 +564,7 @@ class Order:
 class OrderListing(Listing):
     """All orders that were reserved, newest first. Serves: `GET /orders` and `?day=`, the reports.
 
-    Scope `all`.
+    Scope `all`. The orders of a web shop are also in a scope of that web shop.
 
     Partition size: 1/8 of a day's orders, one row each.
     """
@@ -571,7 +573,7 @@ class OrderListing(Listing):
 
 
 class OrderListingDirectory(ListingDirectory):
-    """Which buckets `order_listing` has. Serves: pages of it. Scope `all`.
+    """Which buckets `order_listing` has. Serves: pages of it. Scope: as there.
 
     Partition size: at most 8 rows for each day with orders.
     """

@@ -65,6 +65,11 @@ class User(UniqueModel):
     country = detail("country")
     tax_number = detail("tax_number")
     business_number = detail("business_number")
+    web_shop = hidden(columns.Text())
+    """The normalized name of the key with the role `webshop` that has created the customer.
+
+    It outlasts an erasure, so that the web shop gets the event of that.
+    """
     pending_email = hidden(columns.Text())
     erasure_begun_at = hidden(columns.DateTime())
     erasure_begun_by = hidden(columns.Text())

@@ -30,7 +30,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.orders import FLAGGED, STATUSES_LISTED_APART, Order, OrderRow
 from store_manager.models.stocks import LEDGER_SPAN, MOVEMENT, stock_id_of
 from store_manager.services.events import feed
-from store_manager.services.indexes import order_search, periods
+from store_manager.services.indexes import order_listings, order_search, periods
 from store_manager.services.money import bookings, card_bookings
 from store_manager.services.money import shifts as tills
 from store_manager.services.orders import effects
@@ -262,7 +262,7 @@ class IncrementCopy(StoreCopy):
         def partition_of(table: listing_rows.ListingTable, scope: str) -> tuple[Any, ...]:
             return scope, *listing_rows.bucket_of(table, head.order_id, head.created_at)
 
-        keys["order_listing"].add(partition_of(listing_rows.ORDERS, listing_rows.ALL))
+        keys["order_listing"] |= {partition_of(listing_rows.ORDERS, one) for one in order_listings.list_scopes(order)}
         keys["open_order_listing"] |= {
             partition_of(listing_rows.OPEN_ORDERS, one) for one in (*STATUSES_LISTED_APART, FLAGGED)
         }

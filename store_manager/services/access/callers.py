@@ -76,11 +76,19 @@ class Caller(NamedTuple):
     """The only locations at which the caller may work. Empty for all."""
     ends_at: datetime | None = None
     """When a session by PIN ends at the latest, naive UTC."""
+    web_shop: str | None = None
+    """For a key with the built-in role `webshop`: its name, in the form in which names are compared."""
 
 
 _caller: ContextVar[Caller | None] = ContextVar("caller", default=None)
 caller = _caller.get
 """Return who makes the present request; None in the background, and where nobody has to say who they are."""
+
+
+def web_shop() -> str | None:
+    """Return the web shop that makes the present request, or None if the caller is none."""
+    present = caller()
+    return None if present is None else present.web_shop
 
 
 def set_caller(caller: Caller | None) -> None:

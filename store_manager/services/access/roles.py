@@ -2,6 +2,8 @@
 
 Each operation names the least role that may use it (`needs` of its contract). One that names none is for owners alone,
 so that a new call is never open by mistake.
+
+The role `webshop` stands apart, because only a program's key can have it. `web_shop_rights` lists its operations.
 """
 
 from __future__ import annotations
@@ -9,12 +11,16 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from store_manager.errors import SettingError
+from store_manager.services.access import web_shop_rights
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
 VIEWER, CLERK, MANAGER, OWNER, MONITOR = "viewer", "clerk", "manager", "owner", "monitor"
 """The ready-made roles; `monitor` is for tools such as Prometheus."""
+
+WEBSHOP = "webshop"
 
 EVERY_ROLE, NO_KEY = "every role", "no key"
 """What an operation needs that each caller with a key may use, and one that needs no key."""
@@ -29,13 +35,30 @@ INCLUDED: Mapping[str, frozenset[str]] = {
 """Whose operations each ready-made role has."""
 
 
-def names_with(needed: str) -> list[str]:
+def names_with(operation: str, needed: str) -> list[str]:
     """Return the ready-made roles that may use an operation with this need."""
-    return [role for role, included in INCLUDED.items() if needed in (*included, EVERY_ROLE)]
+    names = [role for role, included in INCLUDED.items() if needed in (*included, EVERY_ROLE)]
+    return [*names, WEBSHOP] if operation in web_shop_rights.OPERATIONS else names
+
+
+def of_keys(roles: Mapping[str, frozenset[str]]) -> dict[str, frozenset[str]]:
+    """Return the roles that a program's key can have, given the roles of `resolve`."""
+    return {**roles, WEBSHOP: roles.get(WEBSHOP, web_shop_rights.OPERATIONS)}
+
+
+def is_web_shop(role: str, roles: Mapping[str, frozenset[str]]) -> bool:
+    """Tell whether a key's role is the built-in `webshop`, and not one that `STORE_ROLES` has named so."""
+    return role == WEBSHOP and WEBSHOP not in roles
+
+
+def require_available(role: str, roles: Mapping[str, frozenset[str]]) -> None:
+    """Raise `UpgradeUnfinished` for a key's role that older servers do not know."""
+    if is_web_shop(role, roles):
+        upgrades.TO_1_5.require_finished(f"A key with the role {WEBSHOP}")
 
 
 def resolve(needs: Mapping[str, str], own: Iterable[str] = ()) -> dict[str, frozenset[str]]:
-    """Return the operations of each role.
+    """Return the operations of each role that both people and programs can have.
 
     `needs` has the need of each operation. `own` are roles of `STORE_ROLES`, such as `packer=viewer+fulfil_order`: they
     are made of operations and of ready-made roles, which they may also replace. Raises SettingError for an unknown

@@ -12,6 +12,7 @@ from store_manager.models.claims import EMAIL, ResourceState
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.users import ERASURE_MARK, User
+from store_manager.services.access import callers
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests.paging import Page, read_page
@@ -67,7 +68,7 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> User:
     Raises `EmailTaken`; with an idempotency key also `KeyReused`, `KeyInUse` and `KeySpent`.
     """
     shop.require_known(values)
-    return creation.create(USERS, values, key)
+    return creation.create(USERS, values | {"web_shop": callers.web_shop()}, key)
 
 
 def get(user_id: UUID) -> User:

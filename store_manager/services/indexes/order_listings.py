@@ -49,6 +49,16 @@ def _lists_of(order: Order) -> list[str]:
     return [*([status] if is_apart else []), *([FLAGGED] if is_flagged else [])]
 
 
+def scope_of(web_shop: str | None) -> str:
+    """Return the scope of `listing_rows.ORDERS` that has the orders of a web shop, or all orders for None."""
+    return listing_rows.ALL if web_shop is None else f"web shop {web_shop}"
+
+
+def list_scopes(order: Order) -> set[str]:
+    """Return the scopes of `listing_rows.ORDERS` that have an order."""
+    return {listing_rows.ALL, scope_of(order.head.web_shop)}
+
+
 def _number_rows(order: Order) -> list[IndexRow]:
     numbers = filter(None, (order.number.upper(), order.terms.slip_number))
     return [order_number_rows.row_of(order.head.order_id, number) for number in numbers]
@@ -63,7 +73,7 @@ INDEXED = IndexedResource[Order](
     is_settled=lambda order: order.head.status == OrderStatus.VOID or bool(order.head.settled),
     head_of=lambda order: order.head,
 )
-INDEXED.listing(listing_rows.ORDERS, lambda _: [listing_rows.ALL])
+INDEXED.listing(listing_rows.ORDERS, list_scopes)
 INDEXED.listing(listing_rows.USER_ORDERS, lambda order: [str(order.head.user_id)] if order.head.user_id else [])
 INDEXED.listing(listing_rows.OPEN_ORDERS, _lists_of)
 INDEXED.index(order_number_rows.TABLE, _number_rows)

@@ -229,6 +229,7 @@ def build_order(
         note=basket.note,
         pickup_at=basket.pickup_at,
         reference=basket.reference,
+        web_shop=callers.web_shop(),
         indexes_payments=upgrades.TO_1_4.is_finished() or None,  # 1.3.0 restores no backup with a value here
         reached={OrderStatus.PENDING: at},
         reached_by={OrderStatus.PENDING: made_by} if made_by else {},

@@ -63,8 +63,13 @@ def get(order_id: UUID, *, serial: bool = False) -> Order:
     """Return an order; with `serial`, including every change that was decided. Raises `OrderNotFound`."""
     order = order_rows.find(order_id, serial=serial)
     if order is None or order.head.status == OrderStatus.VOID:
-        raise OrderNotFound(f"There is no order {order_id}.", order_id=str(order_id))
+        raise not_found_error(order_id)
     return order
+
+
+def not_found_error(order_id: UUID) -> OrderNotFound:
+    """Return the error for an id without an order."""
+    return OrderNotFound(f"There is no order {order_id}.", order_id=str(order_id))
 
 
 def _read_for(status: OrderStatus, order_id: UUID, version: int | None) -> Order | None:

@@ -17,7 +17,7 @@ from store_manager.money import ZERO, share
 from store_manager.services.access import callers
 from store_manager.services.money import accounts, gift_cards, held_points, loyalty, methods, points, pricing, shifts
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
-from store_manager.services.orders import money_taken, store_credit
+from store_manager.services.orders import money_taken, store_credit, web_shops
 from store_manager.services.shop import shop
 
 if TYPE_CHECKING:
@@ -263,6 +263,8 @@ def plan_refunds(
     What was paid in points always goes back as points. If the customer has spent the points that the refund reverses,
     their value goes to the points as well, from the money that no method has claimed by an `amount`.
     What was charged to an account always goes back to that account.
+
+    A web shop refunds only the payments that it took, and keeps nothing back. Raises `OperationNotAllowed` otherwise.
     """
     money = money_taken.money_for(order, refund.amount) if money is None else money
     to_points = [way for way in refund_methods if way.method == methods.POINTS]
@@ -288,6 +290,9 @@ def plan_refunds(
         return _divide_refund(order, refund, ways, stamp, handover, money)
 
     planned = plan(ZERO)
+    if callers.web_shop():
+        web_shops.require_own_payments(order, planned)
+        return planned
     spent_points = points.find_missing(order, planned)
     return plan(spent_points) if spent_points else planned
 

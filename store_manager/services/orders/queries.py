@@ -21,9 +21,11 @@ from store_manager.models.orders import (
     Order,
     OrderStatus,
 )
+from store_manager.services.access import callers
 from store_manager.services.customers.users import find_users
-from store_manager.services.indexes import order_search
+from store_manager.services.indexes import order_listings, order_search
 from store_manager.services.money import receipt_numbers
+from store_manager.services.orders import web_shops
 from store_manager.services.orders.numbers import read_id, read_number
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
@@ -82,7 +84,8 @@ def find_page(
         first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
         placed = max(first, checkpoint_rows.find_finished_until(checkpoint_rows.PENDING)), last
     walk = lookups[0].walk if lookups else partial(listing_rows.walk, *_listing_of(status))
-    return read_page(
+    read = read_page if callers.web_shop() is None else web_shops.read_own_page
+    return read(
         partial(walk, oldest_first=oldest_first),
         order_rows.find_many,
         cursor=cursor,
@@ -150,7 +153,7 @@ def _listing_of(status: OrderStatus | None) -> tuple[ListingTable, str]:
     """Return the smallest listing that has all these orders, and the scope."""
     if status in STATUSES_LISTED_APART:
         return listing_rows.OPEN_ORDERS, status
-    return listing_rows.ORDERS, listing_rows.ALL
+    return listing_rows.ORDERS, order_listings.scope_of(callers.web_shop())
 
 
 def _find_by_number(typed: str) -> list[Order]:

@@ -68,9 +68,10 @@ class Listed(NamedTuple):
 
     @property
     def shown_code(self) -> str | None:
-        """The code, unless it is only for locations at which the caller does not work."""
+        """The code, unless the caller is a web shop, or works at none of the promotion's locations."""
         is_own = any(map(locations.is_allowed, self.promotion.locations)) or not self.promotion.locations
-        return HIDDEN_CODE if self.promotion.code and not is_own else self.promotion.code
+        is_shown = is_own and callers.web_shop() is None
+        return HIDDEN_CODE if self.promotion.code and not is_shown else self.promotion.code
 
     @property
     def status(self) -> str:

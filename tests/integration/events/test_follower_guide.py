@@ -1,20 +1,49 @@
-"""The follower of the guide keeps a copy of a running store."""
+"""The steps of the guide for web shops work with a key of the role `webshop`."""
 
 import json
 import re
 import threading
 from pathlib import Path
 
+import pytest
 from werkzeug.serving import make_server
 
 from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
 from tests.support.shop.catalogues import create
 from tests.support.shop.sale_items import new_item
+from tests.support.shop.web_shops import KeyClient, closed_store
 
 GUIDE = Path(__file__).parents[3] / "docs" / "how-to" / "connect-a-web-shop.md"
 
 
-def test_the_guide_s_follower_copies_the_store_and_follows_it(app, api, monkeypatch, tmp_path):
+@pytest.fixture
+def web(app):
+    """The fixture `api` has another application, which does not hear of the keys."""
+    with closed_store(app):
+        name, role = re.search(r'keys create "(.+)" --role (\w+)', GUIDE.read_text(encoding="utf-8")).groups()
+        yield KeyClient(app, name, role)
+
+
+def test_the_guide_s_requests_take_an_order_from_the_basket_to_its_refund(api, web):
+    product_id = create(api, sku="CABLE-C", price="9.95")["product_id"]
+    api.call("PUT", f"/stocks/{product_id}", quantity=5)
+    steps = re.findall(
+        r"^\| .+ \| `([A-Z]+) (\S+)` \| (?:`(.+)` )?\|$", GUIDE.read_text(encoding="utf-8"), re.MULTILINE
+    )
+    known = {}
+
+    def fill(text):
+        return re.sub(r"\{(\w+)\}", lambda name: known[name[1]], text)
+
+    for number, (method, *texts) in enumerate(steps):
+        path, body = map(fill, texts)
+        known |= web.request(method, path, json.loads(body or "null"), Idempotency_Key=f"WEB-1001-{number}").json
+    api.request("DELETE", f"/products/{product_id}")
+    assert [order["order_id"] for order in known["orders"]] == [known["order_id"]]
+    assert (known["status"], known["paid"], known["paid_back"]) == ("CANCELLED", "29.85", "29.85")
+
+
+def test_the_guide_s_follower_copies_the_store_and_follows_it(app, api, web, monkeypatch, tmp_path):
     source, follower = re.search(r"```python\n(.*?)```", GUIDE.read_text(encoding="utf-8"), re.DOTALL)[1], {}
     assert len(source.splitlines()) <= 100
     exec(source, follower)
@@ -24,6 +53,7 @@ def test_the_guide_s_follower_copies_the_store_and_follows_it(app, api, monkeypa
     with make_server("127.0.0.1", 0, app) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         monkeypatch.setenv("STORE_URL", f"http://127.0.0.1:{server.port}")
+        monkeypatch.setenv("STORE_KEY", web.secret)
         monkeypatch.chdir(tmp_path)
 
         def update():

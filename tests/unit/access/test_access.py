@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from flask import Flask
 
 ROOT = Path(__file__).parents[3]
-ROLES = ("viewer", "clerk", "monitor", "manager", "owner", "packer")
+ROLES = ("viewer", "clerk", "monitor", "manager", "owner", "packer", "webshop")
 PAGES = {
     "/",
     "/swagger",
@@ -120,7 +120,7 @@ def listed_roles() -> dict[str, set[str]]:
 def test_every_role_may_use_what_is_listed_and_nothing_else(app: Flask, calls: dict[str, tuple[str, str]]) -> None:
     listed = listed_roles()
     free, common = listed.pop("no_key"), listed.pop("each")
-    expected = listed | {"owner": set(calls), "packer": listed["monitor"] | {"fulfil_order"}}
+    expected = listed | {"packer": listed["monitor"] | {"fulfil_order"}}
     expected["clerk"] = listed["clerk"] | {"cancel_order", "set_customer"}  # the order decides whether a clerk may
     client = app.test_client()
     for role, secret in SECRETS.items():
@@ -128,7 +128,7 @@ def test_every_role_may_use_what_is_listed_and_nothing_else(app: Flask, calls: d
             name: client.open(path, method=method, headers=bearer(secret)) for name, (method, path) in calls.items()
         }
         let_in = {name for name, answer in answers.items() if answer.status_code == 400}
-        assert let_in == expected[role] | common | free, role
+        assert let_in == expected[role] | free | (set() if role == "webshop" else common), role
         for name, answer in answers.items():
             if answer.status_code != 400:
                 problem: Any = answer.json
@@ -169,6 +169,13 @@ def test_what_is_no_operation_is_a_page_that_tells_nothing_of_the_store(app: Fla
     swagger: Any = app.test_client().get("/swagger.json").json
     operations = {re.sub(r"{(\w+)}", r"<\1>", path) for path in swagger["paths"]}
     assert {rule.rule for rule in app.url_map.iter_rules()} - operations == PAGES
+
+
+def test_swagger_names_the_role_webshop_at_its_operations(app: Flask) -> None:
+    swagger: Any = app.test_client().get("/swagger.json").json
+    operations = [one for item in swagger["paths"].values() for method, one in item.items() if method != "parameters"]
+    named = {one["operationId"] for one in operations if re.search(r"For the roles [\w, ]*webshop", one["description"])}
+    assert named == listed_roles()["webshop"]
 
 
 def test_a_store_without_keys_asks_nobody(client: Any, calls: dict[str, tuple[str, str]]) -> None:

@@ -26,7 +26,7 @@ export const isLocked = () => state.isLocked;
 
 /** Let this page sell under no name, and do nothing else. @param {string[]} locations */
 export function sellLocked(locations) {
-  const nobody = { name: null, role: null, staff_id: null, ends_at: null, roles: [] };
+  const nobody = { name: null, role: null, staff_id: null, ends_at: null, roles: [], key_roles: [] };
   update({ session: { ...nobody, operations: ["make_sale"], locations }, isLocked: true, mustSignIn: false });
 }
 

@@ -8,6 +8,7 @@ import { dateTime } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { describeLimit, limitFields, limitValues, readLimit } from "./limit.js";
@@ -95,7 +96,7 @@ function KeyDialog({ isLink, onClose }) {
         Form,
         { form, submit: t("create"), onSubmit, onCancel: onClose },
         h(Field, { name: "name", label: t(isLink ? "name" : "program"), required: true, maxLength: 60 }),
-        roleField(form.values.role),
+        roleField(form.values.role, [], isLink ? [] : session()?.key_roles),
         limitFields(form.values),
         !isLink && h(Field, { name: "days", label: t("days"), kind: "whole", required: true, min: 1, max: 3650 }),
       ),

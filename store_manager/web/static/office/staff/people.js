@@ -23,10 +23,18 @@ const t = texts("staff");
 const ui = texts("ui");
 const signing = texts("session");
 
-/** The field for a role that the caller may give. @param {string} chosen @param {string[]} [left] Roles to leave out. */
-export function roleField(chosen, left = []) {
-  const options = (session()?.roles ?? []).filter((role) => !left.includes(role)).map((role) => [role, roleName(role)]);
-  const hint = hasText("staff", `may_${chosen}`) ? t(`may_${chosen}`) : undefined;
+/**
+ * The field for a role that the caller may give.
+ * @param {string} chosen
+ * @param {string[]} [left] Roles to leave out.
+ * @param {string[]} [keyRoles] Further roles, which only a program's key can have.
+ */
+export function roleField(chosen, left = [], keyRoles = []) {
+  const roles = [...(session()?.roles ?? []), ...keyRoles];
+  const options = roles.filter((role) => !left.includes(role)).map((role) => [role, roleName(role)]);
+  // The settings may give another role the name of one of the `keyRoles`. That role gets no hint.
+  const hintKey = keyRoles.includes(chosen) ? `key_may_${chosen}` : `may_${chosen}`;
+  const hint = hasText("staff", hintKey) ? t(hintKey) : undefined;
   return h(Field, { name: "role", label: t("role"), kind: "select", required: true, options, hint });
 }
 

@@ -1,0 +1,54 @@
+"""All that the role `webshop` may send: its operations, each with its query parameters and the fields of its body.
+
+Whatever is not listed is refused, so a new operation or field is closed to a web shop until somebody adds it here.
+`store_manager.http.web_shops` limits each `order_id` and `user_id` to what the web shop owns.
+"""
+
+from __future__ import annotations
+
+_PAGE = ("limit", "cursor")
+_NAMED_PRODUCTS = ("sku", "skus", "ids")
+_ITEMS = ("items", "items.product_id", "items.sku", "items.quantity", "items.unit")
+_BASKET = (*_ITEMS, "items.note", "apply_promotions", "promotion_codes")
+_SOLD_ITEMS = ("items", "items.product_id", "items.quantity", "items.unit", "items.line", "items.unit_price")
+_ORDER_DETAILS = ("note", "pickup_at", "reference")
+_ADDRESS = ("street", "postcode", "city", "province", "country")
+_CUSTOMER = ("name", "email", "phone", *_ADDRESS, "tax_number", "business_number")
+
+FIELDS: dict[str, tuple[str, ...]] = {
+    "get_session": (),
+    "list_events": ("after", "since", "limit"),
+    # The catalogue. `search` is missing, because it also finds the codes of suppliers.
+    "read_catalogue": (*_PAGE, "since"),
+    "list_products": (*_PAGE, *_NAMED_PRODUCTS, "barcode", "category", "family", "pack_of"),
+    "get_product": (),
+    "get_photo": (),
+    "list_categories": _PAGE,
+    "list_promotions": (),
+    "get_promotion": (),
+    "list_locations": (),
+    "get_location": (),
+    # What is available
+    "check_availability": ("product_ids", "location"),
+    "list_stocks": (*_PAGE, *_NAMED_PRODUCTS, "location"),
+    "get_stock": ("location",),
+    "list_stock_locations": (),
+    # Its customers
+    "create_user": _CUSTOMER,
+    "get_user": (),
+    "change_user": _CUSTOMER,
+    # Its orders
+    "quote_order": (*_BASKET, "user_id", "location"),
+    "place_order": (*_BASKET, *_ORDER_DETAILS, "user_id", "location", "expected_total"),
+    "list_orders": (*_PAGE, "reference", "user_id", "status", "day", "from", "to", "location", "sort"),
+    "get_order": (),
+    "list_waiting_items": (),
+    "change_order": (*_ORDER_DETAILS, "clear_line_notes"),
+    "change_items": (*_BASKET, "expected_total"),
+    "pay_order": ("method", "reference", "amount"),
+    "cancel_order": (),
+    "give_up_items": _SOLD_ITEMS,
+    "return_items": (*_SOLD_ITEMS, "items.restock", "refund", "note"),
+}
+
+OPERATIONS = frozenset(FIELDS)

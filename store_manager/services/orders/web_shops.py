@@ -1,0 +1,126 @@
+"""What a web shop owns, and what it may see and refund of that. A web shop is a key with the role `webshop`.
+
+Invariant: an order or a customer belongs to the web shop in its column `web_shop`. Only the request that creates the
+row sets it. So a new key of the same name takes over, and a person or a device of that name owns nothing.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import orders as order_rows
+from store_manager.dao import users as user_rows
+from store_manager.errors import OperationNotAllowed
+from store_manager.models.events import CUSTOMER, ORDER
+from store_manager.models.orders import Order, OrderStatus
+from store_manager.services.access import callers
+from store_manager.services.money import methods
+from store_manager.services.orders import money_taken
+from store_manager.services.requests.paging import Page, encode_cursor, read_page
+from store_manager.services.shop.promotions import HIDDEN_CODE
+from store_manager.services.text.normalization import normalize_code
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Sequence
+    from uuid import UUID
+
+    from store_manager.models.events import Event
+    from store_manager.models.order_money import Entry
+    from store_manager.models.orders import OrderRow
+    from store_manager.models.users import User
+
+OrderT = TypeVar("OrderT", bound=Order)
+
+
+def owns(row: OrderRow | User) -> bool:
+    """Tell whether the caller is the web shop that has placed this order, or created this customer."""
+    return row.web_shop is not None and row.web_shop == callers.web_shop()
+
+
+def owns_order(order_id: UUID, *, serial: bool = False) -> bool:
+    """Tell whether this order exists and belongs to the calling web shop."""
+    order = order_rows.find(order_id, serial=serial)
+    return order is not None and owns(order.head)
+
+
+def owns_customer(user_id: UUID, *, serial: bool = False) -> bool:
+    """Tell whether the calling web shop has created this customer, who may have been erased since."""
+    user = user_rows.find(user_id, serial=serial)
+    return user is not None and owns(user)
+
+
+def read_own_page(
+    walk: Callable[..., listing_rows.Walk],
+    read_many: Callable[[list[UUID]], dict[UUID, Order]],
+    *,
+    cursor: str | None,
+    limit: int,
+    keep: Callable[[Order], bool],
+    **options: Any,
+) -> Page[Order]:
+    """Return a page of the calling web shop's orders, with the arguments of `read_page`.
+
+    That function's cursor can name any order that it has examined. This one reads on, until it knows whether another
+    order of the web shop follows. `keep` gets only what the web shop may see of an order.
+    """
+
+    def keep_own(order: Order) -> bool:
+        return owns(order.head) and keep(hide_staff_additions(order))
+
+    found: list[Order] = []
+    while len(found) <= limit:
+        page = read_page(walk, read_many, cursor=cursor, limit=limit + 1 - len(found), keep=keep_own, **options)
+        found += page.items
+        cursor = page.next
+        if cursor is None and len(found) <= limit:
+            return Page(found, None)
+    last = found[limit - 1].head
+    return Page(found[:limit], encode_cursor(listing_rows.position_of(last.order_id, last.created_at)))
+
+
+def drop_events_of_others(events: Sequence[Event]) -> list[Event]:
+    """Return these events without those of the orders and customers that the calling web shop does not own."""
+    orders = order_rows.find_many(event.id for event in events if event.kind == ORDER)
+    users = user_rows.find_many(event.id for event in events if event.kind == CUSTOMER)
+    own = {(ORDER, order_id) for order_id, order in orders.items() if owns(order.head)}
+    own |= {(CUSTOMER, user_id) for user_id, user in users.items() if owns(user)}
+    return [event for event in events if event.kind not in (ORDER, CUSTOMER) or (event.kind, event.id) in own]
+
+
+def is_counter_method(method: str | None) -> bool:
+    """Tell whether a method is cash, a gift card, store credit, points or an account."""
+    return methods.is_cash(method) or methods.claims_card(method)
+
+
+def _is_own_entry(entry: Entry) -> bool:
+    """Tell whether the calling web shop has booked this payment or refund."""
+    has_own_name = normalize_code(entry.by or "") == callers.web_shop()
+    return has_own_name and entry.till is None and not is_counter_method(entry.method)
+
+
+def require_own_payments(order: Order, refunds: Iterable[Entry]) -> None:
+    """Raise `OperationNotAllowed` if a planned refund is of a payment that the calling web shop did not take."""
+    payments = money_taken.present_payments(order)
+    if not all(_is_own_entry(payments[refund.payment or 0]) for refund in refunds):
+        raise OperationNotAllowed("This refund is for money that the shop's staff took, so only they can pay it back.")
+
+
+def hide_staff_additions(order: OrderT) -> OrderT:
+    """Return an order as its web shop sees it. The result must not be stored.
+
+    The staff may have named a customer, applied a promotion's code, or taken money at a till. The reference of such a
+    payment can name a gift card, a customer or another order.
+    """
+    head = order.head
+    promotions = tuple(replace(one, code=one.code and HIDDEN_CODE) for one in order.terms.promotions)
+    terms = replace(order.terms, promotions=promotions)
+    if head.customer_set_at is not None:  # a web shop names its customer when it places the order
+        head = head.replace(user_id=None)
+        terms = replace(terms, points_rule=None)
+    entries = [one if _is_own_entry(one) else replace(one, reference=None, till=None) for one in order.entries]
+    if OrderStatus.PAID in head.reached:
+        head = head.replace(payment_reference=next((one.reference for one in entries if one.completes), None))
+    head = head.replace(terms=terms.encode(), entries={entry.number: entry.encode() for entry in entries})
+    return replace(order, lines=(head, *order.lines[1:]))

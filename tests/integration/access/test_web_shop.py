@@ -1,0 +1,195 @@
+"""The role `webshop`: what it can do with its own orders and customers, and who can have it."""
+
+from contextlib import nullcontext
+from dataclasses import replace
+from decimal import Decimal
+
+import pytest
+from click.testing import CliRunner
+
+from store_manager.app import create_app
+from store_manager.cli import keys as command
+from store_manager.models.shop import LoyaltyRule
+from store_manager.services.access import keys
+from tests.support.backed_up_stories import checked_chain
+from tests.support.servers.webhook_receivers import advance_feed, skip_earlier_events
+from tests.support.shop.staff import PIN, new_browser
+from tests.support.shop.tills import configured_shop
+from tests.support.shop.web_shops import KeyClient, closed_store
+
+NOT_ALLOWED = "OPERATION_NOT_ALLOWED"
+
+
+@pytest.fixture
+def owner(app):
+    with configured_shop(loyalty=LoyaltyRule(points=2, per=Decimal(1))) as till, closed_store(app, till) as client:
+        yield client
+
+
+@pytest.fixture
+def web(app, owner):  # noqa: ARG001
+    return KeyClient(app, "Web shop", "webshop")
+
+
+def list_refunds(order):
+    return [(entry["method"], entry["amount"]) for entry in order["entries"] if entry["kind"] == "REFUND"]
+
+
+def test_a_backup_restores_the_orders_and_customers_of_a_web_shop(app, database, settings, cassandra, tmp_path):
+    with checked_chain(database, settings, cassandra, tmp_path) as chain:
+        with closed_store(app) as owner:
+            web = KeyClient(app, "Web shop", "webshop")
+            web.place(*owner.items(), user_id=web.post("/users", {"name": "Ada"})["user_id"])
+        chain.save()
+
+
+def test_it_changes_pays_cancels_and_refunds_its_orders(owner, web):
+    user_id = web.post("/users", {"name": "Ada"})["user_id"]
+    assert web.call("PATCH", f"/users/{user_id}", city="Laval")["city"] == "Laval"
+    order = web.place(*owner.items(), user_id=user_id, discounts=[], allow_short=False, location="north", status=409)
+    assert order["code"] == "STOCK_SHORT"
+    order = web.place(*owner.items(), user_id=user_id)
+    web.on(order, verb="PATCH", note="Ring twice")
+    web.on(order, "items", "PUT", items=owner.items(3))
+    paid = web.on(order, "payment", method="CARD", reference="ch_1")
+    assert (paid["status"], paid["user_id"], paid["payment_reference"]) == ("PAID", user_id, "ch_1")
+    assert [one["order_id"] for one in web.get(f"/orders?user_id={user_id}")["orders"]] == [order["order_id"]]
+    web.on(order, "cancellations", items=owner.items())
+    owner.on(order, "fulfilment")
+    assert list_refunds(web.on(order, "returns", items=owner.items())) == [("CARD", "11.92"), ("CARD", "11.93")]
+
+    assert web.on(web.place(*owner.items()), verb="DELETE")["status"] == "CANCELLED"
+    second = web.place(*owner.items())
+    web.on(second, "payment", method="PAYPAL")
+    assert list_refunds(web.on(second, verb="DELETE")) == [("PAYPAL", "11.92")]
+
+
+def test_it_uses_no_till_no_balance_and_no_price_of_its_own(owner, web):
+    user_id = web.post("/users", {"name": "Ada"})["user_id"]
+    basket = {"items": owner.items(), "user_id": user_id}
+    url = f"/orders/{web.post('/orders', basket)['order_id']}"
+    code = owner.sell_card("50.00")["code"]
+    open_price = owner.post("/products", {"sku": "ANY", "name": "Any", "price": "0", "open_price": True})["product_id"]
+    payments = [{"method": name} for name in ("cash", "Store credit", "STORE_POINTS", "STORE_ACCOUNT", "GIFT_CARD")]
+    payments += [{"gift_card": code}, {"store_credit": user_id}, {"tendered": "20"}, {"till": owner.till}]
+    refunds = [{"method": "CARD"}, {"gift_card": code}, {"till": owner.till}]
+    for method, path, body in (
+        *(("POST", f"{url}/payment", payment) for payment in payments),
+        *(("POST", f"{url}/cancellations", refund) for refund in refunds),
+        *(("POST", f"{url}/returns", refund | {"refund": "1"}) for refund in refunds),
+        ("POST", "/orders", {"items": [{"product_id": open_price, "quantity": 1, "unit_price": 0}]}),
+        ("POST", "/orders", basket | {"discounts": [{"percent": 50, "reason": "Why not"}]}),
+        ("POST", "/orders", basket | {"allow_short": True}),
+        ("POST", "/orders/quote", basket | {"gift_cards": [{"code": code, "amount": "1"}]}),
+        ("PATCH", f"/users/{user_id}", {"tax_exemption": None}),
+    ):
+        assert web.request(method, path, body, status=403).json["code"] == NOT_ALLOWED
+    web.post(f"{url}/payment", status=403, Till_Records="all")
+    assert web.get(url)["entries"] == []
+
+
+@pytest.mark.parametrize("at_the_counter", [{"method": "CASH"}, {"method": "CARD"}])
+def test_it_refunds_only_the_money_that_it_took(owner, web, at_the_counter):
+    order = web.place(*owner.items())
+    owner.on(order, "payment", amount="5.00", **at_the_counter)
+    assert web.on(order, verb="DELETE", status=403)["code"] == NOT_ALLOWED
+    web.on(order, "payment", method="PAYPAL")
+    web.on(order, "returns", refund="6.93", status=403)
+    web.on(order, "cancellations", status=403)
+    assert list_refunds(web.on(order, "returns", refund="6.92")) == [("PAYPAL", "6.92")]
+    owner.on(order, verb="DELETE")
+    assert list_refunds(web.on(order, verb="DELETE"))[1:] == [(at_the_counter["method"], "5.00")]
+
+
+def test_its_refund_goes_back_in_full_after_the_customer_has_spent_the_points(owner, web):
+    user_id = owner.post("/users", {"name": "Ada"})["user_id"]
+    order = web.place(*owner.items())
+    web.on(order, "payment", method="CARD")
+    owner.on(order, "customer", "PUT", user_id=user_id)
+    owner.sell_units(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
+    assert list_refunds(web.on(order, verb="DELETE")) == [("CARD", "11.92")]
+
+
+def test_a_taken_address_gives_it_no_id(owner, web):
+    holder = owner.post("/users", {"name": "Ada", "email": "ada@taken.example"})
+    own = web.post("/users", {"name": "Bo"})
+    body = {"name": "Eve", "email": "ada@taken.example"}
+    for refused in (
+        web.send("POST", "/users", key="eve", **body),
+        web.send("POST", "/users", key="eve", **body),
+        web.send("PATCH", f"/users/{own['user_id']}", **body),
+    ):
+        assert (refused.json["code"], holder["user_id"] in refused.text) == ("EMAIL_TAKEN", False)
+    assert owner.post("/users", body, status=409)["user_id"] == holder["user_id"]
+
+
+@pytest.mark.parametrize("key", ["WEB-1001", "0f8fad5b-d9cb-469f-a165-70867728950e", f"delivery.{'a' * 40}-1"])
+def test_its_idempotency_keys_are_its_own_and_pass_to_its_next_key(app, owner, web, key):
+    callers = (KeyClient(app, "Clerk", "clerk"), web, KeyClient(app, "Rival", "webshop"))
+    first = [caller.place(*owner.items(), key=key)["order_id"] for caller in callers]
+    assert len(set(first)) == 3
+    assert KeyClient(app, " WEB  Shop", "webshop").place(*owner.items(), key=key)["order_id"] == first[1]
+
+
+def test_a_person_or_another_role_with_its_name_hands_it_nothing(app, owner, web):
+    browser = new_browser(app)
+    link = owner.post("/keys/links", {"name": "Web shop", "role": "clerk"})
+    browser.post("/session", json={"code": link["code"]})
+    user_id = browser.post("/users", json={"name": "Ada"}).json["user_id"]
+    order_id = browser.post("/orders", json={"items": owner.items()}).json["order_id"]
+    assert web.get(f"/users/{user_id}", status=404)["code"] == "USER_NOT_FOUND"
+    assert web.get(f"/orders/{order_id}", status=404)["code"] == "ORDER_NOT_FOUND"
+
+
+def test_it_hears_that_its_customer_was_erased(owner, web):
+    user_id = web.post("/users", {"name": "Ada"})["user_id"]
+    skip_earlier_events()
+    cursor = web.get("/events")["next"]
+    owner.request("DELETE", f"/users/{user_id}")
+    advance_feed()
+    assert [event["id"] for event in web.get(f"/events?after={cursor}")["events"]] == [user_id]
+    web.get(f"/users/{user_id}", status=404)
+    assert web.place(*owner.items(), user_id=user_id, status=422)["errors"][0]["param"] == "user_id"
+
+
+def test_only_a_key_can_have_the_role(app, owner):
+    body = {"name": "Web", "role": "webshop"}
+    session = owner.get("/session")
+    assert (session["key_roles"], "webshop" in session["roles"]) == (["webshop"], False)
+    owner.post("/keys/links", body, status=400)
+    owner.post("/staff", body | {"pin": PIN}, status=400)
+    owner.request("DELETE", f"/keys/{owner.post('/keys', body)['key_id']}")
+    left_over = new_browser(app)  # of a time when the settings had a role of this name
+    left_over.post("/session", json={"code": keys.create_link(**body).code})
+    assert left_over.get("/products").status_code == 403
+
+
+@pytest.fixture
+def run_command(monkeypatch, settings):
+    monkeypatch.setattr(command, "_connected", lambda _: nullcontext())
+    monkeypatch.setattr(command, "load", lambda: settings)
+    return lambda arguments: CliRunner().invoke(command.keys, arguments)
+
+
+def test_the_command_creates_such_a_key_but_no_link(owner, run_command):
+    owner.secret = run_command("create Web --role webshop").stdout.strip()
+    assert owner.get("/session")["role"] == "webshop"
+    assert run_command("link Web --role webshop").exit_code == 2
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_the_role_waits_for_the_end_of_the_upgrade(owner, web, run_command):
+    assert owner.post("/keys", {"name": "Web", "role": "webshop"}, status=409)["code"] == "UPGRADE_UNFINISHED"
+    assert "until the upgrade is finished" in str(run_command("create Web --role webshop").exception)
+    assert web.post("/users", {"name": "Ada"}, status=409)["code"] == "UPGRADE_UNFINISHED"
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_a_role_of_this_name_in_the_settings_keeps_its_meaning(settings, database):
+    app = create_app(replace(settings, store_roles=("webshop=clerk+return_items",)), database)
+    with closed_store(app) as owner:
+        order = owner.place(*owner.items())
+        assert owner.get("/session")["key_roles"] == []
+        owner.post("/keys/links", {"name": "Ada", "role": "webshop"})
+        owner.secret = owner.post("/keys", {"name": "Web", "role": "webshop"})["secret"]
+        assert owner.on(order, "payment", method="CASH")["status"] == "PAID"
