@@ -10,11 +10,13 @@ BUILD = Path(__file__).parents[2] / "build"
 
 
 def find_program(name, package):
-    """Return the path of a program, or skip the test where it can't be installed."""
+    """Return the path of a program, or skip the test where it can't be installed. `package` may end in `=VERSION`."""
     installed = BUILD / package
-    if found := shutil.which(name) or shutil.which(name, path=installed / "bin"):
+    on_path = None if "=" in package else shutil.which(name)
+    if found := on_path or shutil.which(name, path=installed / "bin"):
         return found
     if not shutil.which("micromamba"):
         pytest.skip(f"needs `{name}` of {package}, or micromamba to install it")
-    subprocess.run(["micromamba", "create", "-qy", "-p", installed, "-c", "conda-forge", package], check=True)
+    only_conda_forge = ("--override-channels", "-c", "conda-forge")
+    subprocess.run(["micromamba", "create", "-qy", "-p", installed, *only_conda_forge, package], check=True)
     return str(installed / "bin" / name)

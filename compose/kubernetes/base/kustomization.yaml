@@ -5,3 +5,8 @@ resources: [store.yaml, schema.yaml]
 configMapGenerator:
   - name: store-manager
     envs: [settings.env]
+  # This one never reaches the cluster. It only computes the hash for ../job-per-change.
+  - name: store-manager-schema-inputs
+    options:
+      annotations: { config.kubernetes.io/local-config: "true" }
+configurations: [job-name.yaml]

@@ -2,9 +2,10 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: store-manager-schema
+  labels: { app.kubernetes.io/name: store-manager-schema }
 spec:
   backoffLimit: 10
-  # A Job can't be changed, so it has to be gone before the next version is applied.
+  # A Job can't be changed, so it has to be gone before the next version is applied, except with ../job-per-change.
   ttlSecondsAfterFinished: 300
   template:
     spec:

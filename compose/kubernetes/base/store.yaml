@@ -34,6 +34,8 @@ spec:
               valueFrom: { secretKeyRef: { name: store-superuser, key: username } }
             - name: CASSANDRA_PASSWORD
               valueFrom: { secretKeyRef: { name: store-superuser, key: password } }
+            - name: STORE_FIRST_KEY
+              valueFrom: { secretKeyRef: { name: store-manager-first-key, key: key, optional: true } }
           resources:
             requests: { cpu: 250m, memory: 256Mi }
             limits: { memory: 1Gi }
@@ -65,6 +67,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: store-manager
+  labels: { app.kubernetes.io/name: store-manager }
 spec:
   selector: { app.kubernetes.io/name: store-manager }
   ports: [{ name: http, port: 80, targetPort: http }]

@@ -1,0 +1,11 @@
+# Scheduled backups and audits, and a restore on request: docs/how-to/kubernetes.md has the steps.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources: [jobs.yaml]
+# The store's own ConfigMap overrides this default.
+configMapGenerator:
+  - name: store-manager-backup-defaults
+    literals: [BACKUP_KEEP=30]
+patches:
+  - path: pod.yaml
+    target: { kind: CronJob, labelSelector: app.kubernetes.io/name=store-manager-maintenance }

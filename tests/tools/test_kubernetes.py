@@ -1,0 +1,84 @@
+"""The files for Kubernetes and the workflow of the image, as far as no API server is needed. A drill has the rest."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import click
+import pytest
+import yaml
+
+from store_manager import __version__
+from store_manager.cli import main
+from store_manager.settings import SETTINGS
+
+ROOT = Path(__file__).parents[2]
+KUBERNETES = ROOT / "compose" / "kubernetes"
+
+
+def read(path):
+    return list(yaml.safe_load_all((KUBERNETES / path).read_text()))
+
+
+DEPLOYMENT, SERVICE, *_ = read("base/store.yaml")
+SERVER_POD = DEPLOYMENT["spec"]["template"]["spec"]
+SCHEMA_POD = read("base/schema.yaml")[0]["spec"]["template"]["spec"]
+MAINTENANCE = read("maintenance/pod.yaml")[0]["spec"]["jobTemplate"]["spec"]["template"]
+SCHEDULED_PODS = [job["spec"]["jobTemplate"]["spec"]["template"]["spec"] for job in read("maintenance/jobs.yaml")]
+
+
+@pytest.mark.parametrize("pod", [SCHEMA_POD, *SCHEDULED_PODS], ids=lambda pod: pod["containers"][0]["args"][0])
+def test_a_job_uses_only_commands_options_and_settings_that_exist(pod):
+    command, arguments = main, list(pod["containers"][0]["args"])
+    while isinstance(command, click.Group):
+        command = command.get_command(click.Context(command), arguments.pop(0))
+    options = {name for parameter in command.params for name in parameter.opts}
+    assert {one for one in arguments if one.startswith("--")} <= options
+    assert {one for one in arguments if one.startswith("$")} <= {f"$({one.name})" for one in SETTINGS}
+
+
+@pytest.mark.parametrize("pod", [SCHEMA_POD, MAINTENANCE["spec"]], ids=["schema", "maintenance"])
+def test_a_job_is_as_confined_as_a_server_and_logs_in_like_it_but_lacks_the_first_key(pod):
+    [server], [job] = SERVER_POD["containers"], pod["containers"]
+    for name in ("securityContext", "automountServiceAccountToken", "enableServiceLinks", "volumes"):
+        assert pod[name] == SERVER_POD[name]
+    for name in ("image", "securityContext", "volumeMounts"):
+        assert job[name] == server[name]
+    assert job["env"] == [variable for variable in server["env"] if variable["name"] != "STORE_FIRST_KEY"]
+
+
+def test_a_server_starts_without_the_secret_of_the_first_key():
+    variables = {variable["name"]: variable for variable in SERVER_POD["containers"][0]["env"]}
+    assert variables["STORE_FIRST_KEY"]["valueFrom"]["secretKeyRef"]["optional"]
+    assert variables.keys() <= {one.name for one in SETTINGS if one.secret} | {"CASSANDRA_USERNAME"}
+
+
+def test_the_service_has_a_label_for_monitors_and_selects_no_pod_of_a_job():
+    assert SERVICE["metadata"]["labels"] == {"app.kubernetes.io/name": "store-manager"}
+    selector = SERVICE["spec"]["selector"].items()
+    assert selector <= DEPLOYMENT["spec"]["template"]["metadata"]["labels"].items()
+    assert not selector <= MAINTENANCE["metadata"]["labels"].items()
+
+
+def test_the_component_keeps_as_many_backups_as_the_setting_does_by_default():
+    [default] = [one.default for one in SETTINGS if one.name == "BACKUP_KEEP"]
+    assert read("maintenance/kustomization.yaml")[0]["configMapGenerator"][0]["literals"] == [f"BACKUP_KEEP={default}"]
+
+
+@pytest.mark.parametrize(
+    ("tag", "status", "exported"),
+    [(f"v{__version__}", 0, f"IMAGE=ghcr.io/lea/store-manager:{__version__}\n"), (f"v{__version__}1", 1, "")],
+)
+def test_the_workflow_names_an_image_only_for_the_tag_of_the_version(tmp_path, tag, status, exported):
+    steps = yaml.safe_load((ROOT / ".github/workflows/image.yml").read_text())["jobs"]["publish"]["steps"]
+    [script] = [step["run"] for step in steps if step.get("name") == "Name the image"]
+    (tmp_path / "env").touch()
+    environment = {
+        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "GITHUB_REF_NAME": tag,
+        "GITHUB_REPOSITORY": "Lea/Store-Manager",
+        "GITHUB_ENV": str(tmp_path / "env"),
+    }
+    done = subprocess.run(["bash", "-e", "-c", script], cwd=ROOT, env=environment, capture_output=True, check=False)
+    assert (done.returncode, (tmp_path / "env").read_text()) == (status, exported)
