@@ -19,7 +19,7 @@ from rich.table import Table
 from store_manager import logs
 from store_manager.cli import checking
 from store_manager.database.connections import connect, open_database
-from store_manager.schema import advice, fills, locks, migrations, own_tables
+from store_manager.schema import advice, fills, locks, migrations, own_tables, unlisted_models
 from store_manager.schema.comparisons import list_statements, plan
 from store_manager.schema.errors import ConfirmationMissing
 from store_manager.schema.runner import BackfillProgress, SyncOptions
@@ -92,7 +92,8 @@ def schema() -> None:
 def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool) -> None:
     """Print the exact CQL of every difference, in order, how safe each step is, and why; change nothing.
 
-    Then list the pending migrations, which sync runs after the additions of the Models.
+    Then list the pending migrations, which sync runs after the additions of the Models. Warn of a Model that MODELS
+    lacks.
 
     \b
     safe                  done in a moment; sync runs it
@@ -109,6 +110,7 @@ def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool
     2  wrong usage of the command
     """  # noqa: D301 - how click is told not to wrap these lines
     with _connected() as (database, settings):
+        _warn_of_unlisted_models()
         planned = plan(database, settings)
         pending = migrations.find_pending(database, settings, directory, confirm)
         planned = replace(planned, steps=advice.look_for_values(database, planned.steps))
@@ -131,7 +133,8 @@ def show_plan(*, confirm: tuple[str, ...], directory: Path | None, as_json: bool
 def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool) -> None:
     """Check whether the keyspace is in line with the Models and the settings, for pipelines; change nothing.
 
-    A pending migration counts as a difference.
+    A pending migration counts as a difference. So does a leftover, such as the column of a version that was rolled
+    back, unless you pass --despite-leftovers.
 
     \b
     Exit status:
@@ -141,6 +144,7 @@ def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool)
     3  it could not be checked: the database does not respond, or another error, which is one line on standard error
     """  # noqa: D301 - how click is told not to wrap these lines
     with checking(), _connected() as (database, settings):
+        _warn_of_unlisted_models()
         planned = plan(database, settings)
         pending = migrations.find_pending(database, settings, directory)
     steps = planned.lacking if despite_leftovers else planned.steps
@@ -154,6 +158,10 @@ def run_check(*, despite_leftovers: bool, directory: Path | None, as_json: bool)
         for step in steps:
             allow = f", only with --allow {step.destroys}" if step.destroys else ""
             out.print(f"  {step.what} ({_describe_safety(step)}{allow}): {step.why}", markup=False)
+        _explain_leftovers(steps)
+    elif planned.steps:
+        leftovers = _count_leftovers(planned.steps)
+        out.print(f"Keyspace {settings.cassandra_keyspace} has all that the Models declare, and {leftovers}")
     elif not pending:
         _print_in_line(settings)
     if not as_json:
@@ -203,7 +211,7 @@ def run_sync(
 
     \b
     Exit status:
-    0    the keyspace is in line with the Models, except for what nobody has allowed
+    0    every step has run, except for those that nobody has allowed
     1    an error, which is one line on standard error
     2    wrong usage of the command
     130  interrupted (143 by SIGTERM); run it again
@@ -211,6 +219,7 @@ def run_sync(
     options = SyncOptions(allow, confirm, without, wait_s, rows_per_s, directory, servers_stopped)
     started_s = time.monotonic()
     with _connected(with_models=True) as (database, settings), _interruptible(), _show_progress() as on_progress:
+        _warn_of_unlisted_models()
         result = _sync_and_ask(database, settings, options, on_progress, ask=sys.stdin.isatty() and not as_json)
     duration_s = round(time.monotonic() - started_s, 3)
     if as_json:
@@ -382,9 +391,28 @@ def _print_plan(settings: Settings, planned: Plan, pending: Sequence[Migration])
         out.print()
     for remark in planned.remarks:
         out.print(f"Note: {remark}", markup=False)
+    _explain_leftovers(planned.steps)
     if not planned.is_in_line:
         out.print(f"Keyspace {settings.cassandra_keyspace}: {_count(planned.steps)}", markup=False)
     _print_pending(pending)
+
+
+def _warn_of_unlisted_models() -> None:
+    for warning in unlisted_models.list_warnings():
+        err.print(f"Warning: {warning}", markup=False)
+
+
+def _explain_leftovers(steps: Sequence[Step]) -> None:
+    if any(step.is_leftover for step in steps):
+        out.print(
+            f"Note: The keyspace has {_count_leftovers(steps)} that no Model declares. The store works with leftovers, "
+            "but `schema check` exits with 1 unless you pass --despite-leftovers"
+        )
+
+
+def _count_leftovers(steps: Sequence[Step]) -> str:
+    count = sum(step.is_leftover for step in steps)
+    return f"{count} leftover{'' if count == 1 else 's'}"
 
 
 def _print_pending(pending: Sequence[Migration]) -> None:
@@ -429,7 +457,9 @@ def _count(steps: Sequence[Step]) -> str:
 
 
 def _print_result(settings: Settings, result: SyncResult, duration_s: float) -> None:
-    if result.did_nothing:
+    if result.did_nothing and result.left:
+        out.print(f"Keyspace {settings.cassandra_keyspace} still differs from the Models: {_count(result.left)}")
+    elif result.did_nothing:
         _print_in_line(settings)
     else:
         steps = f"{len(result.steps)} step{'' if len(result.steps) == 1 else 's'}"
@@ -447,6 +477,7 @@ def _print_result(settings: Settings, result: SyncResult, duration_s: float) -> 
     for step in result.left:
         out.print(f"Not done: {step.what}, {step.why}; allow it by --allow {step.destroys}", markup=False)
         _print_advice(step)
+    _explain_leftovers(result.left)
 
 
 def _print_history(settings: Settings, events: Sequence[SchemaEvent], begun: dict[str, list[str]]) -> None:

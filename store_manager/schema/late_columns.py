@@ -102,7 +102,8 @@ def explain(steps: Iterable[Step], hosts: Collection[Any]) -> str | None:
         f"While the store is in use, these steps can leave a node unable to start: {', '.join(late)}. These nodes are "
         f"not known to have the fix of CASSANDRA-21216: {', '.join(list_nodes_at_risk(hosts))}. If the column is your "
         "own, give it a name that sorts earlier, or put it into a new table. A shop that `setup` has installed on "
-        "three machines has no other way. Other clusters have two more. Upgrade Cassandra to "
+        "three machines has no other way. With `make run NODES=3`, stop it and any other server, and start it again: "
+        "it adds the column before it serves. Other clusters have two ways. Upgrade Cassandra to "
         f"{_FIXED} on every node first. Or stop every server and whatever else reads the keyspace, and run "
         "`store-manager schema sync --servers-stopped`"
     )

@@ -7,6 +7,7 @@ from unittest.mock import Mock, patch
 import pytest
 from cassandra.cqlengine import columns
 
+from store_manager import models
 from store_manager.cli import schema as command
 from store_manager.models.base import StoreModel
 from store_manager.schema import backfills, locks
@@ -55,6 +56,8 @@ def schema(settings, cluster, monkeypatch):
 def test_every_verb_takes_part_in_the_life_of_a_keyspace(schema, cluster, tmp_path):
     """It is one test, because the keyspace takes seconds to create."""
     create_the_keyspace(schema)
+    keep_the_column_of_a_version_that_was_rolled_back(schema, cluster)
+    forget_to_list_a_model(schema)
     replace_a_column(schema, cluster, tmp_path)
     accept_a_missing_migration(schema)
     free_the_lock(schema, cluster)
@@ -69,9 +72,26 @@ def create_the_keyspace(schema):
     assert schema("check") == f"Keyspace {schema.keyspace} is in line with the Models: nothing to do\n"
 
 
+def keep_the_column_of_a_version_that_was_rolled_back(schema, cluster):
+    cluster.raw.execute(f"ALTER TABLE {schema.keyspace}.crates ADD colour text")
+    synced = schema("sync")
+    assert synced.startswith(f"Keyspace {schema.keyspace} still differs from the Models: 1 step, 1 only with --allow")
+    assert "in line" not in synced
+    for told in (synced, schema("plan"), schema("check", status=1)):
+        assert "has 1 leftover that no Model declares" in told
+        assert "--despite-leftovers" in told
+    assert schema("check", "--despite-leftovers").endswith(" has all that the Models declare, and 1 leftover\n")
+
+
+def forget_to_list_a_model(schema):
+    with patch.object(models, "MODELS", tuple(model for model in models.MODELS if model is not models.Webhook)):
+        planned = run_cli(schema.settings, "plan", "--json")
+    assert (planned.exit_code, json.loads(planned.stdout)["pending"]) == (0, [])
+    assert "Warning: A sync ignores the Model Webhook of store_manager.models.events" in planned.stderr
+
+
 def replace_a_column(schema, cluster, folder):
     crates, own = f"{schema.keyspace}.crates", ("--migrations", folder)
-    cluster.raw.execute(f"ALTER TABLE {crates} ADD colour text")
     cluster.raw.execute(f"INSERT INTO {crates} (crate_id, colour) VALUES (1, 'red')")
     path = folder / "0001_copy_the_labels.py"
     assert schema("new", "Copy the labels", *own) == f"{path}\n"

@@ -158,6 +158,7 @@ def test_one_node_that_is_not_known_to_have_the_fix_needs_stopped_servers_and_is
     planned = plan_of(shelves(32), texts("z"), ("5.0.9", version, "4.1.12"))
     assert late_in(planned.steps) == ["z"]
     assert f"CASSANDRA-21216: 10.0.0.2 ({version or 'version unknown'}). If the column" in planned.remarks[-1]
+    assert "With `make run NODES=3`, stop it and any other server, and start it again" in planned.remarks[-1]
 
 
 @pytest.mark.parametrize("versions", [("4.1.10",), (None,), ("4.1.12", "4.1.100", "5.0.9", "5.0.10", "6.0.0")])
