@@ -25,6 +25,7 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import cycle
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -86,6 +87,7 @@ class Call:
     requests: int
     goal: float
     servers: tuple[str, ...] = (STORE,)
+    headers: dict[str, str] = field(default_factory=dict)
 
 
 def _each_product(path: str) -> Callable[[Catalogue], Iterator[Request]]:
@@ -111,6 +113,7 @@ CALLS = (
     Call(UNIT, _each_product("/products/{}"), 400, 1.4, ALL),
     Call("read a stock", _each_product("/stocks/{}"), 400, 1.4, ALL),
     Call("list 100 products", _always("/products?limit=100"), 60, 6, ALL),
+    Call("list 100, with gzip", _always("/products?limit=100"), 60, 6, headers={"Accept-Encoding": "gzip"}),
     Call("list 100, 3 new a day", _always("/products?limit=100"), 60, 6, (SMALL_SHOP,)),
     Call("list 20 products", _always("/products?limit=20"), 100, 3),
     Call("a user's 20 orders, one day", _always("/orders?user_id={busy}&limit=20"), 100, 5),
@@ -148,10 +151,10 @@ class Server:
             if line.startswith("store_cql_statements_total")
         )
 
-    def send(self, request: Request) -> float:
+    def send(self, request: Request, headers: dict[str, str] | None = None) -> float:
         """Send a request and return how long its answer took; raises RuntimeError for a refusal."""
         began_s = time.perf_counter()
-        reply = self.http.send(*request, headers={})
+        reply = self.http.send(*request, headers=headers or {})
         if reply.status >= 400:  # noqa: PLR2004 - HTTP's own limit
             raise RuntimeError(f"{request[:2]} was answered with {reply.status}: {reply.body}")
         return time.perf_counter() - began_s
@@ -265,7 +268,7 @@ def _measure_once(pool: ThreadPoolExecutor, server: Server, call: Call) -> tuple
     made = server.requests.setdefault(call.name, call.make(server.shop))
     requests = [next(made) for _ in range(call.requests)]
     statements_before, cpu_before_s, began_s = server.count_statements(), server.cpu_s(), time.perf_counter()
-    for _ in pool.map(server.send, requests):
+    for _ in pool.map(partial(server.send, headers=call.headers), requests):
         pass
     took_s, cpu_s = time.perf_counter() - began_s, server.cpu_s() - cpu_before_s
     statements = (server.count_statements() - statements_before) / call.requests
@@ -323,7 +326,7 @@ def _profile(settings: Settings, products: int, call: Call) -> str:
         def send(number: int) -> None:
             for _ in range(number):
                 method, path, body = next(requests)
-                client.open(path, method=method, json=body)
+                client.open(path, method=method, json=body, headers=call.headers)
 
         send(20)
         with cProfile.Profile() as profile:

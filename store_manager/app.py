@@ -40,7 +40,7 @@ from store_manager.controllers.till_records import till_records
 from store_manager.database.connections import connect
 from store_manager.database.connectors import DatabaseConnector
 from store_manager.errors import DatabaseUnavailable, SchemaBehind, SettingError
-from store_manager.http import apis, hosts, middleware, rates
+from store_manager.http import apis, compression, hosts, middleware, rates
 from store_manager.http.contexts import EXTENSION, StoreContext
 from store_manager.http.operations import NEEDS
 from store_manager.services.access import first_key, roles
@@ -150,6 +150,7 @@ def create_app(
     till_page.register(app)
     office_page.register(app)
     spreadsheets.register(app)
+    compression.install(app)
     if connects:
         connector.start()
     if connects and has_jobs and database is None:

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 import orjson
-from flask import Flask, Response, render_template, url_for
+from flask import Flask, Response, render_template, request, url_for
 from flask_restx import Api
 
 from store_manager import __version__
-from store_manager.http import groups, openapi
+from store_manager.http import compression, groups, openapi
 from store_manager.http.access import SCHEME
 from store_manager.http.html import Page
+from store_manager.http.operations import list_common_codes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -50,6 +51,12 @@ PAGE_POLICY = (
 START = Page("start")
 """The page at `/`, which leads people where they want to go."""
 
+DOCUMENTS = ("specs", "openapi")
+"""The endpoints of `/swagger.json` and `/openapi.json`."""
+
+PATH_ITEM_ORDER = ("parameters", "get", "post", "put", "patch", "delete", "head", "options")
+"""The order of a path's entries. Flask keeps a resource's methods in a set, whose order differs between processes."""
+
 AUTHORIZATIONS = {
     SCHEME: {
         "type": "apiKey",
@@ -71,15 +78,26 @@ class StoreApi(Api):
     def __schema__(self) -> dict[str, Any]:
         """The Swagger document, with the path under which a proxy offers the API to this caller."""
         document = super().__schema__
-        _declare_files(document["paths"])
+        paths = {path: _sort_methods(item) for path, item in document["paths"].items()}
+        _declare_files(paths)
         base_path = self.base_path.rstrip("/") or "/"
-        return {**document, "basePath": base_path, "x-tagGroups": groups.group(document["tags"])}
+        return {
+            **document,
+            "basePath": base_path,
+            "paths": paths,
+            "definitions": dict(sorted(document["definitions"].items())),  # they were found in the methods' order
+            "x-tagGroups": groups.group(document["tags"]),
+        }
 
     def render_root(self) -> Response:
         """Serve the start page at `/`. Programs find the Swagger document by its `Link` header."""
         page = START.respond()
         page.headers["Link"] = f'<{url_for("specs")}>; rel="service-desc", <{url_for("doc")}>; rel="service-doc"'
         return page
+
+
+def _sort_methods(item: dict[str, Any]) -> dict[str, Any]:
+    return {name: item[name] for name in sorted(item, key=PATH_ITEM_ORDER.index)}
 
 
 def _declare_files(paths: dict[str, Any]) -> None:
@@ -113,10 +131,11 @@ def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
 
 
 def _write_json(data: Any, status: int, headers: dict[str, str] | None = None) -> Response:
-    return Response(orjson.dumps(data), status=status, headers=headers, mimetype="application/json")
+    response = Response(orjson.dumps(data), status=status, headers=headers, mimetype="application/json")
+    return compression.compress(response) if request.endpoint in DOCUMENTS else response
 
 
 def _show_page() -> Response:
-    page = Response(render_template("swagger.html"), mimetype="text/html")
+    page = Response(render_template("swagger.html", common_codes=list_common_codes()), mimetype="text/html")
     page.headers["Content-Security-Policy"] = PAGE_POLICY
     return page

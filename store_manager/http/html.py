@@ -8,6 +8,7 @@ from pathlib import Path
 from flask import Response, current_app, render_template, request
 
 from store_manager import vendor
+from store_manager.http import compression
 
 TEXTS = Path(__file__).parent.parent / "web" / "texts"
 
@@ -42,7 +43,10 @@ class Page:
         """The sentences of the page, by language."""
 
     def respond(self, **values: str) -> Response:
-        """Return the page in the language of `?lang=`, or in the one that the browser prefers."""
+        """Return the page in the language of `?lang=`, or in the one that the browser prefers.
+
+        A page with `values` is not compressed, because one of them could be a secret.
+        """
         asked = request.args.get("lang", "")
         language = asked if asked in self.texts else self._preferred_language()
         page = Response(
@@ -60,7 +64,7 @@ class Page:
         page.headers["Content-Language"] = language
         page.headers["Content-Security-Policy"] = self._policy
         page.headers["Vary"] = "Accept-Language"
-        return page
+        return page if values else compression.compress_page(page)
 
     def _preferred_language(self) -> str:
         # Werkzeug's own method would choose English for "fr-CA, en;q=0.5", because it does not match fr-CA with fr.

@@ -52,7 +52,8 @@ _DEFAULT_HEADERS = (
 )
 """Headers of every response that does not set them itself."""
 
-_VARY = ("Vary", f"Accept, {masks.HEADER}")
+_VARY = f"Accept, {masks.HEADER}"
+"""What chooses the form of a response that has an ETag."""
 
 log = structlog.get_logger(__name__)
 
@@ -105,8 +106,8 @@ def _surround(
         headers += [header for header in _DEFAULT_HEADERS if header[0] not in names]
         headers += [(REQUEST_ID, request_id), *_describe_statements(stats)]
         headers += environ.get(rates.HEADERS, ())
-        if "ETag" in names and "Vary" not in names:
-            headers.append(_VARY)
+        if "ETag" in names:
+            _add_to_vary(headers)
         headers += origins.headers_for(environ, same.allowed_origins)
         key: IdempotencyKey | None = environ.get(KEY)
         code = int(status[:3])
@@ -118,6 +119,14 @@ def _surround(
     logs.request_id.set(request_id)
     with context.statements(end_s=end_s, stats=stats):
         return application(environ, start)
+
+
+def _add_to_vary(headers: Headers) -> None:
+    for place, (name, value) in enumerate(headers):
+        if name == "Vary":
+            headers[place] = (name, f"{_VARY}, {value}")
+            return
+    headers.append(("Vary", _VARY))
 
 
 def _describe_statements(stats: StatementStats) -> Headers:

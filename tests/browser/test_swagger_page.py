@@ -1,6 +1,8 @@
-"""The Swagger page shows groups, although the document keeps its tags."""
+"""The Swagger page shows groups, although the document keeps its tags. It has a search, and short lists of errors."""
 
 from tests.support.waiting import until
+
+CORRECT_PAYMENT = "PATCH /users/{user_id}/account/payments/{payment_id}"
 
 
 def test_the_reports_are_one_group_and_a_link_opens_its_operation(page):
@@ -13,3 +15,62 @@ def test_the_reports_are_one_group_and_a_link_opens_its_operation(page):
     assert find("#operations-reports-report_low_stock")
     assert 15 <= len(find(".opblock-tag")) <= 22
     page.screenshot("swagger")
+
+
+def list_shown(page):
+    """Return the method and the path of each operation that is on the page."""
+    return page.driver.execute_script(
+        "return [...document.querySelectorAll('.opblock-summary')].map((one) => "
+        "`${one.querySelector('.opblock-summary-method').innerText} ${one.querySelector('[data-path]').dataset.path}`)"
+    )
+
+
+def search(page, text, expected):
+    page.fill("Search the operations", text)
+    page.wait(lambda: list_shown(page) == expected, f"only {expected} for {text!r}")
+
+
+def test_a_search_opens_the_operations_that_have_all_words_also_those_of_the_shops_pages(page):
+    page.open("/swagger")
+    page.field("Search the operations")
+    page.screenshot("swagger-start")
+    search(page, " Archive  SUPPLIERS delete", ["DELETE /suppliers/{supplier_id}"])
+    search(page, "create a customer", ["POST /users", "POST /batches/customers"])
+    page.see("2 operations")
+    page.screenshot("swagger-search")
+    assert page.driver.execute_script("return document.querySelector('.opblock').getBoundingClientRect().top") < 300
+    page.driver.find_element("css selector", "[data-tag=users]").click()
+    page.wait(lambda: list_shown(page) == ["POST /batches/customers"], "a closed group")
+    search(page, "PATCH /users/df71e4f9-a9d3-4480-80a7-70e8de2840dc/account/pay", [CORRECT_PAYMENT])
+
+    search(page, "product unicorn", [])
+    page.see("No operation has all of these words")
+    page.see_no("No operations defined")
+    page.screenshot("swagger-nothing")
+
+    page.fill("Search the operations", " ")
+    page.see("Goods that go from one location to another")
+    assert list_shown(page) == [], "the groups are closed again"
+
+
+def test_an_operation_shows_its_own_errors_folds_the_common_ones_and_can_be_executed(page):
+    page.open("/swagger")
+    search(page, "post /products create a product", ["POST /products", "POST /batches/products"])
+    page.driver.find_element("css selector", "#operations-products-create_product button").click()
+    page.see("409 SKU_TAKEN Another product has this SKU", "Common errors")
+    page.see_no("ACCESS_KEY_NEEDED")
+    operation = page.driver.find_element("id", "operations-products-create_product")
+    assert operation.size["height"] < 2_500
+    page.resize(1280, 3000)
+    page.screenshot("swagger-operation")
+    operation.find_element("tag name", "summary").click()
+    page.see("401 ACCESS_KEY_NEEDED An access key is needed")
+
+    page.click("Try it out")
+    page.click("Execute")
+    sku = page.wait(lambda: page.site.get("/products")["products"], "the new product")[0]["sku"]
+    page.see("Server response Code Details 201")
+    page.click("Execute")
+    page.see("Server response Code Details 409", sku)
+    page.resize(1280, 4200)
+    page.screenshot("swagger-executed")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from flask import Response
 
+from store_manager.http import compression
 from store_manager.http.html import AppPage
 
 if TYPE_CHECKING:
@@ -47,7 +48,8 @@ def _send_worker() -> Response:
     pages = [path + query for path in ("counter", "counter/display") for query in queries]
     script = f"self.RELEASE = {json.dumps({'name': name, 'pages': pages, 'files': files})};\n"
     headers = {"Content-Security-Policy": "default-src 'none'; connect-src 'self'"}
-    return Response(script + WORKER.read_text("utf-8"), mimetype="text/javascript", headers=headers)
+    response = Response(script + WORKER.read_text("utf-8"), mimetype="text/javascript", headers=headers)
+    return compression.compress_page(response)
 
 
 def describe_release() -> tuple[str, dict[str, str]]:

@@ -156,3 +156,10 @@ def test_the_length_of_a_text_is_limited_only_where_callers_give_it(document):
     note, barcodes = schemas["RollForwardMovement"]["properties"]["note"], schemas["Product"]["properties"]["barcodes"]
     assert {"minLength", "maxLength", "pattern"}.isdisjoint(note | barcodes["items"])
     assert schemas["ShopTax"]["properties"]["name"]["maxLength"] == 40
+
+
+def test_the_order_of_methods_and_models_does_not_depend_on_the_process(document):
+    for item in document["paths"].values():
+        assert list(item) == [method for method in ("get", "post", "put", "patch", "delete") if method in item]
+    models = [name for name in document["components"]["schemas"] if name != "ProblemCode"]
+    assert models == sorted(models)

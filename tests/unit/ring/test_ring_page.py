@@ -37,7 +37,8 @@ def test_the_page_comes_in_the_language_that_the_browser_prefers(client: Any, ac
     assert (page.status_code, page.mimetype) == (200, "text/html")
     assert f'<html lang="{language}">' in page.text
     assert TEXTS[language]["title"] in page.text
-    assert (page.headers["Content-Language"], page.headers["Vary"]) == (language, "Accept-Language")
+    assert page.headers["Content-Language"] == language
+    assert "Accept-Language" in page.vary
 
 
 def test_a_language_that_is_asked_for_in_the_address_comes_before_the_browser_s(client: Any) -> None:
