@@ -34,7 +34,7 @@ def list_warnings() -> Iterator[str]:
 def _list_models(module: ModuleType) -> list[Any]:
     """Return the Models that a module defines for the store's keyspace."""
     classes = dict.fromkeys(one for one in vars(module).values() if isinstance(one, type) and issubclass(one, Model))
-    defined = [model for model in classes if model.__module__ == module.__name__]
+    defined: list[Any] = [model for model in classes if model.__module__ == module.__name__]
     return [model for model in defined if not model.__abstract__ and not model.__keyspace__]
 
 
