@@ -13,7 +13,8 @@ from store_manager.models.orders import INTENT_OPTIONS
 
 ACCESS_KEY, ORDER, STOCK, PRODUCT, USER = "ACCESS_KEY", "ORDER", "STOCK", "PRODUCT", "USER"
 STAFF, TILL, GIFT_CARD, PROMOTION = "STAFF", "TILL", "GIFT_CARD", "PROMOTION"
-KINDS = (ACCESS_KEY, GIFT_CARD, ORDER, PRODUCT, PROMOTION, STAFF, STOCK, TILL, USER)
+LOCATION = "LOCATION"
+KINDS = (ACCESS_KEY, GIFT_CARD, LOCATION, ORDER, PRODUCT, PROMOTION, STAFF, STOCK, TILL, USER)
 """The kinds of things whose changes are listed."""
 
 CREATED, CHANGED = "CREATED", "CHANGED"
@@ -78,8 +79,8 @@ class Change(Listing):
     )
     label = shown(
         columns.Text(),
-        "The number of the order, the SKU of the product, the code of the till, the end of a gift card's code, or the "
-        "name of the promotion, access key or member of staff",
+        "The number of the order, the SKU of the product, the code of the till or location, the end of a gift card's "
+        "code, or the name of the promotion, access key or member of staff",
         example="MOUSE-7",
     )
     details = shown(

@@ -18,6 +18,7 @@ from store_manager.dao import staff as staff_rows
 from store_manager.models.changes import (
     ACCESS_KEY,
     CREATED,
+    LOCATION,
     ORDER,
     PRODUCT,
     PROMOTION,
@@ -112,6 +113,7 @@ def _is_in_row(resource: UniqueResource[Any], plan: PlannedChange) -> bool:
 
 _PROOFS: dict[str, Callable[[PlannedChange], bool]] = {
     ACCESS_KEY: _is_in_key,
+    LOCATION: _is_in_settings,
     ORDER: _is_in_order,
     PRODUCT: partial(_is_in_row, PRODUCTS),
     PROMOTION: _is_in_settings,

@@ -7,7 +7,7 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
-from store_manager.models.changes import ORDER, PROMOTION, STOCK, TILL
+from store_manager.models.changes import LOCATION, ORDER, PROMOTION, STOCK, TILL
 from store_manager.models.locations import ALL
 from store_manager.services.money import shifts
 from store_manager.services.shop import locations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def select(changes: list[Change]) -> list[Change]:
-    """Return these changes without those of orders, stocks and tills at locations where the caller may not work."""
+    """Return these changes without those of the locations where the caller may not work, or of what is there."""
     if locations.is_allowed(ALL):
         return changes
     found = order_rows.find_many({change.key for change in changes if change.kind == ORDER})
@@ -29,6 +29,8 @@ def select(changes: list[Change]) -> list[Change]:
             return change.key in found and locations.is_allowed(found[change.key].location)
         if change.kind == STOCK:
             return locations.is_allowed(balances.location_of(change))
+        if change.kind == LOCATION:
+            return locations.is_allowed(change.label)
         return change.kind != TILL or locations.is_allowed(location_of_till(change.label) or ALL)
 
     return [_without_code(change) for change in changes if is_own(change)]

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from datetime import UTC
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
 from zoneinfo import ZoneInfo
 
 from store_manager.database import context
 from store_manager.errors import Conflict, FieldError, NotFound, OperationNotAllowed, RequestInvalid, field_error
 from store_manager.models.locations import ALL, MAIN, MAX_LOCATIONS
 from store_manager.services.access import callers
-from store_manager.services.shop import shop, validation
+from store_manager.services.shop import set_up_days, shop, validation
 from store_manager.services.shop.values import Location, Shop
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from datetime import tzinfo
+    from datetime import date, tzinfo
 
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -107,11 +109,11 @@ def get(text: str, settings: Shop | None = None) -> Location:
     return found
 
 
-def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Location:
-    """Add a location, once for each key.
+def create(values: dict[str, Any], key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Location:
+    """Add a location, once for each key. `timezone` is that of the store.
 
     Raises `UpgradeUnfinished`, `KeyReused`, `Conflict` if the code is taken or the chain is full, and `RequestInvalid`
-    if the values contradict the settings.
+    if the values contradict the settings. Also raises as `set_up_days.require_allowed`.
     """
     upgrades.TO_1_1.require_finished("A second location")
     new = replace(Location.from_json(values), request=(str(key.resource_id), key.digest) if key else ())
@@ -128,25 +130,42 @@ def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Locatio
             raise Conflict(f"The location {existing.name} already has the code {new.location}.")
         if len(before.all_locations) >= MAX_LOCATIONS:
             raise Conflict(f"A chain has at most {MAX_LOCATIONS} locations, including the closed ones.")
+        set_up_days.require_allowed(None, new, timezone)
         return _with_location(before, new)
 
-    return get(new.location, shop.update(add))
+    return get(new.location, shop.update(add, partial(set_up_days.describe_change, new.location)))
 
 
-def change(text: str, changes: dict[str, Any]) -> Location:
-    """Change, close or reopen a location. Raises `NotFound`, `UpgradeUnfinished` and `RequestInvalid`."""
+class ChangedLocation(NamedTuple):
+    """A location after a change, and whether that may have changed the reports of past periods."""
+
+    location: Location
+    changes_the_past: bool
+
+
+def change(text: str, changes: dict[str, Any], timezone: tzinfo = UTC) -> ChangedLocation:
+    """Change, close or reopen a location. `timezone` is that of the store.
+
+    Raises `NotFound`, `UpgradeUnfinished`, `RequestInvalid`, and as `set_up_days.require_allowed`.
+    """
     upgrades.TO_1_1.require_finished("A change of a location")
+    former_day: date | None = None
 
     def apply(before: Shop) -> Shop:
+        nonlocal former_day
         present = get(text, before)
+        former_day = present.set_up_until
         given = Location.from_json({"location": present.location, "name": present.name, **changes})
         if given.closed and given.location == MAIN:
             raise field_error("closed", "must be false for the main location: requests without a location use it")
+        changed = replace(present, **{name: getattr(given, name) for name in changes})
+        set_up_days.require_allowed(former_day, changed, timezone)
         if not before.locations and changes.keys() == {"set_up_until"}:
-            return replace(before, sole_set_up_until=given.set_up_until)
-        return _with_location(before, replace(present, **{name: getattr(given, name) for name in changes}))
+            return replace(before, sole_set_up_until=changed.set_up_until)
+        return _with_location(before, changed)
 
-    return get(text, shop.update(apply))
+    location = get(text, shop.update(apply, partial(set_up_days.describe_change, clean_code(text))))
+    return ChangedLocation(location, set_up_days.changes_the_past(former_day, location, timezone))
 
 
 def _with_location(settings: Shop, location: Location) -> Shop:

@@ -1,12 +1,12 @@
 """The last day of a location's set-up: who sets it, and what keeps it."""
 
-from datetime import date
+from datetime import UTC, date, datetime, time, timedelta
 
 import pytest
 
 from store_manager.dao import shop_versions as shop_version_rows
-from store_manager.services.shop import shop
-from tests.support.shop.locations import locations_restored
+from store_manager.services.shop import set_up_days, shop
+from tests.support.shop.locations import limit_caller, locations_restored
 
 pytestmark = pytest.mark.one_location
 
@@ -21,6 +21,15 @@ def _restored(database):  # noqa: ARG001
 
 def days_of(api):
     return {one["location"]: one["set_up_until"] for one in api.call("GET", "/locations")["locations"]}
+
+
+def changes_of(api, code):
+    listed = api.call("GET", "/changes?kind=LOCATION&limit=100")["changes"]
+    return [one for one in listed if one["label"] == code]
+
+
+def awaited_by(api, flag="true"):
+    return [one["location"] for one in api.call("GET", f"/locations?needs_set_up_until={flag}")["locations"]]
 
 
 def test_a_single_shop_has_the_day_in_a_column_and_its_location_still_follows_its_name(api):
@@ -48,3 +57,101 @@ def test_the_day_waits_for_the_upgrade(api):
     api.call("POST", "/locations", location="east", name="East", set_up_until=None, status=201)
     api.call("PATCH", "/locations/main", phone="555 0100", set_up_until=None)
     assert days_of(api) == {"main": None, "east": None}
+    assert awaited_by(api) == []
+
+
+def test_other_changes_keep_the_day(api):
+    api.call("POST", "/locations", location="east", name="East", set_up_until=DAY, status=201)
+    as_in_1_4 = {"name": "Far East", "address": None, "phone": "555 0100", "timezone": None, "tax_classes": []}
+    for change in (as_in_1_4, {"closed": True}, {"closed": False}):
+        assert "warning" not in api.call("PATCH", "/locations/east", **change)
+    api.call("PATCH", "/shop", receipt_footer="See you soon")
+    api.call("POST", "/locations", location="east", name="Again", status=409)
+    assert days_of(api) == {"main": None, "east": DAY}
+
+
+def test_a_change_that_loses_a_race_keeps_the_other_day_and_lists_what_it_replaced(api, monkeypatch):
+    api.call("POST", "/locations", location="east", name="East", status=201)
+    check = set_up_days.require_allowed
+
+    def lose_the_race(*_):
+        monkeypatch.setattr(set_up_days, "require_allowed", check)
+        shop.update(lambda before: before.with_set_up_days({"main": date(2024, 1, 5), "east": date(2024, 1, 6)}))
+
+    monkeypatch.setattr(set_up_days, "require_allowed", lose_the_race)
+    api.call("PATCH", "/locations/east", set_up_until=DAY)
+    assert days_of(api) == {"main": "2024-01-05", "east": DAY}
+    assert changes_of(api, "east")[0]["details"] == f"set_up_until: 2024-01-06 → {DAY}"
+
+
+def test_only_an_owner_changes_the_day_and_others_may_send_it_back(api, monkeypatch):
+    api.call("PATCH", "/locations/main", set_up_until=DAY)
+    limit_caller(monkeypatch, role="deputy")
+    for day in ("2024-03-01", None):
+        assert "Only an owner" in api.call("PATCH", "/locations/main", set_up_until=day, status=403)["detail"]
+    api.call("POST", "/locations", location="east", name="East", set_up_until=DAY, status=403)
+    api.call("POST", "/locations", location="east", name="East", set_up_until=None, status=201)
+    read = api.call("GET", "/locations/main")
+    del read["location"]
+    assert api.call("PATCH", "/locations/main", **read | {"phone": "555 0100"})["phone"] == "555 0100"
+    assert days_of(api) == {"main": DAY, "east": None}
+
+
+def test_the_day_is_at_most_90_days_after_the_local_today(api, travel, today):
+    def ahead(days):
+        return str(today + timedelta(days=days))
+
+    with travel.to(datetime.combine(today, time(12), UTC).replace(tzinfo=None)):
+        [error] = api.call("PATCH", "/locations/main", set_up_until=ahead(91), status=400)["errors"]
+        assert (error["param"], error["message"]) == (
+            "set_up_until",
+            f"must be at most 90 days ahead: {ahead(90)} or earlier",
+        )
+        api.call("PATCH", "/locations/main", set_up_until=ahead(90))
+        east = {"location": "east", "name": "East", "timezone": "Pacific/Kiritimati"}  # it is tomorrow there
+        api.call("POST", "/locations", **east, set_up_until=ahead(92), status=400)
+        api.call("POST", "/locations", **east, set_up_until=ahead(91), status=201)
+    api.call("PATCH", "/locations/main", set_up_until="0001-01-01")
+    assert days_of(api) == {"main": "0001-01-01", "east": ahead(91)}
+
+
+def test_the_response_warns_if_past_periods_may_change(api, today):
+    def warns(days):
+        day = None if days is None else str(today + timedelta(days=days))
+        return "past periods" in api.call("PATCH", "/locations/main", set_up_until=day).get("warning", "")
+
+    days = [10, 10, 0, -1, 20, 30, None, None]
+    assert [warns(one) for one in days] == [True, False, False, True, True, False, True, False]
+
+
+def test_the_activity_log_shows_each_change_of_the_day_to_those_who_work_there(api, monkeypatch):
+    limit_caller(monkeypatch, role="owner")
+    api.call("POST", "/locations", location="west", name="West", set_up_until=DAY, status=201)
+    for change in (
+        {"set_up_until": "2024-03-31"},
+        {"set_up_until": "2024-03-31", "phone": "5"},
+        {"set_up_until": None},
+    ):
+        api.call("PATCH", "/locations/West", **change)
+    assert [(one["by"], one["details"]) for one in changes_of(api, "west")] == [
+        ("Marie", "set_up_until: 2024-03-31 → none"),
+        ("Marie", f"set_up_until: {DAY} → 2024-03-31"),
+        ("Marie", f"set_up_until: none → {DAY}"),
+    ]
+    limit_caller(monkeypatch, "main")
+    assert changes_of(api, "west") == []
+
+
+def test_a_location_needs_the_day_in_its_first_eight_weeks(api, travel):
+    assert awaited_by(api) == ["main"]
+    travel.by(days=50)
+    for code in ("east", "west", "shut"):
+        api.call("POST", "/locations", location=code, name=code, status=201)
+    api.call("PATCH", "/locations/west", set_up_until=DAY)
+    api.call("PATCH", "/locations/shut", closed=True)
+    assert awaited_by(api) == ["main", "east"]
+    travel.by(days=7)
+    api.call("PATCH", "/locations/east", name="Far East")
+    assert (awaited_by(api), awaited_by(api, "false")) == (["east"], ["main", "west", "shut"])
+    travel.by(days=50)
+    assert awaited_by(api) == []

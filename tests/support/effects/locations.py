@@ -1,6 +1,6 @@
 """Locations, and the fields by which other requests name one."""
 
-from tests.support.effects import Call, Refused, case
+from tests.support.effects import LONG_AGO, Call, Refused, case
 from tests.support.effects.access import as_owner, with_team
 from tests.support.effects.sales import flagged_sale, plain_call, shared_case
 from tests.support.effects.tills import open_till, sell
@@ -12,6 +12,7 @@ DETAILS = {
     "address": "5 Quay",
     "phone": "555",
     "timezone": "Europe/Paris",
+    "set_up_until": LONG_AGO,
     "tax_classes.name": "zero",
     "tax_classes.taxes": ["QST"],
 }
@@ -32,6 +33,13 @@ def create_location(shop):
 def change_location(shop):
     open_till(shop)
     return Call("/locations/main", CLASSES, {**DETAILS, "closed": Refused(value=True, code="REQUEST_INVALID")})
+
+
+@case("list_locations")
+def list_locations(shop):
+    in_chain(shop)
+    shop.send("PATCH", "/locations/north", {"set_up_until": LONG_AGO})
+    return Call("/locations", vary={"?needs_set_up_until": "true"})
 
 
 @case("get_shop")

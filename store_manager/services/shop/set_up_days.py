@@ -1,0 +1,87 @@
+"""The last day of a location's set-up: who may choose which day, how that is listed, and whom to ask for it.
+
+What is counted off until that day is no loss, so a late day could hide a theft.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from datetime import timedelta
+from typing import TYPE_CHECKING
+from uuid import NAMESPACE_OID, uuid5
+from zoneinfo import ZoneInfo
+
+from store_manager import clocks
+from store_manager.dao import metadata as metadata_rows
+from store_manager.errors import OperationNotAllowed, field_error
+from store_manager.models.changes import CHANGED, LOCATION, Change
+from store_manager.services.access import callers
+from store_manager.services.access.roles import OWNER
+from store_manager.services.indexes import change_log
+from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from datetime import date, datetime, tzinfo
+
+    from store_manager.services.shop.values import Location, Shop
+
+MAX_DAYS_AHEAD = 90
+NEW_FOR_WEEKS = 8
+"""How long the owner of a new location is asked for its day."""
+
+
+def require_allowed(former: date | None, location: Location, timezone: tzinfo) -> None:
+    """Raise `OperationNotAllowed` or `RequestInvalid` unless the caller may replace the `former` day by the location's.
+
+    Anybody may leave the day as it is. `timezone` is that of the store.
+    """
+    if location.set_up_until == former:
+        return
+    caller = callers.caller()
+    if caller is not None and caller.role != OWNER:
+        raise OperationNotAllowed(f"Only an owner can change `set_up_until`, and your role is {caller.role}.")
+    latest = _today_at(location, timezone) + timedelta(days=MAX_DAYS_AHEAD)
+    if location.set_up_until and location.set_up_until > latest:
+        raise field_error("set_up_until", f"must be at most {MAX_DAYS_AHEAD} days ahead: {latest} or earlier")
+
+
+def changes_the_past(former: date | None, location: Location, timezone: tzinfo) -> bool:
+    """Tell whether what is booked already may be read differently, now that the location's day replaces `former`."""
+    day = location.set_up_until
+    if day is None or former is None:  # a location without a day has other rules from its beginning
+        return day != former
+    return day != former and min(day, former) < _today_at(location, timezone)
+
+
+def _today_at(location: Location, timezone: tzinfo) -> date:
+    return clocks.day_of(clocks.now(), ZoneInfo(location.timezone) if location.timezone else timezone)
+
+
+def describe_change(code: str, before: Shop, after: Shop) -> Change | None:
+    """Return the row for the list of changes, or None if the day of this location stays."""
+    former, day = before.set_up_days.get(code), after.set_up_days.get(code)
+    if day == former:
+        return None
+    details = f"set_up_until: {former or 'none'} → {day or 'none'}"
+    key = uuid5(NAMESPACE_OID, f"location {code}")
+    return change_log.describe(
+        LOCATION, key, clocks.now(), CHANGED, made_by=callers.caller_name(), label=code, details=details
+    )
+
+
+def find_awaited(settings: Shop) -> set[str]:
+    """Return the codes of the new, open locations that lack their day. There are none while no day can be set."""
+    undated = {one.location for one in settings.all_locations if not (one.set_up_until or one.closed)}
+    if not undated or not upgrades.TO_1_5.is_finished():
+        return set()
+    return undated - _find_existing_at(clocks.now() - timedelta(weeks=NEW_FOR_WEEKS), settings)
+
+
+def _find_existing_at(moment: datetime, settings: Shop) -> set[str]:
+    """Return the codes of the locations that the store had at a time (naive UTC)."""
+    versions = range(1, settings.version + 1)
+    version = bisect_right(versions, moment, key=lambda number: shop.at_version(number).updated_at or moment)
+    if version == 0 and (metadata_rows.find_creation_time() or moment) > moment:
+        return set()
+    return {one.location for one in shop.at_version(version).all_locations}
