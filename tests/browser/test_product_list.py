@@ -170,6 +170,7 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     page.click("S, White")
     page.fill("Price, M, Navy", "30,5")
     page.fill("Stock, M, Navy", "7")
+    page.click("Just bought")
     page.fill("Barcode, M, Navy", barcode)
     page.fill("SKU, S, Navy", other["sku"])
     page.click("Create 3 variants")
@@ -186,7 +187,9 @@ def test_one_form_creates_all_sizes_and_colours_once_and_later_adds_a_size(page,
     made = variants()["M Navy"]
     assert made["low_stock_at"] == 2
     assert [made[field] for field in ("sku", "price", "barcode")] == [f"{name[:8].upper()}-M-NAV", "30.50", barcode]
-    assert site.get(f"/stocks/{made['product_id']}")["quantity"] == 7
+    [delivery] = site.get(f"/stocks/{made['product_id']}/movements")["movements"]
+    assert (delivery["reason"], delivery["delta"], delivery["value_delta"]) == ("RECEIVED", 7, "77.00")
+    assert site.get(f"/stocks/{variants()['S Navy']['product_id']}")["quantity"] == 0
 
     page.click("Add a size or colour")
     page.fill("Size", "S, m, L")

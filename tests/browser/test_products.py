@@ -22,6 +22,7 @@ def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     page.fill("Barcode", taken["barcode"] + Keys.ENTER)
     page.fill("SKU", word)
     page.fill("In stock now", "7")
+    page.click("Already owned")
     page.fill("Cost", "4")
     page.click("Create the product")
     page.see("Enter an amount")

@@ -17,6 +17,7 @@ DETAILS = {
     "tax_classes.taxes": ["QST"],
 }
 CLASSES = {"tax_classes": [{"name": "standard", "taxes": ["GST"]}]}
+SET_UP = {"set_up_until": "2024-02-29"}
 
 
 def in_chain(shop):
@@ -26,13 +27,14 @@ def in_chain(shop):
 @case("create_location")
 def create_location(shop):
     open_till(shop)
-    return Call("/locations", {"location": "east", "name": "East"} | CLASSES, DETAILS | {"location": "west"})
+    return Call("/locations", {"location": "east", "name": "East"} | CLASSES | SET_UP, DETAILS | {"location": "west"})
 
 
 @case("change_location")
 def change_location(shop):
     open_till(shop)
-    return Call("/locations/main", CLASSES, {**DETAILS, "closed": Refused(value=True, code="REQUEST_INVALID")})
+    vary = {**DETAILS, "closed": Refused(value=True, code="REQUEST_INVALID")}
+    return Call("/locations/main", CLASSES | SET_UP, vary)
 
 
 @case("list_locations")

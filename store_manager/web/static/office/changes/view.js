@@ -32,6 +32,7 @@ const KINDS = /** @type {const} */ ([
   "PROMOTION",
   "STOCK",
   "USER",
+  "LOCATION",
   "STAFF",
   "ACCESS_KEY",
 ]);
@@ -46,6 +47,9 @@ const VIEW_OF_KIND = {
   USER: "customers",
   GIFT_CARD: "gift-cards",
 };
+
+/** The kinds whose label is a code. @type {Record<string, ((code: string) => string) | undefined>} */
+const NAME_OF_CODE = { TILL: tillName, LOCATION: locationName };
 
 /** Return a text if there is one, or else the API's own word. @param {string} name @param {string} word */
 const translate = (name, word) => (hasText("changes", name) ? t(name) : word);
@@ -123,7 +127,7 @@ function describeChange({ kind, action, id, label, details, discount }) {
   const view = action === "DELETED" ? undefined : VIEW_OF_KIND[kind ?? ""];
   // The list keeps no name of a customer, so that erasing the customer leaves none.
   const customer = kind === "USER" && view && may("get_user") && h(CustomerName, { id });
-  const name = kind === "TILL" ? tillName(label ?? "") : customer || label || (view && t("open"));
+  const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label || (view && t("open")));
   const fields = [...(details?.split("; ") ?? []), ...(discount ? [`discount: ${discount}`] : [])];
   return [
     translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`),

@@ -34,7 +34,7 @@ export async function undoBatches(batchIds) {
 export const noteOf = (title) => `${title} #${newKey().slice(0, 8)}`;
 
 /** Return the latest changes, each with all its batches. @param {string} reference @returns {Promise<Change[]>} */
-export async function listChanges(reference) {
+export async function listChanges(reference, { kinds = ["prices", "products"], limit = MAX_LISTED } = {}) {
   /** @type {Map<string, Schema<"BatchHead">[]>} */
   const byNote = new Map();
   /** @type {string | null} */
@@ -42,12 +42,10 @@ export async function listChanges(reference) {
   do {
     /** @type {Schema<"BatchPage">} */
     const page = await call("GET", "/batches", { query: { reference, cursor, limit: 100 } });
-    for (const batch of page.batches.filter((one) => ["prices", "products"].includes(String(one.kind)))) {
+    for (const batch of page.batches.filter((one) => kinds.includes(String(one.kind)))) {
       byNote.set(batch.note ?? "", [...(byNote.get(batch.note ?? "") ?? []), batch]);
     }
     cursor = page.next;
-  } while (cursor && byNote.size <= MAX_LISTED);
-  return [...byNote]
-    .slice(0, MAX_LISTED)
-    .map(([note, batches]) => ({ note, title: note.replace(/ #\w+$/, ""), batches }));
+  } while (cursor && byNote.size <= limit);
+  return [...byNote].slice(0, limit).map(([note, batches]) => ({ note, title: note.replace(/ #\w+$/, ""), batches }));
 }

@@ -13,7 +13,7 @@ import { texts } from "../../ui/texts.js";
 const t = texts("edits");
 
 /** @param {Change[]} rows @param {(change: Change) => Promise<void>} undo */
-export function changeTable(rows, undo) {
+export function changeTable(rows, undo, label = t("latest")) {
   /** @param {Change} change */
   const wasUndone = ({ batches }) => batches.some((one) => one.taken_back_at);
   // An undo that was cut short can be repeated, so the button stays.
@@ -24,7 +24,7 @@ export function changeTable(rows, undo) {
   /** @param {Change} change */
   const titleCell = (change) => [change.title, " ", wasUndone(change) && h("span", { class: "mark" }, t("was_undone"))];
   return table({
-    label: t("latest"),
+    label,
     rows,
     keyOf: (change) => change.batches[0].batch_id,
     columns: [

@@ -15,6 +15,7 @@ import { useFigures } from "./cards.js";
 import { compareDays } from "./days.js";
 import { FirstSteps, readProgress } from "./first-steps.js";
 import { BestSellers, Clerks, Locations } from "./rankings.js";
+import { SetUpQuestion } from "./set-up.js";
 import { Debtors, Due, Flagged, LowStock, Shortages } from "./tasks.js";
 import { Today } from "./today.js";
 import { findWarnings } from "./warnings.js";
@@ -71,6 +72,7 @@ export function View() {
     ),
     warnings.filter((one) => one.isUrgent).map((one) => h(Notice, { kind: "bad" }, sentenceOf(one))),
     isNew && steps,
+    h(SetUpQuestion, null),
     h(Today, shown),
     h(
       "div",

@@ -23,6 +23,7 @@ import { BATCH_LINES } from "../import/batches.js";
 import { combine, keyOf, makeSkus, optionsOf, parseValues } from "./combinations.js";
 import { REFERENCE } from "./edits.js";
 import { ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
+import { bookFirstUnits, originField } from "./first-units.js";
 import { showFamily } from "./list.js";
 import { KindTabs } from "./new.js";
 import { byOptions } from "./rows.js";
@@ -105,6 +106,8 @@ function FamilyForm({ name, variants }) {
   const offered = isTooMany ? [] : listMissing(values, existing, taken);
   const chosen = offered.filter((variant) => variant.isChosen);
   const hasStock = values.tracked && may("batch_counts");
+  /** @param {Variant} variant */
+  const unitsOf = ({ key }) => (hasStock ? (parseUnits(values[`quantity.${key}`] || 0, like) ?? 0) : null);
   /** The request that got no answer. It is sent again with its key, and then does only what is left. */
   const unanswered = useRef(/** @type {{ lines: string, key: string, note: string } | null} */ (null));
 
@@ -119,12 +122,10 @@ function FamilyForm({ name, variants }) {
     if (chosen.length === 0) {
       throw new Mistake(isTooMany ? t("too_many", { count: BATCH_LINES }) : t(options.length ? "none_new" : "none"));
     }
-    const lines = chosen.map((variant) => lineOf(variant, { ...read, name: family }, like, hasStock));
-    for (const line of lines) {
-      if (
-        line.initial_quantity &&
-        !(await isMeant(line.initial_quantity, /** @type {any} */ ({ ...line, product_id: "" })))
-      ) {
+    const quantities = chosen.map(unitsOf);
+    const lines = chosen.map((variant, place) => lineOf(variant, { ...read, name: family }, like, quantities[place]));
+    for (const [place, quantity] of quantities.entries()) {
+      if (quantity && !(await isMeant(quantity, /** @type {any} */ ({ ...lines[place], product_id: "" })))) {
         return;
       }
     }
@@ -135,16 +136,24 @@ function FamilyForm({ name, variants }) {
       if (batch.lines.some((line) => line.outcome === "unknown")) {
         throw new Unanswered();
       }
-      return batch.lines.filter((line) => line.outcome === "refused");
+      return batch.lines;
     }
+    /** @param {Schema<"BatchLine">} line */
+    const isRefused = (line) => line.outcome === "refused";
     let refused = /** @type {Schema<"BatchLine">[]} */ ([]);
     if (unanswered.current?.lines !== JSON.stringify(lines)) {
-      refused = await send({ query: { preview: true } });
+      refused = (await send({ query: { preview: true } })).filter(isRefused);
       const note = noteOf(t("note", { name: family, count: lines.length }));
       unanswered.current = { lines: JSON.stringify(lines), key: newKey(), note };
     }
     if (refused.length === 0) {
-      refused = await send({ key: unanswered.current.key }, unanswered.current.note);
+      const { key, note } = unanswered.current;
+      const sent = await send({ key }, note);
+      refused = sent.filter(isRefused);
+      const units = sent
+        .filter((line) => !isRefused(line) && quantities[line.line])
+        .map((line) => ({ product_id: String(line.product_id), quantity: Number(quantities[line.line]) }));
+      await bookFirstUnits(units, read, note);
     }
     unanswered.current = null;
     if (refused.length > 0) {
@@ -231,6 +240,7 @@ function FamilyForm({ name, variants }) {
           { class: "new-variants", "aria-label": label("variants") },
           offered.map((variant) => variantFields(variant, form, hasStock ? like : null)),
         ),
+      chosen.some(unitsOf) && originField(values),
     ),
   );
 }
@@ -278,8 +288,12 @@ function variantFields({ key, text, sku, isChosen }, form, measured) {
   );
 }
 
-/** A new variant takes over what the form does not ask from the family's first one. @param {Variant} variant @param {Values} values @param {Partial<Product>} like @param {boolean} hasStock @returns {Values} */
-function lineOf({ key, options, text, sku }, values, like, hasStock) {
+/**
+ * A new variant takes over what the form does not ask from the family's first one. Its units are booked afterwards.
+ * @param {Variant} variant @param {Values} values @param {Partial<Product>} like @param {number | null} quantity
+ * @returns {Values}
+ */
+function lineOf({ key, options, text, sku }, values, like, quantity) {
   const { name, category, tax_class, cost, supplier, tracked } = values;
   const { unit, price_per, description, open_price } = like;
   const low_stock_at = tracked ? parseUnits(values.low_stock_at ?? "", like) : null;
@@ -291,10 +305,7 @@ function lineOf({ key, options, text, sku }, values, like, hasStock) {
     barcode: values[`barcode.${key}`],
     asks_for_note: like.asks_for_note || null,
     prices: prices.length > 0 && Number(price) === Number(like.price) ? Object.fromEntries(prices) : null,
-    ...(hasStock && {
-      initial_quantity: parseUnits(values[`quantity.${key}`] ?? 0, like),
-      location: currentLocation(),
-    }),
+    ...(quantity === 0 && { initial_quantity: 0, location: currentLocation() }),
   };
   return { ...Object.fromEntries(Object.entries(given).filter(([, value]) => (value ?? "") !== "")), expected: null };
 }

@@ -8,8 +8,9 @@ import { may, shop } from "../../ui/session.js";
 import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { useCategories } from "../goods/catalogue-copy.js";
-import { COST_PLACES, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
+import { COST_PLACES, parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { listSuppliers } from "../suppliers/form.js";
+import { originField } from "./first-units.js";
 import { parseOptions } from "./values.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
@@ -76,6 +77,7 @@ export function ProductFields({ values, measured, isNew }) {
       isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
       (isNew || values.tracked) && minimumField(measured),
     ),
+    isNew && Boolean(parseUnits(values.quantity, measured)) && originField(values),
     branches.length > 0 &&
       section(
         "prices",

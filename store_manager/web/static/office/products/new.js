@@ -1,17 +1,18 @@
-import { call, callOnce, newKey, Refused, Unanswered } from "../../ui/api.js";
+import { call, callOnce, newKey } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
 import { Heading } from "../../ui/heading.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { currentLocation } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { noteOf } from "../goods/batches.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { fitTogether, ProductFields } from "./fields.js";
+import { bookFirstUnits } from "./first-units.js";
 import { changedNames, makeSku, toBody, toForm, toMaps } from "./values.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -87,9 +88,11 @@ function NewForm({ like }) {
       return;
     }
     const { product_id, name } = await callOnce("POST", "/products", { body });
-    const isCounted = quantity === null || (await count(product_id, quantity));
+    if (tracked) {
+      await bookFirstUnits([{ product_id, quantity }], values, noteOf(name));
+    }
     notify(t("created", { name }));
-    location.replace(href("products", product_id) + (isCounted ? "" : "?uncounted"));
+    location.replace(href("products", product_id));
   }
 
   return h(
@@ -101,21 +104,4 @@ function NewForm({ like }) {
       h(ProductFields, { values: form.values, measured, isNew: true }),
     ),
   );
-}
-
-/** Tell whether the first count was stored. The product exists either way. @param {string} product_id @param {number} quantity */
-async function count(product_id, quantity) {
-  try {
-    await call("PUT", "/stocks/{product_id}", {
-      path: { product_id },
-      query: { location: currentLocation() },
-      body: { quantity },
-    });
-    return true;
-  } catch (error) {
-    if (error instanceof Refused || error instanceof Unanswered) {
-      return false;
-    }
-    throw error;
-  }
 }

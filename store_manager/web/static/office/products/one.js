@@ -3,7 +3,7 @@ import { confirm } from "../../ui/dialog.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { isChain, locationName, useLocation } from "../../ui/locations.js";
-import { Action, Notice, notify } from "../../ui/notice.js";
+import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -22,8 +22,8 @@ import { byOptions } from "./rows.js";
 
 const t = texts("products");
 
-/** `isUncounted`: the product is new, and its first count failed. @param {{ productId: string, isUncounted: boolean }} props */
-export function OneProduct({ productId, isUncounted }) {
+/** @param {{ productId: string }} props */
+export function OneProduct({ productId }) {
   const path = { product_id: productId };
   const load = useLoad(() => call("GET", "/products/{product_id}", { path }), []);
   const name = load.data ? nameOf(load.data) : t("title");
@@ -66,7 +66,6 @@ export function OneProduct({ productId, isUncounted }) {
       { title: name, back: [href("products"), t("title")] },
       may("create_product") && h("a", { class: "button quiet", href: href("products", "new") }, t("add_another")),
     ),
-    isUncounted && h(Notice, { kind: "warn" }, t("count_failed")),
     loaded(load, (product) => [
       h("p", { class: "soft" }, `${t("sku")} ${product.sku}`),
       h(

@@ -26,5 +26,5 @@ export function View({ parts: [part], query }) {
   if (part === "retired") {
     return h(Retired, null);
   }
-  return part ? h(OneProduct, { key: part, productId: part, isUncounted: query.has("uncounted") }) : h(List, null);
+  return part ? h(OneProduct, { key: part, productId: part }) : h(List, null);
 }

@@ -18,6 +18,7 @@ import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
 import { PaymentMethods } from "./payment-methods.js";
 import { Region } from "./region.js";
+import { SetUpDays } from "./set-up.js";
 import {
   CashDialog,
   DETAILS,
@@ -39,7 +40,7 @@ import { ClassDialog, describeClass, describeRates, PresetDialog, TaxDialog } fr
 const t = texts("settings");
 const ui = texts("ui");
 
-/** @type {{ name: string, icon: import("../icons.js").IconName, parts: (shop: Shop, open: Open) => ComponentChildren }[]} */
+/** @type {{ name: string, icon: import("../icons.js").IconName, parts: (shop: Shop, open: Open, part?: string) => ComponentChildren }[]} */
 const PAGES = [
   {
     name: "shop",
@@ -50,11 +51,15 @@ const PAGES = [
   { name: "payments", icon: "payments", parts: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)] },
   { name: "tills", icon: "tills", parts: (shop, open) => [tills(shop, open), printer(), scales(shop, open)] },
   { name: "invoices", icon: "file", parts: (shop, open) => h(Invoicing, { shop, open }) },
-  { name: "locations", icon: "locations", parts: (shop, open) => h(Locations, { shop, open }) },
+  {
+    name: "locations",
+    icon: "locations",
+    parts: (shop, open, opened) => [h(Locations, { shop, open }), h(SetUpDays, { opened })],
+  },
 ];
 
 /** @param {import("../../ui/routes.js").Route} route */
-export function View({ parts: [name] }) {
+export function View({ parts: [name, part] }) {
   const page = PAGES.find((one) => one.name === name) ?? PAGES[0];
   const { shop } = useSession();
   useLocation();
@@ -81,7 +86,7 @@ export function View({ parts: [name] }) {
       }
       /** @type {Open} */
       const open = (draw) => () => show(draw({ shop, onClose }));
-      return h("div", { key: page.name, class: "stack settings" }, page.parts(shop, open), footer(shop));
+      return h("div", { key: page.name, class: "stack settings" }, page.parts(shop, open, part), footer(shop));
     }),
     dialog,
   ];
