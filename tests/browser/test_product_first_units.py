@@ -59,7 +59,7 @@ def test_owned_variants_are_a_first_count_that_can_become_a_delivery_after_a_sal
     word = unique_word()
     site.patch("/locations/main", {"set_up_until": "2024-02-29"})
     page.open("/office#/products/family", language="fr", width=375)
-    page.fill("Valeurs de l’option 1", "S")
+    page.fill("Valeurs", "S")
     for label, text in {"Nom": word, "Prix": "10", "Coût": "4,00", "Référence, S": word, "Stock, S": "12"}.items():
         page.fill(label, text)
     page.click("Déjà à moi")
