@@ -46,7 +46,6 @@ _BY_PARAMETER = {
 
 _BY_ORDER_FILTER: dict[tuple[str, ...], str] = {
     ("product", "productid", "sku", "barcode"): "GET /stocks/{product_id}/movements names a tracked product's orders",
-    ("waiting",): "List the orders with the `status` CONFIRMED or PAID, and read `waiting` in each",
 }
 
 

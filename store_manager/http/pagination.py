@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from flask_restx import fields as restx
 
-from store_manager.http.fields import TextField, WholeField
+from store_manager.http.fields import ColumnField, TextField, WholeField
 from store_manager.http.representations import Fields, Query, Representation
+from store_manager.services.text import normalization
 
 MAX_ENTRIES = 100
 DEFAULT_ENTRIES = 20
@@ -30,6 +33,28 @@ def search_field(searched: str) -> TextField:
         f"Beginnings of words in the {searched}, in any order; capitals, accents and punctuation make no difference"
     )
     return TextField(description=description, limits={"minLength": 1, "maxLength": 100})
+
+
+class CommaList(ColumnField):
+    """A query parameter with several values, which are separated by commas."""
+
+    def __init__(self, item: ColumnField, description: str) -> None:
+        super().__init__(description=description, limits={"minLength": 1})
+        self._item = item
+
+    def convert(self, given: Any) -> list[Any]:
+        """Return the values, without spaces around them."""
+        texts = list(filter(None, map(normalization.trim, given.split(","))))
+        if not 1 <= len(texts) <= MAX_ENTRIES:
+            raise ValueError(f"must have 1 to {MAX_ENTRIES} values, separated by commas")
+        return [self._item.read(text) for text in texts]
+
+
+def named_entries(item: ColumnField, what: str) -> CommaList:
+    """Return the parameter that limits a list to the entries which it names."""
+    return CommaList(
+        item, f"Up to {MAX_ENTRIES} {what}, separated by commas. All that are found come on one page, in this order"
+    )
 
 
 def page_query(name: str, filters: Fields | None = None) -> Query:

@@ -70,6 +70,10 @@ class Representation:
         """The representation that is used for CSV."""
         self.last_columns: tuple[str, ...] = ()
         """The columns that a table ends with, so that the released ones keep their positions."""
+        self.complete: Callable[[Any], Any] = lambda thing: thing
+        """Returns the thing with what is shown of it but stored elsewhere. It may read the database."""
+        self.describe_unversioned: Callable[[Any], str] = lambda _: ""
+        """Returns a text of what `complete` has added, so that the ETag changes with it."""
 
 
 class _InputModel(RestxModel):

@@ -189,8 +189,9 @@ def read_query(expected: Query, errors: list[FieldError]) -> dict[str, Any]:
     """Return the values of the query's parameters, defaults filled in."""
     wrong = _find_repeated(name for name, _ in request.args.items(multi=True)) + _find_unreadable()
     for name in expected.model if wrong else ():
-        if f"{name}s" in expected.model and len(request.args.getlist(name)) > 1:
-            wrong.append(FieldError(f"{name}s", "takes several values, separated by commas"))
+        plural = f"{name}es" if name.endswith("s") else f"{name}s"
+        if plural in expected.model and len(request.args.getlist(name)) > 1:
+            wrong.append(FieldError(plural, "takes several values, separated by commas"))
     if wrong:
         errors += wrong
         return {}
@@ -263,7 +264,7 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     if tag is None:
         errors.append(FieldError("If-Match", 'must be one entity tag such as "17", or *'))
         return None
-    ours = re.fullmatch(r"([0-9]{1,18})(-[0-9a-f]{8})?", tag[2])  # the ETag of a masked response has a suffix
+    ours = re.fullmatch(r"([0-9]{1,18})(-[0-9a-f]{8})?", tag[2])  # a suffix stands for what is not versioned
     return int(ours[1]) if ours and tag[1] is None else UNKNOWN_VERSION
 
 

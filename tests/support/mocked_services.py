@@ -10,6 +10,7 @@ from uuid import UUID
 import pytest
 
 from store_manager.dao import stocks as stock_rows
+from store_manager.dao import users as user_rows
 from store_manager.models import OrderRow, Product
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.orders import queries
@@ -48,10 +49,18 @@ def serve(monkeypatch: pytest.MonkeyPatch, service: ModuleType, name: str, retur
     """Let a service's function return this, and remember how it was called."""
     function: Mock = create_autospec(getattr(service, name), return_value=returned)
     monkeypatch.setattr(service, name, function)
+    if isinstance(returned, Order):
+        _serve_what_orders_lack(monkeypatch)
     return function
 
 
+def _serve_what_orders_lack(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let no order wait for its goods, and no customer have a name."""
+    monkeypatch.setattr(stock_rows, "find_many", lambda _: {})
+    monkeypatch.setattr(user_rows, "find_names", lambda _: {})
+
+
 def serve_orders(monkeypatch: pytest.MonkeyPatch, page: Any) -> Mock:
-    """Let the list of orders be this page. None of them waits for its goods."""
-    serve(monkeypatch, stock_rows, "find_many", {})
+    """Let the list of orders be this page."""
+    _serve_what_orders_lack(monkeypatch)
     return serve(monkeypatch, queries, "find_page", page)

@@ -9,8 +9,8 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.column_types import MapField, field_of
-from store_manager.http.fields import ColumnField, IdField, ObjectField, TextField
-from store_manager.http.pagination import MAX_ENTRIES
+from store_manager.http.fields import IdField, ObjectField, TextField
+from store_manager.http.pagination import named_entries
 from store_manager.http.representations import Fields, fields_on_create, given_field
 from store_manager.models import Product
 from store_manager.models.base import MAX_QUANTITY
@@ -51,28 +51,13 @@ class ByLocationField(MapField):
         return super().convert(given) or None
 
 
-class _CommaList(ColumnField):
-    """A query parameter with several values, which are separated by commas."""
-
-    def __init__(self, item: ColumnField, what: str) -> None:
-        super().__init__(
-            description=f"Up to {MAX_ENTRIES} {what}, separated by commas. All that are found come on one page, in "
-            "this order",
-            limits={"minLength": 1},
-        )
-        self._item = item
-
-    def convert(self, given: Any) -> list[Any]:
-        """Return the values, without spaces around them."""
-        texts = list(filter(None, map(normalization.trim, given.split(","))))
-        if not 1 <= len(texts) <= MAX_ENTRIES:
-            raise ValueError(f"must have 1 to {MAX_ENTRIES} values, separated by commas")
-        return [self._item.read(text) for text in texts]
-
-
 # As it is typed: products of version 0.1.0 may differ by a space alone.
 _SKU = given_field(Product.column("sku"), required=False, nullable=False, format=None, maxLength=100)
-NAMED_PRODUCTS: Fields = {"sku": _SKU, "skus": _CommaList(_SKU, "SKUs"), "ids": _CommaList(IdField(), "product ids")}
+NAMED_PRODUCTS: Fields = {
+    "sku": _SKU,
+    "skus": named_entries(_SKU, "SKUs"),
+    "ids": named_entries(IdField(), "product ids"),
+}
 """The filters by which a list is limited to some products."""
 
 

@@ -27,6 +27,7 @@ from store_manager.services.orders import lifecycle
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, find_product_ids, have_open_prices
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
 from store_manager.services.orders.promotion_lines import Asked, GivenSaving
+from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -57,6 +58,11 @@ def _code_field(description: str, **options: Any) -> TextField:
     return TextField(description=description, limits=limits, example="7KQ4-M2XD-1Y7T-TPYS", **options)
 
 
+def _sku_field(description: str) -> TextField:
+    limits = {"minLength": 1, "maxLength": 64, "format": "code"}
+    return TextField(description=description, limits=limits, example="MOUSE-7")
+
+
 USER_ID = given_field(OrderRow.column("user_id"), required=False)
 METHOD = given_field(OrderRow.column("payment_method"), required=False, minLength=1, maxLength=64)
 TILL = TextField(
@@ -76,25 +82,24 @@ RESTOCK = FlagField(
 )
 
 _UNITS = {
-    "product_id": given_field(OrderRow.column("product_id")),
+    "product_id": given_field(OrderRow.column("product_id"), required=False, nullable=False),
     "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
     "unit": DETAILS["unit"],
 }
 ITEM = Input(
     "OrderItem",
-    {**_UNITS, "line": WholeField(description="The line that gives the units, if the product has several", example=0)},
+    {
+        **_UNITS,
+        "sku": _sku_field("In place of `product_id`: the SKU that the order shows, or else the product's present one"),
+        "line": WholeField(description="The line that gives the units, if the product has several", example=0),
+    },
     example=ITEM_EXAMPLE,
 )
 NEW_ITEM = Input(
     "NewOrderItem",
     {
         **_UNITS,
-        "product_id": given_field(OrderRow.column("product_id"), required=False, nullable=False),
-        "sku": TextField(
-            description="The product's SKU, in place of `product_id`",
-            limits={"minLength": 1, "maxLength": 64, "format": "code"},
-            example="MOUSE-7",
-        ),
+        "sku": _sku_field("The product's SKU, in place of `product_id`"),
         "unit_price": given_field(Product.column("price"), required=False),
         "note": given_field(OrderRow.column("line_note"), required=False, maxLength=MAX_NOTE_LENGTH, format="code"),
     },
@@ -299,21 +304,29 @@ def _require_right_to_prices(items: list[Item], discounts: list[Discount]) -> No
 
 
 def _read_items(given: list[dict[str, Any]]) -> list[Item]:
-    for number, item in enumerate(given):
-        if ("product_id" in item) == ("sku" in item):
-            message = "must be left out if `sku` is given" if "sku" in item else "is required, unless `sku` is given"
-            raise field_error(f"items[{number}].product_id", message)
     if sum(len(item.get("line_note") or "") for item in given) > MAX_LENGTH_OF_ALL_NOTES:
         raise field_error("items", f"must have at most {MAX_LENGTH_OF_ALL_NOTES} characters in all their notes")
-    product_ids = find_product_ids([item["sku"] for item in given if "sku" in item])
     items = []
-    for item in map(dict, given):
-        if "sku" in item:
-            item["product_id"] = product_ids[item["sku"]]
+    for item in _add_product_ids(given, "items"):
         if "line_note" in item:
             item["note"] = " ".join((item.pop("line_note") or "").split())
         items.append(Item(**item))
     return items
+
+
+def read_ordered_items(body: dict[str, Any], param: str = "items") -> list[ReturnedItem]:
+    """Return the units of an order that a request hands over, cancels or returns. Raises `RequestInvalid`."""
+    return [ReturnedItem(**item) for item in _add_product_ids(body.get(param, []), param)]
+
+
+def _add_product_ids(given: list[dict[str, Any]], param: str) -> list[dict[str, Any]]:
+    """Return copies of the items, each with a `product_id`. Raises `RequestInvalid` unless it has that or a `sku`."""
+    for number, item in enumerate(given):
+        if ("product_id" in item) == ("sku" in item):
+            message = "must be left out if `sku` is given" if "sku" in item else "is required, unless `sku` is given"
+            raise field_error(f"{param}[{number}].product_id", message)
+    product_ids = find_product_ids([item["sku"] for item in given if "sku" in item])
+    return [item | {"product_id": product_ids[item["sku"]]} if "sku" in item else dict(item) for item in given]
 
 
 def _read_promotions(body: dict[str, Any], *, is_offline: bool) -> Asked | None:

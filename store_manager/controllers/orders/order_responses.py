@@ -1,4 +1,4 @@
-"""How orders are shown. A list has summaries; a single order also has its discounts, taxes, payments and refunds."""
+"""How orders are shown. An order has the same fields in every response."""
 
 from __future__ import annotations
 
@@ -9,9 +9,11 @@ from flask_restx import fields as restx
 
 from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import PROMOTION
-from store_manager.controllers.orders.order_table import page_of_orders
+from store_manager.controllers.orders import order_table
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.http.fields import (
+    SEES_PEOPLE,
+    STAFF_IS_SHOWN,
     CostField,
     FlagField,
     IdField,
@@ -23,13 +25,16 @@ from store_manager.http.fields import (
     TimeField,
     WholeField,
 )
-from store_manager.http.representations import Representation, shown_fields
+from store_manager.http.pagination import page_of
+from store_manager.http.representations import Fields, Representation, shown_fields
 from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind, FlagKind
 from store_manager.models.orders import STATUSES
 from store_manager.services.money import loyalty
+from store_manager.services.orders import shown_orders
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -38,6 +43,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order, OrderLine
+    from store_manager.services.orders.shown_orders import ShownOrder
 
 NUMBER = "1Y7T-TPYS"
 
@@ -74,33 +80,33 @@ def _list_returns(order: Order) -> list[Handover]:
     return order.show_as_sold(order.returns)
 
 
+def _rename_entries(field: restx.List, entry: Representation) -> restx.List:
+    return _list_of(entry, field.description, field.attribute)
+
+
+def show_order(order: Order) -> ShownOrder:
+    """Return an order with whether it waits, and with its customer's name if the caller may see that."""
+    return shown_orders.show(order, with_name=STAFF_IS_SHOWN.get())
+
+
+def _show_page(page: Page[Order]) -> Page[ShownOrder]:
+    return Page(shown_orders.show_all(page.items, with_names=STAFF_IS_SHOWN.get()), page.next)
+
+
+def _describe_unversioned(order: ShownOrder) -> str:
+    is_plain = order.is_waiting is False and order.customer_name is None
+    return "" if is_plain else repr((order.is_waiting, order.customer_name))
+
+
+def single_order(name: str, fields: Fields) -> Representation:
+    """Return the representation of a response that is one order."""
+    shown = Representation(name, fields, version="head.version")
+    shown.complete = show_order
+    shown.describe_unversioned = _describe_unversioned
+    return shown
+
+
 MEASURE = shown_details("unit", "price_per", under="pricing.measure", only_with="pricing.measure")
-LINE_SUMMARY = Representation(
-    "OrderLineSummary",
-    {
-        **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
-        "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
-        "returned": WholeField(description="How many of these units were returned", required=True, example=0),
-        **MEASURE,
-    },
-)
-RETURNED_ITEM = Representation(
-    "ReturnedItem",
-    {
-        **shown_fields(OrderRow, only=("product_id", "quantity")),
-        "restock": FlagField(description="Whether they went back into the stock, or were written off", required=True),
-    },
-)
-RETURN_SUMMARY = Representation(
-    "OrderReturnSummary",
-    {
-        "at": TimeField(description="When the units came back, UTC", required=True),
-        "by": StaffField(description="Who booked it; null if unknown"),
-        "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
-        "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
-        "items": restx.List(restx.Nested(RETURNED_ITEM.model), required=True, description="What came back"),
-    },
-)
 STATUS_CHANGE = Representation(
     "StatusChange",
     {
@@ -109,37 +115,15 @@ STATUS_CHANGE = Representation(
         "by": StaffField(description="Who did it: `store-manager` for the service itself; null if unknown"),
     },
 )
-_SUMMARY = {
-    **shown_fields(OrderRow, only=("order_id",), under="head"),
-    "number": TextField(description="Its short number, for receipts and phone calls", required=True, example=NUMBER),
-    **shown_fields(OrderRow, static=True, under="head"),
-    "location": LocationField("The location that sells it", required=True),
-    "paid": MoneyField(description="The sum of the payments", required=True),
-    "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
-    "refunded": MoneyField(description="The sum of the refunds in `returns`", required=True, example="0.00"),
-    "lines": restx.List(
-        restx.Nested(LINE_SUMMARY.model),
-        attribute="lines_as_sold",
-        required=True,
-        description="The ordered products",
-    ),
-    "returns": restx.List(
-        restx.Nested(RETURN_SUMMARY.model),
-        attribute=_list_returns,
-        required=True,
-        description="The returns, oldest first",
-    ),
-    "history": restx.List(
-        restx.Nested(STATUS_CHANGE.model), required=True, description="Each status so far, oldest first"
-    ),
-}
-_WAITING = FlagField(
-    attribute="is_waiting", description="Whether it is open, and some of its goods are not in stock", required=True
+WAITING_ITEM = Representation(
+    "WaitingItem",
+    {
+        **shown_fields(OrderRow, only=("product_id", "quantity")),
+        **shown_fields(OrderRow, only=("sku", "name")),
+        "unit": TextField(description="What `quantity` counts; null for pieces", example="g", **OPTIONAL),
+    },
 )
-ORDER_PAGE = page_of_orders(Representation("OrderSummary", {**_SUMMARY, "waiting": _WAITING}))
-WAITING_ITEM = Representation("WaitingItem", shown_fields(OrderRow, only=("product_id", "quantity")))
 WAITING = collection_of("WaitingItems", "items", WAITING_ITEM, "A pack counts as units of its base product")
-
 
 TAX_AMOUNT = Representation(
     "OrderTaxAmount",
@@ -206,9 +190,17 @@ QUOTE = Representation(
 ORDER_LINE = Representation(
     "OrderLine",
     {
-        **LINE_SUMMARY.model,
+        **shown_fields(OrderRow, static=False, leave=("order_id",), under="row"),
+        "handed_over": WholeField(description="Units that were handed over", required=True, example=2),
+        "returned": WholeField(description="How many of these units were returned", required=True, example=0),
+        **MEASURE,
         **LINE_PRICES,
-        "given_up": WholeField(description="Units that were refunded before the hand-over", required=True, example=0),
+        "given_up": WholeField(
+            description="Units that were cancelled by themselves and refunded. An open order has yet to hand over "
+            "`quantity` minus `handed_over` minus `given_up`, and any other order nothing",
+            required=True,
+            example=0,
+        ),
         "refunded": MoneyField(description="What was paid back for this line", required=True, example="0.00"),
         "pack_of": IdField(
             attribute=lambda line: line.in_units and line.in_units.row.product_id,
@@ -237,7 +229,8 @@ ORDER_LINE = Representation(
 REFUNDED_ITEM = Representation(
     "RefundedItem",
     {
-        **RETURNED_ITEM.model,
+        **shown_fields(OrderRow, only=("product_id", "quantity")),
+        "restock": FlagField(description="Whether they went back into the stock, or were written off", required=True),
         "line": WholeField(description="The number of its line", required=True, example=0),
         "refund": MoneyField(description="Its part of the refund", required=True, example="29.99"),
     },
@@ -245,7 +238,10 @@ REFUNDED_ITEM = Representation(
 ORDER_RETURN = Representation(
     "OrderReturn",
     {
-        **RETURN_SUMMARY.model,
+        "at": TimeField(description="When the units came back, UTC", required=True),
+        "by": StaffField(description="Who booked it; null if unknown"),
+        "refund": MoneyField(description="What was paid back for them", required=True, example="29.99"),
+        "note": TextField(description="Any text", required=True, nullable=True, example="Too small"),
         "items": _list_of(REFUNDED_ITEM, "What came back. A refund without units has the quantity 0"),
         "location": LocationField("Where it was booked", required=True),
         "kind": TextField(
@@ -320,14 +316,36 @@ POINTS_RULE = Representation(
         "per": MoneyField(description="An amount of goods, without taxes", required=True, example="1.00"),
     },
 )
-ORDER = Representation(
+_WAITING = "Whether it is open, and some of its goods are not in stock"
+ORDER = single_order(
     "Order",
     {
-        **_SUMMARY,
+        **shown_fields(OrderRow, only=("order_id",), under="head"),
+        "number": TextField(
+            description="Its short number, for receipts and phone calls", required=True, example=NUMBER
+        ),
+        **shown_fields(OrderRow, static=True, under="head"),
+        "location": LocationField("The location that sells it", required=True),
+        "paid": MoneyField(
+            description="The sum of the payments. The shop has kept `paid` minus `paid_back`", required=True
+        ),
+        "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
+        "refunded": MoneyField(
+            description="The sum of the refunds in `returns`. It lacks that of a CANCELLED order: use `paid_back`",
+            required=True,
+            example="0.00",
+        ),
         "lines": _list_of(ORDER_LINE, "The ordered products", _list_lines),
         "returns": _list_of(ORDER_RETURN, "The returns and cancelled units, oldest first", _list_returns),
+        "history": _list_of(STATUS_CHANGE, "Each status so far, oldest first"),
         **PRICES,
-        "paid_back": MoneyField(description="All refunds, also for a cancellation", required=True, example="0.00"),
+        "paid_back": MoneyField(
+            description="All refunds, also for a cancellation. The shop has kept `paid` minus `paid_back`, with taxes. "
+            "To match the money that changed hands, add the `rounding` of each PAYMENT in `entries`, and subtract "
+            "that of each REFUND",
+            required=True,
+            example="0.00",
+        ),
         "entries": _list_of(ENTRY, "The payments, refunds and corrections, in order"),
         "points": restx.Nested(
             POINTS.model, attribute=loyalty.summarise, required=True, description="Its customer's loyalty points"
@@ -346,6 +364,35 @@ ORDER = Representation(
             "One entry once a manager has cleared the flags",
             lambda order: [order.terms.review] if order.terms.review else [],
         ),
+        "waiting": FlagField(
+            attribute="is_waiting", description=f"{_WAITING}. Null if the stock could not be read", **OPTIONAL
+        ),
+        "customer_name": TextField(
+            description="The present name of its customer. Null without a customer, after an erasure, or if it could "
+            f"not be read. Also null if your role lacks `{SEES_PEOPLE}`",
+            example="Jane Doe",
+            **OPTIONAL,
+        ),
     },
-    version="head.version",
 )
+
+# Generated clients know the orders of a list, and their parts, under these names.
+_LISTED_ITEM = Representation("ReturnedItem", REFUNDED_ITEM.model)
+_LISTED_RETURN = Representation(
+    "OrderReturnSummary", {**ORDER_RETURN.model, "items": _rename_entries(ORDER_RETURN.model["items"], _LISTED_ITEM)}
+)
+_LISTED_ORDER = Representation(
+    "OrderSummary",
+    {
+        **ORDER.model,
+        "lines": _rename_entries(ORDER.model["lines"], Representation("OrderLineSummary", ORDER_LINE.model)),
+        "returns": _rename_entries(ORDER.model["returns"], _LISTED_RETURN),
+        "waiting": FlagField(attribute="is_waiting", description=_WAITING, required=True),  # a list fails instead
+    },
+)
+ORDER_PAGE = page_of("OrderPage", "orders", _LISTED_ORDER, lines="lines")
+ORDER_PAGE.complete = _show_page
+ORDER_PAGE.table = order_table.of_orders(_LISTED_ORDER)
+FLAGGED_PAGE = page_of("FlaggedSalePage", "orders", ORDER)
+FLAGGED_PAGE.complete = _show_page
+FLAGGED_PAGE.table = order_table.of_flagged_sales(ORDER)

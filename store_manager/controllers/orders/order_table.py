@@ -1,4 +1,4 @@
-"""The list of orders. For bookkeeping, its table also has each line's cost and refund, and the local day."""
+"""The lists of orders as tables. Spreadsheets read their columns by position, so they don't grow with an order."""
 
 from __future__ import annotations
 
@@ -8,9 +8,11 @@ from flask_restx import fields as restx
 
 from store_manager import clocks
 from store_manager.http.contexts import store
-from store_manager.http.fields import DayField, MoneyField
+from store_manager.http.fields import DayField
 from store_manager.http.pagination import page_of
-from store_manager.http.representations import Representation
+from store_manager.http.representations import Fields, Representation
+from store_manager.services.orders import waiting
+from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
@@ -18,17 +20,55 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order
 
+_HEAD = (
+    *("order_id", "number", "user_id", "status", "total", "currency", "created_at", "updated_at", "payment_method"),
+    *("payment_reference", "note", "pickup_at", "reference", "location", "paid", "due", "refunded"),
+    *("lines", "returns", "history"),
+)
+_LINE = (
+    *("product_id", "sku", "name", "quantity", "unit_price", "total", "note", "handed_over", "returned"),
+    *("unit", "price_per", "payable", "refunded"),
+)
+_OF_FLAGGED_SALE = (
+    *("discount", "apply_promotions", "promotions", "discounts", "taxes", "prices_include_tax", "tax_exemption"),
+    *("paid_back", "entries", "points", "points_rule", "received_at", "flags", "reviews"),
+)
 
-def page_of_orders(order: Representation) -> Representation:
-    """Return the representation of a page whose entries have the fields of `order`."""
-    lines = order.model["lines"]
-    line = restx.Nested({**lines.container.model, "payable": MoneyField(), "refunded": MoneyField()})
-    more = {"lines": restx.List(line, attribute=lines.attribute), "day": DayField(attribute=_day_of)}
-    page = page_of("OrderPage", "orders", order, lines="lines")
-    page.table = page_of("OrderTable", "orders", Representation("OrderRows", {**order.model, **more}), lines="lines")
-    page.table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per", "location")
-    page.table.last_columns += ("reference", "paid", "due", "lines.note", "waiting")
-    return page
+
+def of_orders(order: Representation) -> Representation:
+    """Return the table of `GET /orders`. It has a row for each line, and the local day for bookkeeping."""
+    returned = order.model["returns"].container.model
+    return_cell = _pick(returned, "at", "by", "refund", "note") | {
+        "items": _narrow(returned["items"], "product_id", "quantity", "restock")
+    }
+    fields = _pick(order.model, *_HEAD, "waiting") | {
+        "lines": _narrow(order.model["lines"], *_LINE),
+        "returns": restx.List(restx.Nested(return_cell), attribute=order.model["returns"].attribute),
+        "day": DayField(attribute=_day_of),
+    }
+    table = page_of("OrderTable", "orders", Representation("OrderRows", fields), lines="lines")
+    table.complete = lambda page: Page(waiting.mark(page.items), page.next)
+    table.last_columns = ("lines.payable", "lines.refunded", "day", "lines.unit", "lines.price_per", "location")
+    table.last_columns += ("reference", "paid", "due", "lines.note", "waiting")
+    return table
+
+
+def of_flagged_sales(order: Representation) -> Representation:
+    """Return the table of `GET /sales/flagged`. It has a row for each sale."""
+    sale = Representation("FlaggedSaleRow", _pick(order.model, *_HEAD, *_OF_FLAGGED_SALE))
+    table = page_of("FlaggedSalePage", "orders", sale)
+    table.last_columns = ("paid", "due", "paid_back", "entries", "points", "points_rule", "received_at", "flags")
+    table.last_columns += ("reviews", "reference")
+    return table
+
+
+def _pick(fields: Fields, *names: str) -> Fields:
+    return {name: fields[name] for name in names}
+
+
+def _narrow(field: restx.List, *names: str) -> restx.List:
+    """Return a list whose entries have only these fields."""
+    return restx.List(restx.Nested(_pick(field.container.model, *names)), attribute=field.attribute)
 
 
 def _day_of(order: Order) -> date:

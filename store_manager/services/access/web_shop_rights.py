@@ -10,8 +10,9 @@ _PAGE = ("limit", "cursor")
 _NAMED_PRODUCTS = ("sku", "skus", "ids")
 _ITEMS = ("items", "items.product_id", "items.sku", "items.quantity", "items.unit")
 _BASKET = (*_ITEMS, "items.note", "apply_promotions", "promotion_codes")
-_SOLD_ITEMS = ("items", "items.product_id", "items.quantity", "items.unit", "items.line", "items.unit_price")
+_SOLD_ITEMS = (*_ITEMS, "items.line", "items.unit_price")
 _ORDER_DETAILS = ("note", "pickup_at", "reference")
+_ORDER_FILTERS = ("ids", "reference", "user_id", "status", "statuses", "waiting")
 _ADDRESS = ("street", "postcode", "city", "province", "country")
 _CUSTOMER = ("name", "email", "phone", *_ADDRESS, "tax_number", "business_number")
 
@@ -40,7 +41,7 @@ FIELDS: dict[str, tuple[str, ...]] = {
     # Its orders
     "quote_order": (*_BASKET, "user_id", "location"),
     "place_order": (*_BASKET, *_ORDER_DETAILS, "user_id", "location", "expected_total"),
-    "list_orders": (*_PAGE, "reference", "user_id", "status", "day", "from", "to", "location", "sort"),
+    "list_orders": (*_PAGE, *_ORDER_FILTERS, "day", "from", "to", "location", "sort"),
     "get_order": (),
     "list_waiting_items": (),
     "change_order": (*_ORDER_DETAILS, "clear_line_notes"),

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import users as user_rows
-from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound
+from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound, field_error
 from store_manager.models.claims import EMAIL, ResourceState
 from store_manager.models.events import CUSTOMER
 from store_manager.models.exposure import changeable_columns
@@ -76,12 +76,27 @@ def get(user_id: UUID) -> User:
     return lookups.get(USERS, user_id)
 
 
-def find_page(*, limit: int, cursor: str | None, search: str | None = None, email: str | None = None) -> Page[User]:
-    """Return a page of users, newest first, of those with all words of a search text, or the one with this e-mail."""
+def find_page(
+    *,
+    limit: int,
+    cursor: str | None,
+    search: str | None = None,
+    email: str | None = None,
+    ids: list[UUID] | None = None,
+) -> Page[User]:
+    """Return a page of users, newest first, of those with all words of a search text, or the one with this e-mail.
+
+    The users of `ids` come on one page, in that order.
+    """
 
     def keep(user: User) -> bool:
         return user.state == ResourceState.ACTIVE
 
+    if ids is not None:
+        if (search, email, cursor) != (None, None, None):
+            raise field_error("ids", "can't be combined with `search`, `email` or `cursor`")
+        found = lookups.find_many(USERS, ids)
+        return Page([found[user_id] for user_id in dict.fromkeys(ids) if user_id in found], None)
     if email is not None:
         if search is not None:
             message = "can't be combined with `search`"

@@ -1,10 +1,9 @@
-"""Lists orders, and finds them by number, buyer, reference, note, receipt, time and status."""
+"""Lists orders, and finds them by id, number, buyer, reference, note, receipt, time, status and waiting goods."""
 
 from __future__ import annotations
 
-from datetime import datetime
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import order_numbers as order_number_rows
@@ -17,7 +16,8 @@ from store_manager.errors import (
     RequestInvalid,
 )
 from store_manager.models.orders import (
-    STATUSES_LISTED_APART,
+    OPEN_STATUSES,
+    STATUSES,
     Order,
     OrderStatus,
 )
@@ -25,34 +25,38 @@ from store_manager.services.access import callers
 from store_manager.services.customers.users import find_users
 from store_manager.services.indexes import order_listings, order_search
 from store_manager.services.money import receipt_numbers
-from store_manager.services.orders import web_shops
+from store_manager.services.orders import waiting, web_shops
 from store_manager.services.orders.numbers import read_id, read_number
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import locations
 from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Collection, Sequence
+    from datetime import datetime
     from uuid import UUID
 
-    from store_manager.dao.listings import ListingTable
+
+_Walker: TypeAlias = "Callable[..., listing_rows.Walk]"
 
 
 class _Source(NamedTuple):
     """A way to walk through candidates, and the test of whether an order is one that was asked for."""
 
-    walk: Callable[..., listing_rows.Walk]
+    walk: _Walker
     has: Callable[[Order], bool]
 
 
 def find_page(
     *,
+    ids: Sequence[UUID] | None = None,
     search: str | None = None,
     reference: str | None = None,
     receipt: tuple[str, int] | None = None,
     user_id: UUID | None = None,
     placed: tuple[datetime, datetime] | None = None,
-    status: OrderStatus | None = None,
+    statuses: Collection[str] = (),
+    is_waiting: bool | None = None,
     location: str | None = None,
     oldest_first: bool = False,
     limit: int,
@@ -61,6 +65,7 @@ def find_page(
     """Return a page of the orders that all filters accept, newest first or oldest first.
 
     `receipt` is a till and a number. `placed` is from when on and before when it was placed (naive UTC).
+    With `is_waiting`, only open orders are found. The orders of `ids` come on one page, in that order.
     Raises `RequestInvalid` if the words of `search` fit too many users, or if there are none.
 
     A caller who is limited to locations finds the orders of others only by a lookup, as for a return.
@@ -71,29 +76,44 @@ def find_page(
         *([_search(search)] if search is not None else []),
         *([_of_buyers([user_id])] if user_id else []),
     ]
-    is_lookup = bool(lookups)
+    is_lookup = bool(lookups or ids)
     if location and not is_lookup:
         locations.require_allowed(location)
 
-    def keep(order: Order) -> bool:
-        has_status = order.head.status == status if status else order.head.status != OrderStatus.VOID
-        is_there = order.location == location if location else is_lookup or locations.is_allowed(order.location)
-        return bool(has_status and is_there and all(one.has(order) for one in lookups))
+    possible = STATUSES if is_waiting is None else OPEN_STATUSES
+    wanted = [status for status in possible if status in statuses or not statuses]
 
-    if status == OrderStatus.PENDING:  # only calls that are under way and crashes of late have left any
-        first, last = placed or (datetime.min, datetime.max)  # noqa: DTZ901 - naive UTC, too
-        placed = max(first, checkpoint_rows.find_finished_until(checkpoint_rows.PENDING)), last
-    walk = lookups[0].walk if lookups else partial(listing_rows.walk, *_listing_of(status))
+    def keep(order: Order) -> bool:
+        is_there = order.location == location if location else is_lookup or locations.is_allowed(order.location)
+        is_in_period = placed is None or placed[0] <= order.head.created_at < placed[1]
+        return order.head.status in wanted and is_there and is_in_period and all(one.has(order) for one in lookups)
+
+    read_many = order_rows.find_many if is_waiting is None else partial(_read_by_waiting, is_waiting=is_waiting)
+    if ids:
+        return Page(_keep_named(ids, read_many(ids), keep), None)
+    walk = lookups[0].walk if lookups else _walk_of(wanted)
     read = read_page if callers.web_shop() is None else web_shops.read_own_page
     return read(
         partial(walk, oldest_first=oldest_first),
-        order_rows.find_many,
+        read_many,
         cursor=cursor,
         limit=limit,
         keep=keep,
         between=placed,
         oldest_first=oldest_first,
     )
+
+
+def _read_by_waiting(order_ids: Sequence[UUID], *, is_waiting: bool) -> dict[UUID, Order]:
+    """Return by id those of these orders that wait for goods, or those that don't."""
+    marked = waiting.mark(list(order_rows.find_many(order_ids).values()))
+    return {order.head.order_id: order for order in marked if order.is_waiting == is_waiting}
+
+
+def _keep_named(ids: Sequence[UUID], found: dict[UUID, Order], keep: Callable[[Order], bool]) -> list[Order]:
+    """Return the found orders that `keep` accepts, once each and in the order of `ids`."""
+    named = [found[order_id] for order_id in dict.fromkeys(ids) if order_id in found]
+    return list(filter(keep if callers.web_shop() is None else partial(web_shops.keep_own, keep), named))
 
 
 def _search(typed: str) -> _Source:
@@ -138,22 +158,43 @@ def _among(found: list[Order]) -> _Source:
 
 
 def _any_of(sources: list[_Source]) -> _Source:
-    def walk(*, oldest_first: bool, **bounds: Any) -> listing_rows.Walk:
+    return _Source(_merge([one.walk for one in sources]), lambda order: any(one.has(order) for one in sources))
+
+
+def _merge(walks: list[_Walker]) -> _Walker:
+    def walk(*, oldest_first: bool, limit: int, **bounds: Any) -> listing_rows.Walk:
         """Merge the walks, as far as the one that has stopped first."""
-        parts = [one.walk(oldest_first=oldest_first, **bounds) for one in sources]
+        parts = [one(oldest_first=oldest_first, limit=limit, **bounds) for one in walks]
         entries = sorted({entry for part in parts for entry in part.entries}, reverse=not oldest_first)
         if end := (min if oldest_first else max)((part.next for part in parts if part.next), default=None):
             entries = [one for one in entries if (one.position <= end if oldest_first else one.position >= end)]
+        if len(entries) > limit:
+            return listing_rows.Walk(entries[:limit], entries[limit - 1].position)
         return listing_rows.Walk(entries, end)
 
-    return _Source(walk, lambda order: any(one.has(order) for one in sources))
+    return walk
 
 
-def _listing_of(status: OrderStatus | None) -> tuple[ListingTable, str]:
-    """Return the smallest listing that has all these orders, and the scope."""
-    if status in STATUSES_LISTED_APART:
-        return listing_rows.OPEN_ORDERS, status
-    return listing_rows.ORDERS, order_listings.scope_of(callers.web_shop())
+def _walk_of(statuses: list[OrderStatus]) -> _Walker:
+    """Return a walk through the smallest listings that have all orders with these statuses.
+
+    The statuses must be in the order of `STATUSES`. An order that is paid between two reads is then in the second.
+    """
+    if OrderStatus.FULFILLED in statuses:
+        return _walk_all
+    return _merge([_walk_of_status(status) for status in statuses])
+
+
+def _walk_all(**bounds: Any) -> listing_rows.Walk:
+    return listing_rows.walk(listing_rows.ORDERS, order_listings.scope_of(callers.web_shop()), **bounds)
+
+
+def _walk_of_status(status: OrderStatus) -> _Walker:
+    if status != OrderStatus.PENDING:
+        return partial(listing_rows.walk, listing_rows.OPEN_ORDERS, status)
+    # Only calls that are under way and recent crashes have left PENDING orders.
+    recovered_until = listing_rows.time_of(checkpoint_rows.find_finished_until(checkpoint_rows.PENDING))
+    return lambda after, **bounds: _walk_all(after=max(after, recovered_until), **bounds)
 
 
 def _find_by_number(typed: str) -> list[Order]:

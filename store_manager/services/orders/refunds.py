@@ -7,7 +7,7 @@ a caller chose a smaller refund, they reach both exactly when the last unit is b
 from __future__ import annotations
 
 from bisect import bisect_left
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, RequestInvalid, field_error
@@ -15,9 +15,10 @@ from store_manager.models.handovers import HandoverItem, HandoverKind
 from store_manager.money import ZERO, split_refund
 from store_manager.services.money import pricing
 from store_manager.services.orders import money_taken
+from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterator, Sequence
     from decimal import Decimal
     from uuid import UUID
 
@@ -43,6 +44,8 @@ class ReturnedItem:
     price: Decimal | None = None
     line: int | None = None
     unit: str | None = None
+    sku: str | None = None
+    """The SKU by which the caller has named the product. If the order shows it, it outranks `product_id`."""
 
 
 class Units(NamedTuple):
@@ -83,7 +86,7 @@ def choose(
         sources = _list_sources(match, free_units)
         available = _count_available(sources, free_units)
         if available < item.quantity:
-            message = f"Only {available} of product {item.product_id} can be {VERBS[kind]}."
+            message = f"Only {available} of product {item.sku or item.product_id} can be {VERBS[kind]}."
             raise OrderStateConflict(message, order_status=order.head.status)
         to_skip = min(skip_cheapest or 0, available - item.quantity)
         chosen += _take_units(item, sources, free_units, to_skip)
@@ -155,12 +158,15 @@ def _match(items: Sequence[ReturnedItem], lines: list[OrderLine], *, opens_packs
     lines_by_product = _group_by_product(lines, opens_packs=opens_packs)
     matches = []
     errors = []
-    for number, item in enumerate(items):
+    for number, item in enumerate(_follow_skus(items, lines)):
         of_product = lines_by_product.get(item.product_id, [])
         with_number = [line for line in of_product if item.line in (None, line.row.line)]
         fitting = [line for line in with_number if item.price in (None, line.row.unit_price)]
         if not of_product:
-            errors.append(FieldError(f"items[{number}].product_id", f"is not in the order: {item.product_id}"))
+            named_by = "sku" if item.sku else "product_id"
+            errors.append(
+                FieldError(f"items[{number}].{named_by}", f"is not in the order: {item.sku or item.product_id}")
+            )
         elif not fitting:
             wrong_field = "unit_price" if with_number else "line"
             errors.append(FieldError(f"items[{number}].{wrong_field}", "matches no line of this product in the order"))
@@ -170,6 +176,31 @@ def _match(items: Sequence[ReturnedItem], lines: list[OrderLine], *, opens_packs
     if errors:
         raise ReferenceInvalid("The order does not have these products.", errors)
     return matches
+
+
+def _follow_skus(items: Sequence[ReturnedItem], lines: list[OrderLine]) -> Iterator[ReturnedItem]:
+    """Yield each item with the product that its SKU has in the order. Raises `RequestInvalid` if that is several.
+
+    The product may have been archived since, or its SKU may have gone to another product.
+    """
+    products_by_sku = _group_by_sku(lines) if any(item.sku for item in items) else {}
+    for number, item in enumerate(items):
+        product_ids = products_by_sku.get(normalize_code(item.sku), set()) if item.sku else set()
+        if len(product_ids) > 1:
+            raise field_error(f"items[{number}].sku", "names several products of the order: send `product_id`")
+        yield replace(item, product_id=next(iter(product_ids))) if product_ids else item
+
+
+def _group_by_sku(lines: list[OrderLine]) -> dict[str, set[UUID]]:
+    """Return the products of these lines, and the base products of packs, by the SKU that they had when ordered."""
+    products_by_sku: dict[str, set[UUID]] = {}
+    for line in lines:
+        sold_id = line.pricing.pack_id or line.row.product_id
+        products_by_sku.setdefault(normalize_code(line.row.sku), set()).add(sold_id)
+        if line.pricing.pack_id:
+            base_sku, _ = line.pricing.base_label
+            products_by_sku.setdefault(normalize_code(base_sku), set()).add(line.row.product_id)
+    return products_by_sku
 
 
 def _group_by_product(lines: list[OrderLine], *, opens_packs: bool) -> dict[UUID, list[OrderLine]]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import orders as order_rows
 from store_manager.dao import scans as scanned_rows
@@ -15,7 +15,7 @@ from store_manager.models.stocks import HEAD, OperationState, stock_id_of
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Mapping, Sequence
     from uuid import UUID
 
     from store_manager.models.stocks import Stock, StockId
@@ -29,15 +29,41 @@ class ListedOrder(Order):
 
 
 def mark(listed: Sequence[Order]) -> list[ListedOrder]:
-    """Return these orders, each with whether it waits. Only open orders cost a read."""
-    lacking = _find_lacking(listed, stock_rows.find_many({key for order in listed for key in _list_promised(order)}))
-    return [ListedOrder(order.lines, order.head.order_id in lacking) for order in listed]
+    """Return these orders, each with whether it waits. Only open orders that have no mark yet cost a read."""
+    promised = {order.head.order_id: _list_promised(order) for order in listed if not isinstance(order, ListedOrder)}
+    lacking = _find_lacking(promised, stock_rows.find_many(key for units in promised.values() for key in units))
+    return [
+        order if isinstance(order, ListedOrder) else ListedOrder(order.lines, order.head.order_id in lacking)
+        for order in listed
+    ]
+
+
+class LackingItem(NamedTuple):
+    """Units for which an order waits. For a pack, they are units of its base product."""
+
+    product_id: UUID
+    quantity: int
+    sku: str
+    name: str
+    unit: str | None
+
+
+def list_lacking(order: Order) -> list[LackingItem]:
+    """Return the units for which an order waits, with the names that their products had when they were ordered."""
+    lines = {line.row.product_id: line for line in order.present_lines}
+    items = []
+    for product_id, units in find(order).items():
+        line = lines[product_id]
+        sku, name = line.pricing.base_label or (line.row.sku, line.row.name)
+        items.append(LackingItem(product_id, units, sku, name, line.pricing.unit))
+    return items
 
 
 def find(order: Order) -> dict[UUID, int]:
     """Return the units for which an order waits, by product. A handover's group commits start from this read."""
-    heads = balances.GROUP_COMMITS.prefetch_heads(_list_promised(order), skips_busy=False)
-    return _find_lacking([order], heads).get(order.head.order_id, {})
+    order_id, promised = order.head.order_id, _list_promised(order)
+    heads = balances.GROUP_COMMITS.prefetch_heads(promised, skips_busy=False)
+    return _find_lacking({order_id: promised}, heads).get(order_id, {})
 
 
 def require_ready(order: Order, units: Mapping[UUID, int]) -> None:
@@ -61,15 +87,17 @@ def _list_promised(order: Order) -> dict[StockId, int]:
     return {stock_id_of(key, order.location): remaining[key] for key in order.stock_demand if remaining[key]}
 
 
-def _find_lacking(some: Iterable[Order], heads: Mapping[StockId, Stock]) -> dict[UUID, dict[UUID, int]]:
-    """Return the units that are not there, by order and product."""
+def _find_lacking(
+    promised: Mapping[UUID, Mapping[StockId, int]], heads: Mapping[StockId, Stock]
+) -> dict[UUID, dict[UUID, int]]:
+    """Return those of the promised units that are not there, by order and product."""
     short = {key: head for key, head in heads.items() if head.reserved > head.on_hand}
     served = {key: _serve(key) if head.on_hand else {} for key, head in short.items()}
     lacking = defaultdict["UUID", dict["UUID", int]](dict)
-    for order in some:
-        for key, promised in _list_promised(order).items():
-            if key in short and (units := promised - served[key].get(order.head.order_id, 0)) > 0:
-                lacking[order.head.order_id][short[key].place.product_id] = units
+    for order_id, units_by_stock in promised.items():
+        for key, units in units_by_stock.items():
+            if key in short and (missing := units - served[key].get(order_id, 0)) > 0:
+                lacking[order_id][short[key].place.product_id] = missing
     return lacking
 
 

@@ -7,6 +7,7 @@ row sets it. So a new key of the same name takes over, and a person or a device 
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from store_manager.dao import listings as listing_rows
@@ -51,6 +52,11 @@ def owns_customer(user_id: UUID, *, serial: bool = False) -> bool:
     return user is not None and owns(user)
 
 
+def keep_own(keep: Callable[[Order], bool], order: Order) -> bool:
+    """Tell whether an order is the calling web shop's, and `keep` accepts what the web shop may see of it."""
+    return owns(order.head) and keep(hide_staff_additions(order))
+
+
 def read_own_page(
     walk: Callable[..., listing_rows.Walk],
     read_many: Callable[[list[UUID]], dict[UUID, Order]],
@@ -63,15 +69,12 @@ def read_own_page(
     """Return a page of the calling web shop's orders, with the arguments of `read_page`.
 
     That function's cursor can name any order that it has examined. This one reads on, until it knows whether another
-    order of the web shop follows. `keep` gets only what the web shop may see of an order.
+    order of the web shop follows.
     """
-
-    def keep_own(order: Order) -> bool:
-        return owns(order.head) and keep(hide_staff_additions(order))
-
+    keep = partial(keep_own, keep)
     found: list[Order] = []
     while len(found) <= limit:
-        page = read_page(walk, read_many, cursor=cursor, limit=limit + 1 - len(found), keep=keep_own, **options)
+        page = read_page(walk, read_many, cursor=cursor, limit=limit + 1 - len(found), keep=keep, **options)
         found += page.items
         cursor = page.next
         if cursor is None and len(found) <= limit:

@@ -700,11 +700,11 @@ def test_an_order_that_is_not_listed_is_listed_again(plants: Plants) -> None:
     order = lifecycle.get(order_id)
     head = order.head
     index_rows.remove(order_listings.INDEXED.rows_of(order))
-    for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
+    for filters in ({}, {"user_id": head.user_id}, {"statuses": ["CONFIRMED"]}):
         assert queries.find_page(**filters, limit=9, cursor=None).items == []
     assert len(find_about(order_id, by=[Code.LISTING_MISSING])) == 4
     is_mended(order_id, code=Code.LISTING_MISSING)
-    for filters in ({}, {"user_id": head.user_id}, {"status": "CONFIRMED"}):
+    for filters in ({}, {"user_id": head.user_id}, {"statuses": ["CONFIRMED"]}):
         [listed] = queries.find_page(**filters, limit=9, cursor=None).items
         assert listed.head.order_id == order_id
     assert plants
@@ -742,7 +742,9 @@ def test_orders_of_older_versions_are_found_after_the_migration(database: Databa
     migrate(database, plants.settings, "0003")
     assert find() == []
     for order_id, status in zip(placed, ("CONFIRMED", "PAID", "FULFILLED", "CANCELLED"), strict=True):
-        assert [one.head.order_id for one in queries.find_page(status=status, limit=9, cursor=None).items] == [order_id]
+        assert [one.head.order_id for one in queries.find_page(statuses=[status], limit=9, cursor=None).items] == [
+            order_id
+        ]
 
 
 def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_in_no_list(
@@ -758,7 +760,7 @@ def test_interrupted_orders_are_found_among_the_rejected_ones_and_refused_ones_i
     head = lifecycle.get(interrupted).head
 
     def listed() -> list[list[UUID]]:
-        filters: list[dict[str, Any]] = [{}, {"user_id": head.user_id}, {"status": "REJECTED"}]
+        filters: list[dict[str, Any]] = [{}, {"user_id": head.user_id}, {"statuses": ["REJECTED"]}]
         pages = [queries.find_page(**one, limit=9, cursor=None).items for one in filters]
         return [[order.head.order_id for order in page] for page in pages]
 

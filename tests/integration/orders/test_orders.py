@@ -241,7 +241,7 @@ def test_orders_are_listed_newest_first_by_user_day_and_status() -> None:
     rest = queries.find_page(user_id=user.user_id, limit=3, cursor=first.next)
     assert [order.head.order_id for order in [*first.items, *rest.items]] == placed[::-1]
     assert rest.next is None
-    cancelled = queries.find_page(user_id=user.user_id, status="CANCELLED", limit=9, cursor=None)
+    cancelled = queries.find_page(user_id=user.user_id, statuses=["CANCELLED"], limit=9, cursor=None)
     assert [order.head.order_id for order in cancelled.items] == [placed[1]]
     oldest = queries.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=None)
     newest = queries.find_page(user_id=user.user_id, oldest_first=True, limit=3, cursor=oldest.next)
@@ -308,7 +308,7 @@ def test_a_paid_order_that_waits_is_found_at_once_in_both_directions(
     around = long_ago - timedelta(days=12), long_ago + timedelta(days=12)
     for oldest_first in (False, True):
         with counted() as stats:
-            page = queries.find_page(status="PAID", placed=around, oldest_first=oldest_first, limit=1, cursor=None)
+            page = queries.find_page(statuses=["PAID"], placed=around, oldest_first=oldest_first, limit=1, cursor=None)
         assert [order.head.order_id for order in page.items] == [waiting]
         assert stats.statements == 3, "the directory, the day, the order"
 
@@ -319,7 +319,7 @@ def test_a_cancelled_order_is_found_at_once_behind_all_that_came_after_it(long_a
     lifecycle.cancel(cancelled)
     with counted() as stats:
         page = queries.find_page(
-            status="CANCELLED", placed=(long_ago, long_ago + timedelta(days=1)), limit=1, cursor=None
+            statuses=["CANCELLED"], placed=(long_ago, long_ago + timedelta(days=1)), limit=1, cursor=None
         )
     assert [order.head.order_id for order in page.items] == [cancelled]
     assert stats.statements == 3, "the directory, the day, the order"
@@ -341,7 +341,7 @@ def test_pending_orders_are_looked_for_only_where_recovery_has_not_finished_yet(
 
     def find_pending() -> tuple[list[str], int]:
         with counted() as stats:
-            page = queries.find_page(status="PENDING", placed=a_day, limit=2, cursor=None)
+            page = queries.find_page(statuses=["PENDING"], placed=a_day, limit=2, cursor=None)
         assert page.next is None
         return [f"/orders/{order.head.order_id}" for order in page.items], stats.statements
 
@@ -378,8 +378,8 @@ def test_an_order_is_found_by_its_number_and_so_is_another_one_with_the_same(mon
     order = place(user.user_id, (product.product_id, 1))
     order_id, number = order.head.order_id, order.number
     assert searched(number) == searched(number.lower().replace("-", " ")) == searched(str(order_id)) == [order_id]
-    assert searched(number, status="CONFIRMED", user_id=user.user_id) == [order_id]
-    assert searched(number, status="PAID") == searched(number, user_id=uuid4()) == []
+    assert searched(number, statuses=["CONFIRMED"], user_id=user.user_id) == [order_id]
+    assert searched(number, statuses=["PAID"]) == searched(number, user_id=uuid4()) == []
     monkeypatch.setattr(pending, "uuid4", lambda: UUID(int=order_id.int ^ 1))
     twin = place(user.user_id, (product.product_id, 1)).head.order_id
     assert set(searched(number)) == {order_id, twin}
@@ -396,7 +396,7 @@ def test_orders_are_found_by_words_of_their_buyers() -> None:
     assert stats.statements <= 8
     assert searched(typed, oldest_first=True) == placed
     assert searched(f"bob {typed}") == [placed[4], placed[1]]
-    assert searched(typed, status="CANCELLED") == [placed[4]]
+    assert searched(typed, statuses=["CANCELLED"]) == [placed[4]]
     assert searched(typed, user_id=buyers[0]) == [placed[6], placed[3], placed[0]]
     assert searched(shops.new_key()) == []
     seen, cursor = [], None

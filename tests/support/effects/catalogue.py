@@ -80,9 +80,9 @@ def change_user(shop):
 
 @case("list_users")
 def list_users(shop):
-    shop.user("ada")
+    ada = shop.user("ada")
     shop.user("grace")
-    return shop.pages("/users", {"?search": f"ada {shop.word}", "?email": f"ada@{shop.word}.example"})
+    return shop.pages("/users", {"?search": f"ada {shop.word}", "?email": f"ada@{shop.word}.example", "?ids": ada})
 
 
 @case("read_catalogue")

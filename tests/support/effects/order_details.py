@@ -19,6 +19,21 @@ def reference(shop):
     return Call(shop.order(shop.product(9)), {"reference": "WEB-7"}, {"reference": "WEB-8"})
 
 
+def by_sku(operation, path, steps, param="items"):
+    @case(operation)
+    def prepare(shop):
+        url = shop.order(first := shop.product(9), shop.product(9), steps=steps)
+        new_goods = {"items": [{"product_id": first, "quantity": 1}]} if param == "returned" else {}
+        body = {param: [{"sku": f"{shop.word}-1", "quantity": 1}], **new_goods}
+        return Call(f"{url}/{path}", body, {f"{param}.sku": f"{shop.word}-2"}, read=url)
+
+
+by_sku("fulfil_order", "fulfilment", ["payment"])
+by_sku("give_up_items", "cancellations", ["payment"])
+by_sku("return_items", "returns", ["payment", "fulfilment"])
+by_sku("exchange_items", "exchanges", ["payment", "fulfilment"], "returned")
+
+
 @case("change_order")
 def cleared_line_notes(shop):
     url = shop.order(items=[{"product_id": shop.product(9), "quantity": 1, "note": "For Zoé"}])

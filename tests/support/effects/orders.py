@@ -53,7 +53,8 @@ def return_items(shop):
 @case("list_orders")
 def list_orders(shop):
     product_id, user_id = shop.product(9), shop.user()
-    shop.order(product_id, user_id=user_id, steps=["payment"])
+    paid = shop.order(product_id, user_id=user_id, steps=["payment"])
     shop.order(product_id)
     filters = {"?search": shop.word, "?user_id": user_id, "?day": LONG_AGO, "?status": "PAID", "?sort": "oldest"}
+    filters |= {"?statuses": "PAID,CANCELLED", "?waiting": "true", "?ids": paid.rpartition("/")[2]}
     return shop.pages("/orders", filters | {"?from": "2999-01-01", "?to": LONG_AGO})

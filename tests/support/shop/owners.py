@@ -13,12 +13,12 @@ from store_manager.models.access_keys import KEY
 from store_manager.services.access.callers import digest_of, make_secret
 
 
-def sign_in(app: Flask, *names: str) -> Any:
-    """Let these people in, as owners, and return a client for each."""
+def sign_in(app: Flask, *names: str, role: str = "owner") -> Any:
+    """Let these people in, by default as owners, and return a client for each."""
     now, secrets = clocks.now(), [make_secret() for _ in names]
     app.extensions[EXTENSION].keys.hold(
         AccessKey(
-            key_id=uuid4(), kind=KEY, name=name, role="owner", digest=digest_of(secret), ends_at=now + timedelta(days=1)
+            key_id=uuid4(), kind=KEY, name=name, role=role, digest=digest_of(secret), ends_at=now + timedelta(days=1)
         )
         for name, secret in zip(names, secrets, strict=True)
     )

@@ -39,7 +39,6 @@ def test_a_wrong_path_or_method_is_told_the_right_one(client, call, status, hint
         ("/products/TEA-1", "GET /products?sku="),
         ("/orders/WEB-1", "GET /orders?reference="),
         ("/orders?sku=TEA-1", "GET /stocks/{product_id}/movements"),
-        ("/orders?waiting=true", "read `waiting` in each"),
         ("/orders?page=2", "`next` as `cursor`"),
         ("/orders?updated_at_min=2026-11-22", "GET /events?since="),
         ("/products?fields=sku", "X-Fields"),

@@ -26,12 +26,14 @@ from store_manager.http.column_types import MapField, UserTypeField
 from store_manager.http.representations import Representation
 from store_manager.services.catalogue import products
 from store_manager.services.orders import lifecycle
+from store_manager.services.orders.shown_orders import ShownOrder
 from store_manager.services.requests.paging import Page
 from tests.support.mocked_services import ORDER, PRODUCT, ROW, serve, serve_orders
 from tests.support.spreadsheets import CSV, rows_of
 
 # Inputs are strict. Every other model of a namespace is a response, or a part of one.
 MODELS = {name: model for ns in NAMESPACES for name, model in ns.models.items() if not model.__strict__}
+SHOWN_ORDER = ShownOrder(ORDER.lines, is_waiting=False, customer_name=None)
 PRODUCT_PATH, ORDER_PATH = f"/products/{PRODUCT.product_id}", f"/orders/{ROW.order_id}"
 
 
@@ -177,7 +179,7 @@ def test_a_call_without_fields_refuses_a_mask(client):
 def test_any_mask_is_refused_or_gives_a_part_of_the_response(parts):
     text, errors, whole = "".join(parts), [], orders_controller.ORDER
     masks.check(text, [whole], errors)
-    assert errors or set() < set(masks.apply(text, whole).serialise(ORDER)) <= set(whole.model)
+    assert errors or set() < set(masks.apply(text, whole).serialise(SHOWN_ORDER)) <= set(whole.model)
 
 
 def test_the_etag_of_a_masked_response_revalidates_only_that_mask_and_serves_for_if_match(client, monkeypatch):

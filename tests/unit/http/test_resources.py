@@ -45,7 +45,7 @@ def test_a_list_has_twenty_entries_unless_the_caller_says_otherwise(
     find_page = serve(monkeypatch, users, "find_page", Page([USER], None))
 
     assert client.get("/users").json["next"] is None
-    find_page.assert_called_once_with(limit=20, cursor=None, search=None, email=None)
+    find_page.assert_called_once_with(limit=20, cursor=None, search=None, email=None, ids=None)
 
 
 @pytest.mark.parametrize(
@@ -152,12 +152,14 @@ def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_o
     assert client.get(f"/orders?{filters}").status_code == 200
     begin = NOW.replace(hour=5)
     find_page.assert_called_once_with(
+        ids=None,
         search="jane",
         reference=None,
         receipt=None,
         user_id=ID,
         placed=(begin, begin + timedelta(days=1)),
-        status="PAID",
+        statuses=["PAID"],
+        is_waiting=None,
         location=None,
         oldest_first=True,
         limit=20,

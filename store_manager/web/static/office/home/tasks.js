@@ -152,8 +152,12 @@ export function Due(props) {
     ]);
     const [unpaid, paid, { purchase_orders }, { transfers }] = pages;
     const all = [
-      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, user_id, pickup_at, location, waiting }) => ({
-        name: [h(CustomerName, { id: user_id }), " ", h("span", { class: "number" }, number)],
+      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, pickup_at, location, waiting, ...order }) => ({
+        name: [
+          h(CustomerName, { id: order.user_id, name: order.customer_name }),
+          " ",
+          h("span", { class: "number" }, number),
+        ],
         address: `${pageUrl("/counter")}${href("orders", order_id)}`,
         note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(location)]
           .filter(Boolean)

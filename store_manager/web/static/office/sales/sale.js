@@ -37,7 +37,11 @@ export function Sale({ id }) {
         h("span", { class: "soft" }, dateTime(order.created_at)),
         order.user_id &&
           may("get_user") &&
-          h("a", { href: href("customers", order.user_id) }, h(CustomerName, { id: order.user_id })),
+          h(
+            "a",
+            { href: href("customers", order.user_id) },
+            h(CustomerName, { id: order.user_id, name: order.customer_name }),
+          ),
         may("get_gift_card") &&
           order.lines.map(({ card_id, name }) => card_id && h("a", { href: href("gift-cards", card_id) }, name)),
       ),

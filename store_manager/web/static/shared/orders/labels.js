@@ -77,11 +77,14 @@ function loadName(user_id) {
   return loading;
 }
 
-/** It says "Customer" until the name is there, so that a link around it is never empty. @param {{ id: string | null }} props */
-export function CustomerName({ id }) {
-  const readableId = may("get_user") ? id : null;
-  const name = useLoad(async () => readableId && loadName(readableId), [readableId]).data;
-  return readableId ? (name ?? t("customer")) : "";
+/**
+ * It says "Customer" until the name is there, so that a link around it is never empty.
+ * @param {{ id: string | null, name?: string | null }} props Without the `name` that an order has, it asks for the name.
+ */
+export function CustomerName({ id, name }) {
+  const readableId = !name && may("get_user") ? id : null;
+  const loaded = useLoad(async () => readableId && loadName(readableId), [readableId]).data;
+  return readableId ? loaded || t("customer") : (name ?? "");
 }
 
 /** Draw names with their values. The row that is marked is the sum. @param {(false | [string, unknown, boolean?])[]} rows */

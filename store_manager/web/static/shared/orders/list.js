@@ -63,17 +63,20 @@ const markOf = (order) =>
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
 
 /** @param {Schema<"OrderSummary">} order @param {string} href @param {boolean} showsLocation */
-function describe({ number, user_id, lines, pickup_at, status, created_at, location, waiting }, href, showsLocation) {
+function describe(order, href, showsLocation) {
+  const { number, pickup_at, status, created_at, location, waiting } = order;
+  const customer = h(CustomerName, { id: order.user_id, name: order.customer_name });
+  const lines = order.lines.filter((line) => !line.given_up || line.given_up < line.quantity);
   const named = lines
     .slice(0, MAX_NAMED_LINES)
-    .map((line) => nameUnits(line, line.quantity) + (line.note ? ` (${line.note})` : ""));
+    .map((line) => nameUnits(line, line.quantity - (line.given_up ?? 0)) + (line.note ? ` (${line.note})` : ""));
   return h(
     "div",
     { class: "order-summary" },
     h(
       "span",
       null,
-      h("a", { href, class: "order-link" }, h("strong", null, number), " ", h(CustomerName, { id: user_id })),
+      h("a", { href, class: "order-link" }, h("strong", null, number), " ", customer),
       " ",
       showsLocation && locationMark({ location }),
       isOpen({ status }) && [" ", readinessMark(waiting)],

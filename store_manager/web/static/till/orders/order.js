@@ -179,7 +179,7 @@ export function OrderPage({ till, id, deposit }) {
         h("h2", null, t("order_number", { number: order.number })),
         statusMark(order),
         locationMark(order),
-        h("strong", null, h(CustomerName, { id: order.user_id })),
+        h("strong", null, h(CustomerName, { id: order.user_id, name: order.customer_name })),
         h("span", { class: "soft" }, dateTime(order.created_at)),
       ),
       drawBody(order),

@@ -1,0 +1,73 @@
+"""Orders as callers see them: with whether they wait for goods, and with their customers' names.
+
+No order stores these two. They are read for each response, so a delivery or an erasure shows at once.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, TypeVar
+
+import structlog
+
+from store_manager.dao import users as user_rows
+from store_manager.database import context
+from store_manager.errors import StoreError
+from store_manager.models.orders import Order
+from store_manager.services.orders import waiting
+from store_manager.services.orders.sales import Sale
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from uuid import UUID
+
+T = TypeVar("T")
+
+MAX_READ_S = 2.0
+"""How long the response with a single order waits for the stocks, and for the name."""
+
+log = structlog.get_logger(__name__)
+
+
+@dataclass(frozen=True)
+class ShownOrder(Order):
+    """An order with what it does not store. `is_waiting` is None if the stocks could not be read."""
+
+    is_waiting: bool | None
+    customer_name: str | None
+
+
+@dataclass(frozen=True)
+class ShownSale(ShownOrder, Sale):
+    """A completed sale as callers see it."""
+
+
+def show_all(orders: Sequence[Order], *, with_names: bool) -> list[ShownOrder]:
+    """Return the orders of a page, for which one statement reads all names. Raises `DatabaseUnavailable`."""
+    names = _read_names(orders) if with_names else {}
+    return [ShownOrder(order.lines, order.is_waiting, names.get(order.head.user_id)) for order in waiting.mark(orders)]
+
+
+def show(order: Order, *, with_name: bool) -> ShownOrder:
+    """Return a single order. What can't be read is None, because the request may have stored a change already."""
+    marked = _try_reading(partial(waiting.mark, [order]))
+    names = _try_reading(partial(_read_names, [order])) if with_name else None
+    is_waiting = marked[0].is_waiting if marked else None
+    name = names.get(order.head.user_id) if names else None
+    if isinstance(order, Sale):
+        return ShownSale(order.lines, order.receipt_number, is_waiting, name)
+    return ShownOrder(order.lines, is_waiting, name)
+
+
+def _read_names(orders: Sequence[Order]) -> dict[UUID, str]:
+    return user_rows.find_names(filter(None, (order.head.user_id for order in orders)))
+
+
+def _try_reading(read: Callable[[], T]) -> T | None:
+    try:
+        with context.deadline(MAX_READ_S):
+            return read()
+    except StoreError as error:
+        log.warning("order_shown_in_part", reason=error.message)
+        return None
