@@ -72,7 +72,8 @@ class Scene:
         basket = {"items": self.items, "user_id": user_id}
         orders = ["", "limit=1", "limit=2", "status=CONFIRMED&limit=1", "status=PAID&limit=1", "sort=oldest&limit=2"]
         orders += [f"reference={SHARED_REFERENCE}&limit={limit}" for limit in (1, 2)]
-        orders += [f"user_id={user_id}", f"search={order_id}", "search=Zebulon"]
+        orders += [f"user_id={user_id}", f"search={order_id}", "search=Zebulon", f"ids={order_id}"]
+        orders += ["statuses=PENDING,CONFIRMED,PAID&limit=1", "waiting=false&limit=1"]
         plain = """get_session read_catalogue get_product get_photo list_categories list_promotions get_promotion
             list_locations get_location list_stocks get_stock list_stock_locations get_user get_order list_waiting_items
             cancel_order give_up_items"""
