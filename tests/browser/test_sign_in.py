@@ -170,6 +170,21 @@ def test_a_session_that_has_ended_asks_for_a_pin_at_once_and_keeps_what_was_type
     assert (key["name"], key["created_by"]) == (name, "Ada")
 
 
+def test_the_role_of_a_web_shop_is_offered_for_a_key_and_not_for_a_link(page, team):
+    become(page, team.owner)
+    page.open("/office#/staff")
+    page.click("Link for a guest")
+    assert "Web shop" not in page.field("Role").text
+    page.click("Cancel")
+    page.click("New access key")
+    page.fill("Name of the program", "Online")
+    page.fill("Role", "Web shop")
+    page.see("only its own orders and customers")
+    page.click("Create")
+    page.see("smk_")
+    assert [key["role"] for key in team.owner.get("/keys").json["keys"]] == ["webshop"]
+
+
 def fill_basket(page, team):
     """Open the till, and scan a new product. Return its id."""
     sku = unique_word().upper()
