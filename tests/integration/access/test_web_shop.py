@@ -106,7 +106,7 @@ def test_its_refund_goes_back_in_full_after_the_customer_has_spent_the_points(ow
     order = web.place(*owner.items())
     web.on(order, "payment", method="CARD")
     owner.on(order, "customer", "PUT", user_id=user_id)
-    owner.sell_units(1, {"method": "STORE_POINTS"}, {"method": "CARD"}, user_id=user_id)
+    owner.sell(owner.items()[0] | {"unit_price": "0.10"}, payments=[{"method": "STORE_POINTS"}], user_id=user_id)
     assert list_refunds(web.on(order, verb="DELETE")) == [("CARD", "11.92")]
 
 
