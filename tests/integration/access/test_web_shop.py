@@ -56,7 +56,8 @@ def test_it_changes_pays_cancels_and_refunds_its_orders(owner, web):
     assert [one["order_id"] for one in web.get(f"/orders?user_id={user_id}")["orders"]] == [order["order_id"]]
     web.on(order, "cancellations", items=owner.items())
     owner.on(order, "fulfilment")
-    assert list_refunds(web.on(order, "returns", items=owner.items())) == [("CARD", "11.92"), ("CARD", "11.93")]
+    by_sku = [{"sku": paid["lines"][0]["sku"], "quantity": 1}]
+    assert list_refunds(web.on(order, "returns", items=by_sku)) == [("CARD", "11.92"), ("CARD", "11.93")]
 
     assert web.on(web.place(*owner.items()), verb="DELETE")["status"] == "CANCELLED"
     second = web.place(*owner.items())

@@ -168,13 +168,20 @@ def test_its_own_order_does_not_show_what_the_staff_have_added(scene):
     assert [entry["method"] for entry in order["entries"]] == ["STORE_CREDIT", "CARD"]
 
 
-@pytest.mark.parametrize("query", ["", f"reference={SHARED_REFERENCE}", "status=CONFIRMED"])
+@pytest.mark.parametrize("query", ["", f"reference={SHARED_REFERENCE}", "status=CONFIRMED", "waiting=false"])
 def test_its_pages_end_with_its_last_order(scene, query):
     expected = scene.own_ids[1:] if "status" in query else scene.own_ids
     pages = [scene.web.get(f"/orders?{query}&sort=oldest&limit=1")]
     while pages[-1]["next"]:
         pages.append(scene.web.get(f"/orders?{query}&sort=oldest&limit=1&cursor={pages[-1]['next']}"))
     assert [[order["order_id"] for order in page["orders"]] for page in pages] == [[one] for one in expected]
+
+
+def test_ids_find_only_its_own_orders_and_no_customers(scene):
+    order_id, user_id = scene.others[1]
+    found = scene.web.get(f"/orders?ids={order_id},{scene.own_ids[0]}")["orders"]
+    assert [(order["order_id"], order["customer_name"]) for order in found] == [(scene.own_ids[0], None)]
+    scene.web.get(f"/users?ids={user_id}", status=403)
 
 
 def test_the_feed_has_the_catalogue_and_its_own_orders(scene):
