@@ -268,6 +268,7 @@ def restore(operator, keyspace):
     commands = find_block(PAGE, "cronjob/store-manager-restore").replace("shop_restored", keyspace)
     *until_created, wait, _logs, delete = commands.splitlines()
     operator.run("\n".join(until_created))
+    assert "timed out" in operator.attempt(wait.replace("12h", "1s")).stderr, "it waits while the job runs"
     log = run_container(operator, "job/restore")
     operator.complete("restore")
     operator.run(f"{wait}\n{delete}")
