@@ -32,6 +32,7 @@ from store_manager.services.catalogue import products
 from store_manager.services.orders import lifecycle, placing
 from store_manager.services.upkeep import jobs
 from store_manager.settings import Settings
+from tests.support.mocked_services import serve
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -214,7 +215,7 @@ def test_only_roles_that_may_see_people_are_told_the_names_of_staff(monkeypatch:
     row.order_total = row.unit_price = row.total = Decimal(1)
     row.quantity = 1
     monkeypatch.setattr(products, "get", lambda _: product)
-    monkeypatch.setattr(lifecycle, "get", lambda _: Order((row,)))
+    serve(monkeypatch, lifecycle, "get", Order((row,)))
     client = app.test_client()
 
     def told(role: str, path: str) -> Any:
@@ -231,8 +232,7 @@ def test_only_roles_that_may_see_people_are_told_the_names_of_staff(monkeypatch:
 def test_only_a_role_that_may_change_prices_sells_at_another_one(app: Flask, monkeypatch: pytest.MonkeyPatch) -> None:
     row = OrderRow(order_id=uuid4(), line=0, status="CONFIRMED", reached={}, reached_by={}, version=1, quantity=1)
     row.order_total = row.unit_price = row.total = Decimal(5)
-    place = Mock(return_value=Order((row,)))
-    monkeypatch.setattr(placing, "place", place)
+    place = serve(monkeypatch, placing, "place", Order((row,)))
     monkeypatch.setattr("store_manager.dao.products.find_many", lambda _: {})
     item = {"product_id": str(ID), "quantity": 1}
 
