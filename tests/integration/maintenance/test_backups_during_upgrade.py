@@ -34,7 +34,11 @@ WAITING_FOR_1_4 = {
     "type:payment_method": {"method", "name"},
     "type:recount": {"closed_shift", "more_counted", "more_left", "next_counted_shift"},
 }
-WAITING_FOR_1_5 = {}
+WAITING_FOR_1_5 = {
+    "orders": {"web_shop"},
+    "shop_versions": {"set_up_until"},
+    "users": {"web_shop"},
+}
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""
 
 each_upgrade = pytest.mark.parametrize("additions", tables.ADDITIONS, ids=lambda additions: additions.upgrade.release)
