@@ -17,6 +17,7 @@ RUNNABLE := $(VENV)/.installed-run
 INSTALLED := $(VENV)/.installed
 MERMAID := tests/support/mermaid
 AXE := tests/support/axe
+POSTMAN := docs/postman
 PREACT := store_manager/web/static/vendor/preact.js
 CLASS_ARCHIVE := .lab/jars/classes.jsa
 SITE := build/docs
@@ -75,7 +76,7 @@ test-down: $(INSTALLED)  ## Stop the node of `make retest`, and delete its data
 	@$(BIN)/python -m tests.support.database.kept_node
 
 .PHONY: test-all
-test-all: $(FOR_TESTS) $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page, of nodes that fail, and of the growth to three machines
+test-all: $(FOR_TESTS) $(POSTMAN)/node_modules $(if $(TESTS),,$(CLASS_ARCHIVE))  ## Run all tests, also those of every page, of nodes that fail, and of the growth to three machines
 	@$(if $(TESTS),$(PYTEST) $(ARGS) $(TESTS),$(call WITH_GROWTH_ALONE,$(ARGS)))
 
 .PHONY: test-pages
@@ -172,9 +173,8 @@ screenshots: $(INSTALLED)  ## Renew the pictures of the documentation (needs Chr
 	@$(BIN)/python -m docs.screenshots $(ARGS)
 
 .PHONY: postman
-postman: $(INSTALLED)  ## Make the Postman collection out of Swagger (needs Node.js)
-	@cd docs/postman && npm ci --ignore-scripts --no-progress --loglevel=error
-	@$(BIN)/python -m docs.postman.generate
+postman: $(INSTALLED) $(POSTMAN)/node_modules  ## Make the Postman collection out of Swagger, and save a store's responses in it (needs Node.js)
+	@RENEW_POSTMAN=1 $(BIN)/python -m pytest --quiet --fail-on-skip $(ARGS) tests/integration/system/test_postman_examples.py
 
 LOCK := CUSTOM_COMPILE_COMMAND="make lock" $(BIN)/pip-compile --quiet --generate-hashes --strip-extras --allow-unsafe \
   --no-emit-index-url --no-emit-trusted-host --no-emit-find-links --no-emit-options
@@ -201,8 +201,9 @@ install: $(RUNNABLE)  ## Install the locked packages of the store into .venv
 .PHONY: venv
 venv: $(INSTALLED)  ## The same, with the tools for tests and checks
 
-# Mermaid is for the test of the diagrams and for the site, axe for the tests of the pages: they are skipped without it.
-$(MERMAID)/node_modules $(AXE)/node_modules: %/node_modules: %/package-lock.json
+# Mermaid is for the test of the diagrams and for the site, axe for the tests of the pages, newman for those of the Postman
+# collection: they are skipped without it.
+$(MERMAID)/node_modules $(AXE)/node_modules $(POSTMAN)/node_modules: %/node_modules: %/package-lock.json
 	@command -v npm >/dev/null || exit 0; cd $* && npm ci --ignore-scripts --no-progress --loglevel=error && touch node_modules \
 	  || echo "$(notdir $*) could not be installed (see above); check the network, then try again" >&2
 

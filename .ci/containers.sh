@@ -74,7 +74,7 @@ drive_nodes_of_compose() { # three nodes, one that is replaced, a fourth, and a 
     compose_of three-nodes exec -T store store-manager audit
     say 'A fourth node joins'
     compose_of $composed up -d --no-build cassandra-4
-    run_newman # meanwhile
+    run_newman --folder 'Daily work' --env-var allow_writes=yes --iteration-count 20 # meanwhile
     wait_until 900 nodes_are_up 4 || { compose_of $composed logs --tail=50 cassandra-4; fail 'the fourth node did not join'; }
     say 'The first node, which is its own seed, finds the others again'
     compose_of $composed restart cassandra-1

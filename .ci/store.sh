@@ -9,7 +9,7 @@ job_store() {
     say 'The store of `make run`'
     start_store postman
     run_newman
-    require_newman_spares_a_shop
+    require_newman_stops_the_second_time
     stop_store
 }
 
@@ -49,19 +49,14 @@ sell_a_mouse() {
 }
 
 run_newman() {
-    [ -x "$newman" ] || npm --prefix docs/postman ci --ignore-scripts --no-progress --loglevel=error
+    make --silent docs/postman/node_modules
     "$newman" run docs/postman/store-manager.postman_collection.json --color off \
         --environment docs/postman/store-manager.postman_environment.json --env-var "baseUrl=$store" \
         --reporters cli --reporter-cli-no-success-assertions "$@"
 }
 
-require_newman_spares_a_shop() {
-    say 'Only the first folder of the collection writes into a shop with a sale'
-    local before
-    sell_a_mouse
-    before=$(curl --silent --fail "$store/products?limit=100")
-    ! run_newman --folder '2 Products' >"$work/newman.log" || fail 'the collection ran against a shop in use'
-    grep --quiet 'This shop is in use' "$work/newman.log" || { cat "$work/newman.log"; fail 'the collection did not say why it stopped'; }
-    [ "$(curl --silent --fail "$store/products?limit=100")" = "$before" ] || fail 'the collection changed a shop in use'
-    run_newman --folder 'Daily work' --iteration-count 2
+require_newman_stops_the_second_time() {
+    say 'The examples do not run twice'
+    ! run_newman >"$work/newman.log" || fail 'the collection ran twice on one store'
+    grep --quiet 'already run' "$work/newman.log" || { cat "$work/newman.log"; fail 'the collection did not say why it stopped'; }
 }

@@ -1,12 +1,10 @@
 # shellcheck shell=bash
-# Checks style, types, imports and generated files.
+# Checks style, types, imports, the OpenAPI document and the workflows.
 
 job_style() {
-    say 'Style, and whether the Postman collection matches Swagger'
+    say 'Style'
     [ -z "$(git ls-files 'store_manager/*/my_*')" ] || fail 'files named my_* are for practice: the tests pass over them'
-    begin_aside check_postman
     make --no-print-directory lint
-    end_aside
     check_openapi
     check_workflows
 }
@@ -30,9 +28,4 @@ check_workflows() { # Debian has no actionlint
     else
         note 'The workflows were not checked: install actionlint or micromamba'
     fi
-}
-
-check_postman() {
-    make --no-print-directory postman
-    git diff --exit-code -- docs/postman || fail 'docs/postman is out of date: run `make postman` and commit'
 }

@@ -4,6 +4,7 @@
 job_tests() {
     local status=0
     archive_classes
+    make --no-print-directory docs/postman/node_modules
     run_tests quick --cassandra=embedded || status=$?
     [ "$status" = 0 ] || end_part ' FAILED'
     run_tests slow '--cassandra=embedded --tier=slow --sample' tests/{cluster,lab,browser,integration,tools,unit} \

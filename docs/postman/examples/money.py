@@ -1,0 +1,68 @@
+"""Tills, gift cards, and customers with their points and accounts."""
+
+from docs.postman.example import Example
+from docs.postman.examples.set_up import CUSTOMER, TILL, teas
+
+TILLS = (
+    Example("list_tills"),
+    Example("get_till", saves={"shift": "answer.open_shift.shift"}),
+    Example("move_cash", body={"kind": "FLOAT", "amount": "100.00", "note": "From the safe"}),
+    Example("list_cash_movements"),
+    Example("open_drawer", body={}),
+    Example("list_receipts", query={"limit": "2"}),
+    Example("get_shift"),
+    Example("close_shift", body={"counted": "190.60", "left_in_drawer": "100.00"}),
+    Example("correct_closing", body={"counted": "109.60", "note": "Typing mistake"}),
+    Example("list_shifts", query={"limit": "2"}),
+    Example("list_printers"),
+    Example("send_print", query={"printer": "{{printer}}"}, body="\x1b@Hello from Postman\n", needs=("printer",)),
+)
+
+GIFT_CARDS = (
+    Example("issue_gift_card", saves={"card_id": "answer.card_id", "card_code": "answer.code"}),
+    Example(
+        "make_sale",
+        name="Sell the gift card",
+        body={"gift_cards": [{"code": "{{card_code}}", "amount": "50.00"}], "payments": [{"method": "CARD"}]},
+    ),
+    Example("find_gift_card", body={"code": "{{card_code}}"}, checks=("answer.balance === '50.00'",)),
+    Example("pay_out_gift_card", body={"method": "CASH", "amount": "4.00", "till": TILL}, saves="payout_id"),
+    Example("get_payout_receipt"),
+    Example("print_payout_receipt"),
+    Example("get_gift_card"),
+    Example("report_card_balances"),
+    Example("replace_gift_card_code", saves={"card_code": "answer.code"}),
+    Example("void_gift_card", body={"note": "Reported as stolen"}),
+)
+
+NEW_USER = "{{new_user_id}}"
+
+USERS = (
+    Example(
+        "create_user",
+        body={"name": "Sam Chen", "email": "sam@example.com", "phone": "+1 514 555-0123"},
+        saves={"new_user_id": "answer.user_id"},
+    ),
+    Example("list_users", query={"limit": "2"}),
+    Example("get_user", NEW_USER),
+    Example("change_user", NEW_USER, body={"phone": "+1 514 555-0142"}),
+    Example("delete_user", NEW_USER),
+    Example("set_account", CUSTOMER, body={"limit": "500.00", "due_days": 30}),
+    Example(
+        "make_sale",
+        name="Sell on account",
+        body={"user_id": CUSTOMER, "items": teas(5), "payments": [{"method": "STORE_ACCOUNT"}]},
+    ),
+    Example("get_points", CUSTOMER),
+    Example("list_point_changes", CUSTOMER),
+    Example("get_account", CUSTOMER),
+    Example("pay_account", CUSTOMER, body={"amount": "20.00", "method": "CARD"}, saves="payment_id"),
+    Example("print_account_payment", CUSTOMER),
+    Example("correct_account_payment", CUSTOMER, body={"method": "TRANSFER"}),
+    Example("reverse_account_payment", CUSTOMER),
+    Example("write_off_debt", CUSTOMER, body={"amount": "5.00", "note": "Goodwill"}),
+    Example("get_statement", CUSTOMER, saves={"write_off_id": "answer.lines.at(-1).write_off_id"}),
+    Example("reverse_write_off", CUSTOMER),
+    Example("print_statement", CUSTOMER),
+    Example("report_debts"),
+)

@@ -1,0 +1,97 @@
+"""Orders, sales and invoices."""
+
+from docs.postman.example import Example
+from docs.postman.examples.set_up import ADDRESS, CUSTOMER, TILL, teas
+
+ORDER = "{{web_order_id}}"
+NEW_ORDER = {"user_id": CUSTOMER, "reference": "WEB-1001", "items": teas(3)}
+ONCE = {"Idempotency-Key": "order-WEB-1001"}
+REPEATED_ORDER = "{{repeated_order_id}}"
+SALE = "{{sale_id}}"
+
+ORDERS = (
+    Example("quote_order", body={"items": teas(3), "discounts": [{"percent": 10, "reason": "Regular customer"}]}),
+    Example("place_order", body=NEW_ORDER, headers=ONCE, saves={"web_order_id": "answer.order_id"}),
+    Example(
+        "place_order",
+        name="Send the same order again, as after a lost response",
+        body=NEW_ORDER,
+        headers=ONCE,
+        checks=("answer.order_id === pm.variables.get('web_order_id')",),
+    ),
+    Example("place_order", name="Refused: order more than there is", body={"items": teas(1000)}, status=409),
+    Example("change_order", ORDER, body={"note": "Ring twice"}),
+    Example("change_items", ORDER, body={"items": teas(4)}),
+    Example("list_waiting_items", ORDER),
+    Example("pay_order", ORDER, body={"method": "CARD", "reference": "receipt 4711"}),
+    Example("correct_payment", ORDER, body={"method": "TRANSFER"}),
+    Example("give_up_items", ORDER, body={"items": teas(1)}),
+    Example("fulfil_order", ORDER, body={}, checks=("answer.status === 'FULFILLED'",)),
+    Example("return_items", ORDER, body={"items": teas(1), "note": "Wrong kind"}),
+    Example("get_order", ORDER),
+    Example("repeat_order", ORDER, saves={"repeated_order_id": "answer.order_id"}),
+    Example("list_orders", query={"status": "CONFIRMED", "limit": "2"}),
+    Example("cancel_order", REPEATED_ORDER),
+    Example(
+        "place_order",
+        name="Place the order of a guest",
+        body={"items": teas(1)},
+        saves={"guest_order_id": "answer.order_id"},
+    ),
+    Example("set_customer", "{{guest_order_id}}", body={"user_id": CUSTOMER}),
+)
+
+SALES = (
+    Example(
+        "make_sale",
+        body={"till": TILL, "items": teas(2), "payments": [{"method": "CASH", "tendered": "20.00"}]},
+        saves={"sale_id": "answer.order_id", "sold_at": "answer.created_at"},
+    ),
+    Example("get_receipt", SALE),
+    Example("print_receipt", SALE, query={"paper": "80mm"}),
+    Example("exchange_items", SALE, body={"till": TILL, "returned": teas(1), "items": teas(1)}),
+    Example("return_without_order", body={"till": TILL, "items": teas(1), "method": "CASH"}),
+    Example(
+        "make_sale",
+        name="Send a sale that a till made offline, at a price that was not the product's",
+        body={
+            "till": TILL,
+            "sold_at": "{{sold_at}}",
+            "items": [teas(1)[0] | {"unit_price": "7.00"}],
+            "expected_total": "7.91",
+            "payments": [{"method": "CARD"}],
+        },
+        headers={"Idempotency-Key": "front-sale-17"},
+        saves={"offline_sale_id": "answer.order_id"},
+    ),
+    Example("list_flagged_sales", query={"limit": "2"}),
+    Example("clear_flags", "{{offline_sale_id}}", body={"note": "The shelf had the old price"}),
+    Example(
+        "place_order",
+        name="Place an order to pick up",
+        body={"user_id": CUSTOMER, "items": teas(2)},
+        saves={"pickup_order_id": "answer.order_id"},
+    ),
+    Example("print_order", "{{pickup_order_id}}"),
+)
+
+INVOICES = (
+    Example("print_quote", body={"user_id": CUSTOMER, "items": teas(10)}),
+    Example(
+        "make_sale",
+        name="Sell to a business",
+        body={"items": teas(10), "payments": [{"method": "CARD"}]},
+        saves={"business_sale_id": "answer.order_id"},
+    ),
+    Example(
+        "issue_invoice",
+        "{{business_sale_id}}",
+        body={"buyer": {"name": "Corner Café", **ADDRESS}},
+        saves="number",
+    ),
+    Example("list_invoices", query={"limit": "2"}),
+    Example("get_invoice"),
+    Example("print_invoice"),
+    Example("export_invoice"),
+    Example("cancel_invoice"),
+)

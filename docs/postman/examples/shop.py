@@ -1,0 +1,41 @@
+"""The shop's settings, its locations and its promotions."""
+
+from docs.postman.example import Example
+from docs.postman.examples.set_up import PICTURE_NOTE, TEA, WITH_PICTURE, teas
+
+PROMOTIONS = (
+    Example(
+        "create_promotion",
+        body={
+            "name": "Three teas for two",
+            "kind": "group",
+            "parts": [{"count": 3, "categories": ["Tea"]}],
+            "percent": 100,
+            "discounted": 1,
+        },
+        saves="promotion_id",
+    ),
+    Example("change_promotion", body={"name": "Tea week"}),
+    Example("get_promotion"),
+    Example("list_promotions"),
+    Example(
+        "make_sale",
+        name="Sell with the promotion",
+        body={"items": teas(3), "apply_promotions": True, "payments": [{"method": "CARD"}]},
+    ),
+    Example("delete_promotion"),
+)
+
+SHOP = (
+    Example("list_presets"),
+    Example("change_shop", body={"phone": "613 555-0199", "receipt_footer": "Returns within 30 days"}),
+    Example("arrange_favourites", body={"favourites": [TEA]}),
+    Example("get_shop"),
+    Example("set_logo", body="{{picture}}", before=WITH_PICTURE, note=PICTURE_NOTE),
+    Example("get_logo"),
+    Example("remove_logo"),
+    Example("create_location", body={"location": "market", "name": "Market stall"}, saves="location"),
+    Example("change_location", body={"address": "55 ByWard Market Square, Ottawa"}),
+    Example("get_location"),
+    Example("list_locations"),
+)
