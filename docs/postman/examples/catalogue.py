@@ -39,7 +39,7 @@ STOCKS = (
     Example("count_stock", TEA, body={"quantity": 98}),
     Example("adjust_stock", TEA, body={"delta": -2, "reason": "DAMAGED", "note": "Fell off the shelf"}),
     Example("revalue_stock", TEA, body={"unit_cost": "4.20", "note": "The invoice was higher"}),
-    Example("get_stock", TEA, checks=("answer.available === 96",)),
+    Example("get_stock", TEA, checks=("answer.quantity === 96",)),
     Example(
         "get_stock",
         TEA,

@@ -67,6 +67,12 @@ def save_responses(collection, settings, database):
     generate.save_responses(collection, recorder.responses, addresses)
 
 
+def list_changes(saved, made):
+    """Return the first differences, with each line of a saved body by itself."""
+    before, after = (text.replace("\\n", "\n").splitlines() for text in (saved, made))
+    return list(islice(unified_diff(before, after, lineterm="", n=1), 40))
+
+
 def test_the_files_have_the_examples_with_the_responses_of_a_new_store(settings, database):
     keyspaces.forget_deletions(database)  # they would hide rows with the older times of this store
     keyspaces.reset(database)
@@ -76,6 +82,5 @@ def test_the_files_have_the_examples_with_the_responses_of_a_new_store(settings,
     for path, text in generate.format_files(collection).items():
         if os.environ.get("RENEW_POSTMAN"):
             path.write_text(text, encoding="utf-8")
-        saved = path.read_text(encoding="utf-8")
-        changes = list(islice(unified_diff(saved.splitlines(), text.splitlines(), lineterm="", n=0), 20))
-        assert not changes, "\n".join([f"{path.name} is out of date: run `make postman` and commit", *changes])
+        if changes := list_changes(path.read_text(encoding="utf-8"), text):
+            pytest.fail("\n".join([f"{path.name} is out of date: run `make postman` and commit", *changes]))

@@ -89,7 +89,7 @@ def test_a_shop_with_settings_needs_allow_writes_which_opens_only_daily_work(sto
 
 def test_a_store_with_keys_asks_for_one_and_then_runs_the_examples_of_access(store):
     secret = store.post("/keys", {"name": "Owner", "role": "owner"})["secret"]
-    [failure] = store.run()
+    [failure] = store.run("Set up")
     assert "Set the variable `access_key`" in failure
     assert store.run("Set up", "access", access_key=secret, allow_keys="yes") == []
     assert "/session/recovery" in store.writes
