@@ -18,7 +18,7 @@ _CLOSING_THE_STORE = (
         saves={"access_key": "answer.secret"},
         needs=("is_open",),
     ),
-    Example("create_key", body={"name": "Bookkeeper", "role": "viewer", "days": 90}, saves="key_id"),
+    Example("create_key", body={"name": "Web shop", "role": "webshop", "days": 90}, saves="key_id"),
     Example("list_keys"),
     Example("revoke_key"),
     Example("create_link", body={"name": "Stockroom phone", "role": "clerk"}, saves={"link_code": "answer.code"}),

@@ -27,10 +27,10 @@ ORDERS = (
     Example("correct_payment", ORDER, body={"method": "TRANSFER"}),
     Example("give_up_items", ORDER, body={"items": teas(1)}),
     Example("fulfil_order", ORDER, body={}, checks=("answer.status === 'FULFILLED'",)),
-    Example("return_items", ORDER, body={"items": teas(1), "note": "Wrong kind"}),
+    Example("return_items", ORDER, body={"items": [{"sku": "{{tea_sku}}", "quantity": 1}], "note": "Wrong kind"}),
     Example("get_order", ORDER),
     Example("repeat_order", ORDER, saves={"repeated_order_id": "answer.order_id"}),
-    Example("list_orders", query={"status": "CONFIRMED", "limit": "2"}),
+    Example("list_orders", query={"statuses": "CONFIRMED,PAID", "waiting": "false", "limit": "2"}),
     Example("cancel_order", REPEATED_ORDER),
     Example(
         "place_order",
