@@ -157,7 +157,7 @@ lint-complexity: $(INSTALLED)  ## Refuse functions with more than 20 paths, `and
 
 .PHONY: lint-pages
 lint-pages: $(INSTALLED) node_modules  ## Check style and types of the pages' JavaScript (needs Node.js)
-	@$(call WITH_NODE,$(BIN)/python -m tests.support.openapi build/openapi.json && npm run --silent lint)
+	@$(call WITH_NODE,$(BIN)/python -m tests.support.openapi build/openapi.json enums=closed && npm run --silent lint)
 
 .PHONY: docs
 docs: $(SITE_VENV)/.installed $(MERMAID)/node_modules  ## Make the documentation a site with search, in English and French

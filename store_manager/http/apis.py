@@ -9,6 +9,7 @@ from flask import Flask, Response, render_template, request, url_for
 from flask_restx import Api
 
 from store_manager import __version__
+from store_manager.errors import field_error
 from store_manager.http import compression, groups, openapi
 from store_manager.http.access import SCHEME
 from store_manager.http.html import Page
@@ -126,8 +127,15 @@ def register(app: Flask, namespaces: Iterable[Namespace]) -> StoreApi:
     api.documentation(_show_page)
     for namespace in namespaces:
         api.add_namespace(namespace)
-    app.add_url_rule("/openapi.json", "openapi", lambda: _write_json(openapi.convert(api.__schema__), 200))
+    app.add_url_rule("/openapi.json", "openapi", lambda: _write_openapi(api))
     return api
+
+
+def _write_openapi(api: StoreApi) -> Response:
+    enums = request.args.get("enums")
+    if enums not in (None, "closed"):
+        raise field_error("enums", "must be closed, or left out")
+    return _write_json(openapi.convert(api.__schema__, closes_enums=enums is not None), 200)
 
 
 def _write_json(data: Any, status: int, headers: dict[str, str] | None = None) -> Response:

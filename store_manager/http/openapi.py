@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from store_manager.http import problems
+from store_manager.http import openapi_enums, problems
 
 Json = dict[str, Any]
 
@@ -15,12 +15,11 @@ _OUTSIDE_SCHEMA = ("name", "in", "description", "required")
 """What describes a parameter or header itself. Everything else describes its value."""
 
 
-def convert(swagger: Json) -> Json:
-    """Return the same API as OpenAPI 3.0."""
+def convert(swagger: Json, *, closes_enums: bool = False) -> Json:
+    """Return the same API as OpenAPI 3.0. With `closes_enums`, a status or the like has only its known values."""
     scheme = {"type": "http", "scheme": "bearer", "description": "An access key. Not needed on a store without keys"}
     schemas = {name: _convert_schema(schema) for name, schema in swagger["definitions"].items()}
-    if problems.PROBLEM.model.name in schemas:
-        _name_error_codes(schemas)
+    schemas |= openapi_enums.name_types(schemas, is_closed=closes_enums)
     return {
         "openapi": "3.0.3",
         "info": swagger["info"],
@@ -28,16 +27,8 @@ def convert(swagger: Json) -> Json:
         "tags": swagger["tags"],
         "x-tagGroups": swagger["x-tagGroups"],
         "paths": {path: _convert_path(item) for path, item in swagger["paths"].items()},
-        "components": {"schemas": schemas, "securitySchemes": {SCHEME: scheme}},
+        "components": {"schemas": dict(sorted(schemas.items())), "securitySchemes": {SCHEME: scheme}},
     }
-
-
-def _name_error_codes(schemas: Json) -> None:
-    """Give the error codes a type of their own. A problem may have any other, so that a client reads later codes."""
-    code = schemas[problems.PROBLEM.model.name]["properties"]["code"]
-    any_text = {"type": code.pop("type")}
-    schemas["ProblemCode"] = any_text | {"description": "The known error codes", "enum": code.pop("x-extensible-enum")}
-    code["anyOf"] = [{"$ref": "#/components/schemas/ProblemCode"}, any_text]
 
 
 def _convert_path(item: Json) -> Json:

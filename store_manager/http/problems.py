@@ -25,7 +25,7 @@ from store_manager.errors import (
     StoreError,
     TooManyRequests,
 )
-from store_manager.http import hints, rates
+from store_manager.http import hints, rates, vocabularies
 from store_manager.http.fields import IdField, TextField, TimeField, WholeField
 from store_manager.http.proxies import locate
 from store_manager.http.representations import Representation
@@ -253,6 +253,7 @@ SHORT_LINE = Representation(
         "available": WholeField(required=True, description="Units that can be sold, sent or received", example=1),
     },
 )
+PROBLEM_CODE = vocabularies.declare("ProblemCode", PROBLEM_TYPES)
 PROBLEM = Representation(
     "Problem",
     {
@@ -266,7 +267,7 @@ PROBLEM = Representation(
             required=True,
             description="A stable code for programs. Later releases add codes: handle an unknown one by its `status`",
             example="REQUEST_INVALID",
-            limits={"x-extensible-enum": list(PROBLEM_TYPES)},
+            limits=PROBLEM_CODE,
         ),
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
@@ -274,7 +275,11 @@ PROBLEM = Representation(
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
-        "order_status": TextField(description="With `ORDER_STATE_CONFLICT`: the present status", example="PAID"),
+        "order_status": TextField(
+            description="With `ORDER_STATE_CONFLICT`: the present status",
+            example="PAID",
+            limits=vocabularies.ORDER_STATUS,
+        ),
         "balance": TextField(description="With `INSUFFICIENT_BALANCE`: what is left", example="7.52"),
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(
@@ -284,7 +289,11 @@ PROBLEM = Representation(
             description="With `REPORT_NOT_READY`: the percent that is done of a report that goes on", example=40
         ),
         "restored_at": TimeField(description="With `DEVICE_NOT_ENROLLED`: the restore that revoked this device, UTC"),
-        "alarm": TextField(description="With `DATABASE_UNAVAILABLE`: the alarm that says why, such as `DISK_FULL`"),
+        "alarm": TextField(
+            description="With `DATABASE_UNAVAILABLE`: the alarm that says why, such as `DISK_FULL`",
+            example="DISK_FULL",
+            limits=vocabularies.ALARM_CODE,
+        ),
         "replicas_required": WholeField(
             description="With 503 while nodes are down: how many replicas must respond", example=2
         ),

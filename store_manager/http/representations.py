@@ -20,10 +20,11 @@ from store_manager.errors import FieldError
 from store_manager.http.column_types import field_of, widest_limits_of
 from store_manager.http.fields import ColumnField, StaffField, make_printable
 from store_manager.http.marshalling import marshaller_of
+from store_manager.http.openapi_enums import make_extensible
 from store_manager.models.exposure import RARELY_SET, ApiExposure, exposure_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterator
+    from collections.abc import Callable, Collection, Iterator, Mapping
 
 Fields = dict[str, restx.Raw]
 
@@ -38,12 +39,13 @@ UNKNOWN_FIELD = "is unknown; known are"
 
 
 class _ShownModel(RestxModel):
-    """A Flask-RESTX model that promises no length of a text. Such a limit checks only what callers give."""
+    """A Flask-RESTX model that promises no length of a text, and no final list of values: these check only inputs."""
 
     @property
     def _schema(self) -> dict[str, Any]:
         schema: dict[str, Any] = super()._schema
-        return schema | {"properties": {name: _without_lengths(one) for name, one in schema["properties"].items()}}
+        fields = {name: make_extensible(_without_lengths(one)) for name, one in schema["properties"].items()}
+        return schema | {"properties": fields}
 
 
 def _without_lengths(schema: dict[str, Any]) -> dict[str, Any]:
@@ -178,15 +180,21 @@ def _check_list(field: restx.List, value: Any) -> None:
 
 
 def shown_fields(
-    model: Any, *, only: Collection[str] = (), leave: Collection[str] = (), static: bool | None = None, under: str = ""
+    model: Any,
+    *,
+    only: Collection[str] = (),
+    leave: Collection[str] = (),
+    static: bool | None = None,
+    under: str = "",
+    values: Mapping[str, dict[str, Any]] | None = None,
 ) -> Fields:
     """Return the fields of all columns that are not hidden.
 
     `only` picks columns by name, `leave` leaves some out, `static` picks by their being static, and `under` is where
-    the row is found in the thing that is serialised.
+    the row is found in the thing that is serialised. `values` gives columns their `vocabularies`.
     """
     return {
-        mark.name or name: _shown_field(name, column, mark, under)
+        mark.name or name: _shown_field(name, column, mark, under, (values or {}).get(name))
         for name, column, mark in _columns_of(model)
         if not mark.hidden
         and (not only or name in only)
@@ -195,13 +203,14 @@ def shown_fields(
     }
 
 
-def _shown_field(name: str, column: Any, mark: ApiExposure, under: str) -> ColumnField:
+def _shown_field(name: str, column: Any, mark: ApiExposure, under: str, limits: dict[str, Any] | None) -> ColumnField:
     source = f"{under}.{name}" if under else name
     make: Callable[..., ColumnField] = StaffField if mark.names_staff else partial(field_of, column)
     return make(
         attribute=source if source != (mark.name or name) else None,
         description=mark.description,
         example=mark.example,
+        limits=limits,
         required=True,
         nullable=mark.forgotten or (mark.nullable and not column.is_primary_key and not _must_be_given(column, mark)),
     )

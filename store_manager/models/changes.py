@@ -38,6 +38,12 @@ VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE = "VOIDED", "CODE_REPLACED", "IMP
 LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
 """What is done with the account of a customer."""
 
+ACTIONS = (
+    *(CREATED, CHANGED, REVOKED, DELETED, LOCKED, UNLOCKED, RECOVERED, CLOSED, PAID_OUT, DRAWER_OPENED),
+    *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF),
+)
+"""The actions above. Other changes have a status, the kind of a handover or the reason of a movement as theirs."""
+
 KEPT_DAYS = 400
 """How long a change is listed. What was changed keeps the names for as long as it exists."""
 

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -90,7 +91,7 @@ def run(folder, store):
 @pytest.fixture(scope="module")
 def compiled(run, folder):
     (folder / "tool.ts").write_text("\n".join(blocks_of("ts")), "utf-8")
-    run(f"npm ci --ignore-scripts --no-audit\n{GENERATE}{COMPILE.strip()} sell.ts")
+    run(f"npm ci --ignore-scripts --no-audit\n{GENERATE}{COMPILE.strip()} sell.ts statuses.ts")
 
 
 def test_the_tutorial_has_the_tested_versions_and_no_way_round_the_types(folder):
@@ -108,12 +109,15 @@ def test_the_steps_work_in_python(run, cable_id, folder, owner):
     run("openapi-spec-validator openapi.json")
     assert run(RUN_IN_PYTHON).endswith(PRINTED)
     assert json.loads(run(f"python sell.py $STORE_URL $STORE_KEY {cable_id}")) == SOLD
+    order = owner.post("/orders", json={"items": [{"product_id": cable_id, "quantity": 1}]}).text
+    assert json.loads(run(f"python statuses.py {shlex.quote(order)}")) == [True, "ON_HOLD", "ON_HOLD", "cm2"]
 
 
 @pytest.mark.usefixtures("compiled")
 def test_the_steps_work_in_typescript(run, cable_id):
     assert run(RUN_IN_NODE) == PRINTED
     assert json.loads(run(f"node sell.js $STORE_URL $STORE_KEY {cable_id}")) == SOLD
+    assert run("node statuses.js") == "ON_HOLD\n"
 
 
 @pytest.mark.usefixtures("compiled")

@@ -1,4 +1,7 @@
-"""Writes the OpenAPI document to a file, without a database. `make lint` generates the types of the pages from it."""
+"""Writes the OpenAPI document to a file, without a database. `make lint` generates the types of the pages from it.
+
+A second argument is the query of the request, such as `enums=closed`.
+"""
 
 import json
 import sys
@@ -16,5 +19,5 @@ if __name__ == "__main__":
     target = Path(sys.argv[1])
     target.parent.mkdir(exist_ok=True)
     with capture_logs():
-        document = app.test_client().get("/openapi.json").json
+        document = app.test_client().get("/openapi.json", query_string="".join(sys.argv[2:])).json
     target.write_text(json.dumps(document), "utf-8")

@@ -20,6 +20,7 @@ from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import PROMOTION
 from store_manager.controllers.shop.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, field_error
+from store_manager.http import vocabularies
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, TextField, TimeField, WholeField
 from store_manager.http.html import read_texts
@@ -124,7 +125,7 @@ SHOP = Representation(
 RECEIPT = Representation(
     "Receipt",
     {
-        "kind": text("SALE, DEPOSIT, REFUND or CORRECTION", "SALE", required=True),
+        "kind": text("SALE, DEPOSIT, REFUND or CORRECTION", "SALE", limits=vocabularies.RECEIPT_KIND, required=True),
         "shop": restx.Nested(
             SHOP.model,
             description="The shop as it was when the order was placed or the payout was made",

@@ -11,6 +11,7 @@ from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import PROMOTION
 from store_manager.controllers.orders import order_table
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.http import vocabularies
 from store_manager.http.fields import (
     SEES_PEOPLE,
     STAFF_IS_SHOWN,
@@ -120,7 +121,9 @@ WAITING_ITEM = Representation(
     {
         **shown_fields(OrderRow, only=("product_id", "quantity")),
         **shown_fields(OrderRow, only=("sku", "name")),
-        "unit": TextField(description="What `quantity` counts; null for pieces", example="g", **OPTIONAL),
+        "unit": TextField(
+            description="What `quantity` counts; null for pieces", example="g", limits=vocabularies.UNIT, **OPTIONAL
+        ),
     },
 )
 WAITING = collection_of("WaitingItems", "items", WAITING_ITEM, "A pack counts as units of its base product")
@@ -324,7 +327,7 @@ ORDER = single_order(
         "number": TextField(
             description="Its short number, for receipts and phone calls", required=True, example=NUMBER
         ),
-        **shown_fields(OrderRow, static=True, under="head"),
+        **shown_fields(OrderRow, static=True, under="head", values={"status": vocabularies.ORDER_STATUS}),
         "location": LocationField("The location that sells it", required=True),
         "paid": MoneyField(
             description="The sum of the payments. The shop has kept `paid` minus `paid_back`", required=True

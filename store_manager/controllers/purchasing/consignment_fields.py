@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from store_manager.controllers.shop.location_fields import LocationField
 from store_manager.errors import field_error
+from store_manager.http import vocabularies
 from store_manager.http.fields import CostField, DayField, IdField, TextField, WholeField
 from store_manager.http.representations import Fields, Input, Representation, shown_fields
 from store_manager.http.shared_fields import list_of
@@ -87,7 +88,10 @@ def goods_fields(name: str, description: str, *, source: str | None = None) -> F
 def line_fields(*more: str) -> Fields:
     """Return what a line keeps of its product, its quantity, and more of its columns."""
     return shown_fields(
-        ConsignmentRow, only=("product_id", "sku", "name", "unit", "price_per", "quantity", *more), under="row"
+        ConsignmentRow,
+        only=("product_id", "sku", "name", "unit", "price_per", "quantity", *more),
+        under="row",
+        values={"unit": vocabularies.UNIT},
     )
 
 
@@ -97,7 +101,10 @@ def represent(name: str, id_name: str, own: Fields, line: Fields, step: Fields, 
         f"{name}StepItem", shown_fields(ConsignmentRow, only=("product_id", "quantity", "requested", "value")) | item
     )
     of_step = shown_fields(
-        ConsignmentRow, only=("step", "action", "location", "made_at", "made_by", "note"), under="row"
+        ConsignmentRow,
+        only=("step", "action", "location", "made_at", "made_by", "note"),
+        under="row",
+        values={"action": vocabularies.STEP_ACTION},
     )
     of_step |= step | {"items": list_of(step_item, "What it moved, or declared lost")}
     shared = (
@@ -115,7 +122,12 @@ def represent(name: str, id_name: str, own: Fields, line: Fields, step: Fields, 
         id_name: IdField(attribute="head.consignment_id", description="Its id", required=True),
         "number": TextField(description="The number by which people name it", example="7KQ4-M2XD", required=True),
         **own,
-        **shown_fields(ConsignmentRow, only=shared, under="head"),
+        **shown_fields(
+            ConsignmentRow,
+            only=shared,
+            under="head",
+            values={"status": vocabularies.declare(f"{name}Status", STATUSES)},
+        ),
         "created_by": shown_fields(ConsignmentRow, only=("made_by",), under="head")["made_by"],
         "items": list_of(Representation(f"{name}Line", line), "One for each product", attribute="line_list"),
         "steps": list_of(Representation(f"{name}Step", of_step), "What was done after the draft, oldest first"),

@@ -1,7 +1,7 @@
 // Places an order, makes a sale and uploads a file, with the types that openapi-typescript generates.
 
 import createClient from "openapi-fetch";
-import type { components, paths } from "./store.js";
+import type { paths } from "./store.js";
 
 declare const process: { argv: string[] };
 const [baseUrl, secret, product_id] = process.argv.slice(2);
@@ -9,8 +9,6 @@ const store = createClient<paths>({ baseUrl, headers: { Authorization: `Bearer $
 
 const order = await store.POST("/orders", { body: { items: [{ product_id, quantity: 2 }] } });
 const short = await store.POST("/orders", { body: { items: [{ product_id, quantity: 999 }] } });
-// @ts-expect-error: the code is misspelt
-"STOK_SHORT" satisfies components["schemas"]["ProblemCode"];
 const sale = await store.POST("/sales", { body: { items: [{ product_id, quantity: 1 }], payments: [{ method: "CARD" }] } });
 if (sale.data?.status !== "FULFILLED") throw new Error(JSON.stringify(sale.error));
 const sheet = await store.POST("/spreadsheets", {

@@ -16,6 +16,12 @@ def document(store_app):
     return store_app.test_client().get("/openapi.json").json
 
 
+@pytest.fixture(scope="module")
+def documents(store_app, document):
+    """The usual document and the one with closed enums, as JSON Schema."""
+    return to_json_schema(document), to_json_schema(store_app.test_client().get("/openapi.json?enums=closed").json)
+
+
 def test_it_has_every_operation_and_no_reference_is_broken(document, client):
     names = re.compile(r"'operationId': '(\w+)'")
     assert names.findall(str(document)) == names.findall(str(client.get("/swagger.json").json))
@@ -52,9 +58,9 @@ def test_parameters_of_the_path_the_query_the_body_and_the_response_keep_their_r
     assert create["responses"]["201"]["headers"]["Location"]["schema"] == {"type": "string"}
 
 
-def test_null_is_allowed_where_a_response_has_it(document):
-    outcome = document["components"]["schemas"]["BatchLine"]["properties"]["taken_back"]
-    assert (outcome["nullable"], outcome["enum"][-1]) == (True, None)
+def test_null_is_allowed_where_a_request_may_have_it_beside_some_values(document):
+    unit = document["components"]["schemas"]["NewOrderItem"]["properties"]["unit"]
+    assert (unit["nullable"], unit["enum"][-1]) == (True, None)
 
 
 @pytest.mark.parametrize(("name", "field"), [("Order", "points_rule"), ("DeviceLink", "first_page")])
@@ -110,11 +116,57 @@ def test_the_declared_groups_have_each_tag_once_and_one_has_the_reports(document
     assert "costs" in groups["reports"]
 
 
-def test_the_error_codes_are_listed_and_a_later_one_is_allowed(document):
-    schemas = document["components"]["schemas"]
-    assert schemas["ProblemCode"]["enum"] == list(PROBLEM_TYPES)
-    validator, code = Draft4Validator(document), schemas["Problem"]["properties"]["code"]
-    assert [not any(validator.descend(value, code)) for value in ("STOCK_SHORT", "LATER", 409)] == [True, True, False]
+def test_the_error_codes_are_listed(document):
+    assert document["components"]["schemas"]["ProblemCode"]["enum"] == list(PROBLEM_TYPES)
+
+
+@pytest.mark.parametrize(
+    ("name", "field", "type_name", "known", "allows_null"),
+    [
+        ("Problem", "code", "ProblemCode", "STOCK_SHORT", False),
+        *((name, "status", "OrderStatus", "CONFIRMED", False) for name in ("Order", "OrderSummary", "Sale")),
+        ("PurchaseOrder", "status", "PurchaseOrderStatus", "SENT", False),
+        ("Transfer", "status", "TransferStatus", "CLOSED", False),
+        ("Mail", "status", "MailStatus", "FAILED", False),
+        ("Movement", "reason", "MovementReason", "RESERVED", False),
+        ("Event", "kind", "EventKind", "STOCK", False),
+        ("BatchLine", "taken_back", "BatchLineTakenBack", "changed", True),
+    ],
+)
+def test_a_status_has_a_type_and_only_the_closed_document_refuses_a_later_value(
+    documents, name, field, type_name, known, allows_null
+):
+    for as_json_schema, allows_later in zip(documents, (True, False), strict=True):
+        schema = as_json_schema["components"]["schemas"][name]["properties"][field]
+        validator = Draft4Validator(as_json_schema)
+        allowed = [not any(validator.descend(value, schema)) for value in (known, "LATER", None, 409)]
+        assert allowed == [True, allows_later, allows_null, False]
+        assert schema["anyOf"][0] == {"$ref": f"#/components/schemas/{type_name}"}
+
+
+def list_texts_of_responses(document):
+    """Yield the name and the schema of each text field of a response. Only inputs refuse other fields."""
+    for name, schema in document["components"]["schemas"].items():
+        for field, one in schema.get("properties", {}).items() if "additionalProperties" not in schema else ():
+            if one.get("items", one).get("type") == "string":
+                yield f"{name}.{field}", one.get("items", one)
+
+
+def test_no_text_of_a_response_is_limited_to_the_values_of_this_release(document):
+    assert [name for name, text in list_texts_of_responses(document) if "enum" in text] == []
+
+
+def test_every_status_kind_and_reason_of_a_response_has_a_type(document):
+    written_by_people = {"Mail.reason", "OrderDiscount.reason", "ReceiptDiscount.reason", "TillRecord.reason"}
+    constant = {"Life.status", "PayoutReceipt.kind"}
+    names_of_sentences = {"SkippedRow.reason", "SpreadsheetItem.reason", "WrongCell.reason"}
+    names = [name for name, _ in list_texts_of_responses(document)]
+    untyped = {name for name in names if re.search(r"[._](status|state|kind|reason|action|outcome)$", name)}
+    assert untyped == written_by_people | constant | names_of_sentences, "see store_manager/http/vocabularies.py"
+
+
+def test_an_unknown_form_of_the_document_is_refused(client):
+    assert client.get("/openapi.json?enums=strict").json["errors"][0]["param"] == "enums"
 
 
 def test_each_post_takes_an_idempotency_key_or_says_that_it_ignores_it(document):
@@ -161,5 +213,5 @@ def test_the_length_of_a_text_is_limited_only_where_callers_give_it(document):
 def test_the_order_of_methods_and_models_does_not_depend_on_the_process(document):
     for item in document["paths"].values():
         assert list(item) == [method for method in ("get", "post", "put", "patch", "delete") if method in item]
-    models = [name for name in document["components"]["schemas"] if name != "ProblemCode"]
+    models = list(document["components"]["schemas"])
     assert models == sorted(models)

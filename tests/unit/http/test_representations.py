@@ -33,7 +33,7 @@ from store_manager.http.representations import (
 from store_manager.models import LedgerMovement, OrderRow, Product, Stock, StockMovement
 from store_manager.models.base import StoreModel
 from store_manager.models.exposure import hidden, shown, writable
-from store_manager.models.orders import Order
+from store_manager.services.orders.shown_orders import ShownOrder
 from store_manager.services.requests.paging import Page
 from store_manager.services.stock.stock_lists import StockLine
 
@@ -234,7 +234,7 @@ def test_an_order_is_answered_with_its_static_columns_once_and_all_others_in_its
         for number in (1, 2)
     )
 
-    answered = as_json(ORDER, Order(lines))
+    answered = as_json(ORDER, ShownOrder(lines, is_waiting=False, customer_name=None))
 
     assert answered["total"] == "3.00"
     assert [line["total"] for line in answered["lines"]] == ["1.00", "2.00"]

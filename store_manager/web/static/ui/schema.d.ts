@@ -1,4 +1,4 @@
-// The types of calls, derived from build/api.d.ts, which `make lint` generates from /openapi.json.
+// The types of calls, derived from build/api.d.ts, which `make lint` generates from /openapi.json?enums=closed.
 
 import type { components, operations, paths } from "../../../../build/api.js";
 

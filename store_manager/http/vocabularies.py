@@ -1,0 +1,60 @@
+"""The statuses, kinds and reasons that responses have, as the `limits` of their fields.
+
+Any `enum` of a response gets a type in `/openapi.json`, which is named after its schema and its field. The ones here
+are shared by several schemas, or their values come from several places. A later release may add values to each.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from store_manager.http.html import SHARED_TEXTS
+from store_manager.http.openapi_enums import TYPE_NAME
+from store_manager.models import access_keys, batches, changes, consignments, invoices, mails, orders, products, tills
+from store_manager.models.claims import ResourceState
+from store_manager.models.gift_cards import CardAction
+from store_manager.models.handovers import HandoverKind
+from store_manager.models.order_money import EntryKind
+from store_manager.models.stocks import Action, MovementReason, OperationState
+from store_manager.services.money import bookings, shifts
+from store_manager.services.reports.stock_books import ESTIMATE
+from store_manager.services.system import alarms
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+
+def declare(name: str, values: Iterable[str]) -> dict[str, Any]:
+    """Return the limits of a field whose values have a type of this name."""
+    return {"enum": list(dict.fromkeys(map(str, values))), TYPE_NAME: name}
+
+
+_ACTIONS_WITH_MOVEMENT = [action for action in Action if action not in (Action.TAKE, Action.PUT_BACK)]
+_MOVEMENT_REASONS = (*MovementReason, *_ACTIONS_WITH_MOVEMENT, OperationState.VOID)
+_RECEIPT_KINDS = (bookings.SALE, bookings.DEPOSIT, EntryKind.REFUND, EntryKind.CORRECTION)
+_CASH_MOVEMENTS = (*shifts.MOVEMENTS, tills.RECOUNT)
+_POSTING_KINDS = (*_RECEIPT_KINDS, bookings.PAYOUT, bookings.ACCOUNT_PAYMENT, *_CASH_MOVEMENTS)
+
+ORDER_STATUS = declare("OrderStatus", orders.STATUSES)
+STEP_ACTION = declare("StepAction", consignments.StepAction)
+MOVEMENT_REASON = declare("MovementReason", _MOVEMENT_REASONS)
+ROLL_FORWARD_REASON = declare("RollForwardReason", (*_MOVEMENT_REASONS, *consignments.StepAction, ESTIMATE))
+MAIL_STATUS = declare("MailStatus", mails.STATUSES)
+MAIL_KIND = declare(
+    "MailKind", (mails.RECEIPT, mails.PURCHASE_ORDER, invoices.INVOICE, invoices.CREDIT_NOTE, invoices.QUOTE)
+)
+INVOICE_KIND = declare("InvoiceKind", (invoices.INVOICE, invoices.CREDIT_NOTE))
+EXEMPTION_KIND = declare("ExemptionKind", invoices.EXEMPTION_KINDS)
+RECEIPT_KIND = declare("ReceiptKind", _RECEIPT_KINDS)
+POSTING_KIND = declare("PostingKind", _POSTING_KINDS)
+TILL_RECORD_KIND = declare("TillRecordKind", (*_POSTING_KINDS, *CardAction, "ORDER", "CLOSING", "NEW_CARD", "CUSTOMER"))
+ACCESS_KEY_KIND = declare("AccessKeyKind", (access_keys.KEY, access_keys.SESSION, access_keys.LINK))
+BATCH_KIND = declare("BatchKind", batches.KINDS)
+ALARM_CODE = declare("AlarmCode", alarms.list_codes())
+LANGUAGE = declare("Language", SHARED_TEXTS)
+UNIT = declare("ProductUnit", products.UNITS)
+CHANGE_KIND = declare("ChangeKind", changes.KINDS)
+CHANGE_ACTION = declare(
+    "ChangeAction",
+    (*changes.ACTIONS, ResourceState.RETIRED, *orders.STATUSES, *HandoverKind, *_MOVEMENT_REASONS, *_CASH_MOVEMENTS),
+)
