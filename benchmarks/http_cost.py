@@ -9,6 +9,7 @@ whose speed changes is the same for all. The unit is one product read by the flo
 
 The table has the median of the rounds, the lowest and the highest, the goal, and the CQL statements of one request.
 A median that misses its goal is bold, and so is one that is more than 10 % above that of the other version.
+A list of orders may be 50 % above it.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ import sys
 import tempfile
 import time
 from collections import defaultdict
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
@@ -43,7 +45,7 @@ from store_manager import app
 from store_manager.database.connections import connect
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Iterator
 
     from store_manager.settings import Settings
 
@@ -77,6 +79,9 @@ UNIT = "read a product"
 Request = tuple[str, str, Any]
 """Method, path and body."""
 
+Send = Callable[[str, str, Any], Any]
+"""Sends a request, and returns the body of its response."""
+
 
 @dataclass(frozen=True)
 class Call:
@@ -85,9 +90,13 @@ class Call:
     name: str
     make: Callable[[Catalogue], Iterator[Request]]
     requests: int
-    goal: float
+    goal: float | None
     servers: tuple[str, ...] = (STORE,)
     headers: dict[str, str] = field(default_factory=dict)
+    max_growth: float = MAX_GROWTH
+    """How many times the other version's CPU time it may take."""
+    prepare: Callable[[Send, Catalogue], None] | None = None
+    """Writes what the call reads. It uses the API, so that every version gets the same rows."""
 
 
 def _each_product(path: str) -> Callable[[Catalogue], Iterator[Request]]:
@@ -108,6 +117,24 @@ def _order(lines: int) -> Callable[[Catalogue], Iterator[Request]]:
     return make
 
 
+def _place_hundred_orders(send: Send, shop: Catalogue) -> None:
+    """Book 40 plain sales, and 20 each of sales, paid orders and unpaid orders with a customer. All have two taxes."""
+    send("PATCH", "/shop", {"preset": "quebec"})
+    keys, card = cycle(shop.product_ids), {"method": "CARD"}
+    for number, kind in zip(range(100), cycle(("plain sale", "plain sale", "sale", "paid", "unpaid"))):
+        basket = {"items": [{"product_id": str(next(keys)), "quantity": 1} for _ in range(1 + number % 3)]}
+        if kind != "plain sale":
+            basket["user_id"] = send("POST", "/users", {"name": f"Customer {number}"})["user_id"]
+        if kind.endswith("sale"):
+            send("POST", "/sales", basket | {"payments": [card]})
+            continue
+        order_id = send("POST", "/orders", basket)["order_id"]
+        if kind == "paid":
+            send("POST", f"/orders/{order_id}/payment", card)
+
+
+_list_orders = partial(Call, max_growth=1.5)  # a list of 1.4.0 has only summaries of its orders
+
 ALL = (STORE, TUTORIAL, FLOOR)
 CALLS = (
     Call(UNIT, _each_product("/products/{}"), 400, 1.4, ALL),
@@ -116,8 +143,11 @@ CALLS = (
     Call("list 100, with gzip", _always("/products?limit=100"), 60, 6, headers={"Accept-Encoding": "gzip"}),
     Call("list 100, 3 new a day", _always("/products?limit=100"), 60, 6, (SMALL_SHOP,)),
     Call("list 20 products", _always("/products?limit=20"), 100, 3),
-    Call("a user's 20 orders, one day", _always("/orders?user_id={busy}&limit=20"), 100, 5),
-    Call("a user's 20 orders, 20 days", _always("/orders?user_id={faithful}&limit=20"), 100, 5),
+    _list_orders("a user's 20 orders, one day", _always("/orders?user_id={busy}&limit=20"), 100, 5),
+    _list_orders("a user's 20 orders, 20 days", _always("/orders?user_id={faithful}&limit=20"), 100, 5),
+    _list_orders(
+        "list 100 orders", _always("/orders?limit=100"), 30, None, (SMALL_SHOP,), prepare=_place_hundred_orders
+    ),
     Call("stock overview, 20", _always("/stocks/reports/overview-stocks?limit=20"), 100, 4),
     Call("an order of one line", _order(1), 60, 9),
     Call("an order of five lines", _order(5), 60, 16),
@@ -154,10 +184,15 @@ class Server:
     def send(self, request: Request, headers: dict[str, str] | None = None) -> float:
         """Send a request and return how long its answer took; raises RuntimeError for a refusal."""
         began_s = time.perf_counter()
-        reply = self.http.send(*request, headers=headers or {})
-        if reply.status >= 400:  # noqa: PLR2004 - HTTP's own limit
-            raise RuntimeError(f"{request[:2]} was answered with {reply.status}: {reply.body}")
+        self.ask(*request, headers)
         return time.perf_counter() - began_s
+
+    def ask(self, method: str, path: str, body: Any, headers: dict[str, str] | None = None) -> Any:
+        """Send a request and return the body of its answer; raises RuntimeError for a refusal."""
+        reply = self.http.send(method, path, body, headers=headers or {})
+        if reply.status >= 400:  # noqa: PLR2004 - HTTP's own limit
+            raise RuntimeError(f"{method} {path} was answered with {reply.status}: {reply.body}")
+        return reply.body
 
 
 @dataclass
@@ -265,6 +300,8 @@ def _measure(servers: dict[str, Server], rounds: int) -> dict[tuple[str, str], C
 
 def _measure_once(pool: ThreadPoolExecutor, server: Server, call: Call) -> tuple[float, float, float]:
     """Return the CPU milliseconds of one request, how many were answered in a second, and the statements of each."""
+    if call.prepare and call.name not in server.requests:
+        call.prepare(server.ask, server.shop)
     made = server.requests.setdefault(call.name, call.make(server.shop))
     requests = [next(made) for _ in range(call.requests)]
     statements_before, cpu_before_s, began_s = server.count_statements(), server.cpu_s(), time.perf_counter()
@@ -299,29 +336,31 @@ def describe_costs(costs: dict[tuple[str, str], Costs], against: str | None) -> 
 
     for call in CALLS:
         mine, peers = costs[call.name, call.servers[0]], [costs.get((call.name, name)) for name in (TUTORIAL, FLOOR)]
-        row = [call.name, _format_ratios(compare(mine, unit), call.goal), f"{call.goal:g}", f"{mine.statements:.1f}"]
+        goal = f"{call.goal:g}" if call.goal else ""
+        row = [call.name, _format_ratios(compare(mine, unit), call.goal), goal, f"{mine.statements:.1f}"]
         row += [f"{statistics.median(compare(peer, unit)):.1f}" if peer else "" for peer in peers]
         if against:
-            row.append(_format_ratios(compare(mine, costs[call.name, OTHER_VERSION[call.servers[0]]]), MAX_GROWTH))
+            row.append(_format_ratios(compare(mine, costs[call.name, OTHER_VERSION[call.servers[0]]]), call.max_growth))
         rows.append(row)
     headings = ["endpoint", "store", "goal", "statements", "tutorial", "floor"]
     table = harness.format_markdown([*headings, f"store / `{against}`"] if against else headings, rows)
     return f"The unit, {UNIT} by the floor: {min(unit.cpu_ms):.2f} to {max(unit.cpu_ms):.2f} ms of CPU\n\n{table}\n"
 
 
-def _format_ratios(ratios: list[float], goal: float) -> str:
+def _format_ratios(ratios: list[float], goal: float | None) -> str:
     median = statistics.median(ratios)
-    mark = "**" if median > goal else ""
+    mark = "**" if goal and median > goal else ""
     return f"{mark}{median:.2f}{mark} ({min(ratios):.2f}\N{EN DASH}{max(ratios):.2f})"
 
 
 def _profile(settings: Settings, products: int, call: Call) -> str:
     """Return where the time of a call goes, in the thread that answers it."""
     with closing(connect(settings)) as database:
-        requests = call.make(
-            catalogues.write(database, number=products, a_day=3 if SMALL_SHOP in call.servers else products)
-        )
+        shop = catalogues.write(database, number=products, a_day=3 if SMALL_SHOP in call.servers else products)
         client = app.create_app(settings, database).test_client()
+        if call.prepare:
+            call.prepare(lambda method, path, body: client.open(path, method=method, json=body).json, shop)
+        requests = call.make(shop)
 
         def send(number: int) -> None:
             for _ in range(number):

@@ -314,9 +314,14 @@ class FlagField(ColumnField):
 
 def _write_money(value: Decimal) -> str:
     """Write an amount with the currency's decimal places, or with more if version 0.1.0 stored more that matter."""
-    places, text = DECIMAL_PLACES.get(), str(value)
+    return _fit_money(str(value), DECIMAL_PLACES.get())
+
+
+@lru_cache(maxsize=4096)  # a page of orders has thousands of amounts, and most are zero or repeat a price
+def _fit_money(text: str, places: int) -> str:
     if len(text.partition(".")[2]) == places and "E" not in text:
-        return text  # nearly always: this is how amounts are stored
+        return text  # this is how amounts are stored
+    value = Decimal(text)
     rounded = f"{value:.{places}f}"
     return rounded if Decimal(rounded) == value else f"{value:f}"
 

@@ -92,15 +92,23 @@ def _formatter_of(field: restx.Raw) -> Convert | None:
     return list if format_item is None else lambda items: [None if one is None else format_item(one) for one in items]
 
 
+def _formatter_in_list(field: restx.Raw) -> Convert | None:
+    """Return the formatter of a field of a list's entries. An object inside an entry avoids `marshal`, too."""
+    if not isinstance(field, restx.Nested):
+        return _formatter_of(field)
+    marshal_list = _compile_list(field.model)
+    return lambda thing: marshal_list((thing,))[0]
+
+
 def _compile_list(fields: Mapping[str, restx.Raw]) -> Convert:
     """Return the marshaller of a list of objects."""
     usual, read_rare = _split(fields)
-    rare = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in fields.items() if name not in usual]
+    steps = {name: (name, _reader_of(name, field), _formatter_in_list(field)) for name, field in fields.items()}
     whole = dict.fromkeys(fields)
     empty = _blank_of(fields)  # a copy has its full size at once, and the order of the fields
     plain = [name for name, field in usual.items() if field.attribute is None and _formatter_of(field) is None]
-    others = [(name, _reader_of(name, one), _formatter_of(one)) for name, one in usual.items() if name not in plain]
-    rare += others
+    others = [steps[name] for name in usual if name not in plain]
+    rare = [steps[name] for name in fields if name not in plain]
 
     def marshal_list(things: Iterable[Any]) -> list[dict[str, Any]]:
         entries = []

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any
 
 from flask_restx import fields as restx
 
@@ -39,7 +40,6 @@ from store_manager.services.requests.paging import Page
 from store_manager.services.shop import locations
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
     from decimal import Decimal
 
     from store_manager.models.handovers import Handover
@@ -52,18 +52,9 @@ OPTIONAL: dict[str, Any] = {"required": True, "nullable": True}
 """A field that every response has, and that may be null."""
 
 
-class _Tax(NamedTuple):
-    code: str
-    amount: Decimal
-    percent: Decimal | None = None
-
-
-def _list_taxes(amounts: Mapping[str, Decimal]) -> list[_Tax]:
-    return [_Tax(code, amount) for code, amount in amounts.items()]
-
-
-def _list_order_taxes(order: Order) -> list[_Tax]:
-    return [_Tax(code, amount, order.terms.rates[code]) for code, amount in order.taxes.items()]
+def _list_order_taxes(order: Order) -> list[tuple[str, Decimal, Decimal]]:
+    """Return the code, the amount and the percent of each tax. The taxes of lines and entries have the first two."""
+    return [(code, amount, order.terms.rates[code]) for code, amount in order.taxes.items()]
 
 
 def _list_of(item: Representation, description: str, attribute: Any = None) -> restx.List:
@@ -131,12 +122,18 @@ WAITING = collection_of("WaitingItems", "items", WAITING_ITEM, "A pack counts as
 TAX_AMOUNT = Representation(
     "OrderTaxAmount",
     {
-        "code": TextField(description="The code of the tax", required=True, example="GST"),
-        "amount": MoneyField(description="The amount of the tax", required=True, example="3.00"),
+        "code": TextField(attribute=itemgetter(0), description="The code of the tax", required=True, example="GST"),
+        "amount": MoneyField(
+            attribute=itemgetter(1), description="The amount of the tax", required=True, example="3.00"
+        ),
     },
 )
 TAX = Representation(
-    "OrderTax", {**TAX_AMOUNT.model, "percent": PercentField(description="Its rate", required=True, example=5)}
+    "OrderTax",
+    {
+        **TAX_AMOUNT.model,
+        "percent": PercentField(attribute=itemgetter(2), description="Its rate", required=True, example=5),
+    },
 )
 DISCOUNT = Representation(
     "OrderDiscount",
@@ -154,7 +151,7 @@ LINE_PRICES = {
     "discount": MoneyField(
         attribute="pricing.discount", description="Its share of the promotions and discounts", required=True
     ),
-    "taxes": _list_of(TAX_AMOUNT, "Its share of each tax", lambda line: _list_taxes(line.pricing.taxes)),
+    "taxes": _list_of(TAX_AMOUNT, "Its share of each tax", lambda line: line.pricing.taxes.items()),
     "payable": MoneyField(description="What it costs, after discounts and with taxes", required=True),
 }
 PRICES = {
@@ -275,7 +272,7 @@ ENTRY = Representation(
         ),
         "tendered": MoneyField(description="The cash that the customer gave", example="40.00", **OPTIONAL),
         "change": MoneyField(description="The cash that the customer got back", example="10.00", **OPTIONAL),
-        "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: _list_taxes(entry.taxes)),
+        "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: entry.taxes.items()),
         "changes_card": FlagField(
             attribute=lambda entry: entry.card_id is not None,
             description="Whether it changed a gift card, store credit or points",

@@ -146,6 +146,8 @@ def summarise(order: Order) -> Summary:
     """Return the points of an order."""
     if order.head.user_id is None:
         return Summary()
+    if order.terms.points_rule is None and not any(map(is_in_points, order.entries)):
+        return Summary()
     changes = [one.amount for one in list_changes(order)]
     amounts = (
         sum((one for one in changes if one > 0), ZERO),

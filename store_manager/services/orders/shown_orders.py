@@ -6,7 +6,7 @@ No order stores these two. They are read for each response, so a delivery or an 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, TypeVar
 
 import structlog
@@ -22,6 +22,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
     from uuid import UUID
 
+    from store_manager.models.order_money import Terms
+    from store_manager.models.orders import OrderRow
+
 T = TypeVar("T")
 
 MAX_READ_S = 2.0
@@ -36,6 +39,18 @@ class ShownOrder(Order):
 
     is_waiting: bool | None
     customer_name: str | None
+
+    # It never changes, and its fields read these two some forty times.
+
+    @cached_property
+    def head(self) -> OrderRow:
+        """The row from which to read the static columns."""
+        return super().head
+
+    @cached_property
+    def terms(self) -> Terms:
+        """The terms with which the order was priced."""
+        return super().terms
 
 
 @dataclass(frozen=True)
