@@ -17,7 +17,7 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind
 from store_manager.models.stocks import Action, MovementReason, OperationState
 from store_manager.services.money import bookings, shifts
-from store_manager.services.reports.stock_books import ESTIMATE
+from store_manager.services.reports.stock_books import ACCOUNT_OPENED, ESTIMATE, OFFSET
 from store_manager.services.system import alarms
 
 if TYPE_CHECKING:
@@ -38,7 +38,9 @@ _POSTING_KINDS = (*_RECEIPT_KINDS, bookings.PAYOUT, bookings.ACCOUNT_PAYMENT, *_
 ORDER_STATUS = declare("OrderStatus", orders.STATUSES)
 STEP_ACTION = declare("StepAction", consignments.StepAction)
 MOVEMENT_REASON = declare("MovementReason", _MOVEMENT_REASONS)
-ROLL_FORWARD_REASON = declare("RollForwardReason", (*_MOVEMENT_REASONS, *consignments.StepAction, ESTIMATE))
+ROLL_FORWARD_REASON = declare(
+    "RollForwardReason", (*_MOVEMENT_REASONS, *consignments.StepAction, ESTIMATE, OFFSET, ACCOUNT_OPENED)
+)
 MAIL_STATUS = declare("MailStatus", mails.STATUSES)
 MAIL_KIND = declare(
     "MailKind", (mails.RECEIPT, mails.PURCHASE_ORDER, invoices.INVOICE, invoices.CREDIT_NOTE, invoices.QUOTE)

@@ -237,7 +237,7 @@ class Product(WithJsonCopy):
 
     @property
     def estimated_cost(self) -> Decimal | None:
-        """The cost at which reports count units of unknown value."""
+        """Its known cost. The ledger, the margins and the reports use it for units that have no other cost."""
         return self.purchase_cost if self.cost is None else self.cost
 
     def price_at(self, at: datetime) -> Decimal:

@@ -34,7 +34,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
-from store_manager.models.stocks import Action, MovementReason, stock_id_of
+from store_manager.models.stocks import Action, stock_id_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money, total_order
 from store_manager.services.reports import write_offs
@@ -224,7 +224,7 @@ def _judge_stock(history: History, estimator: Estimator, reports: _Reports) -> I
 
 def _compare_reports(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
     stock, movements = history
-    opening, entries, closing = reports.books.read(stock, estimator, movements)
+    opening, entries, closing, _ = reports.books.read(stock, estimator, movements)
     if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
         yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
     if stock.updated_at > reports.books.until:
@@ -310,7 +310,7 @@ def _may_revalue(
     | its units have an unknown value | nothing else explains the change |
     | goods went back to the supplier | they leave at their price, and not at the average |
     | a count found that units sold ahead were missing ones | the two had different values |
-    | an `ALREADY_SOLD` is too far from its sales | they keep their cost |
+    | settled units are too far from their sales | they keep their cost |
     | servers of 1.2.0 may have run | late costs were not replayed |
     """
     if movement.reason == Action.REVALUE or flows.total(parts).value is None or Flow.SUPPLIER_RETURNS in parts:
@@ -318,9 +318,10 @@ def _may_revalue(
     own_parts = flows.split(movement)
     if Flow.TURNED_UP in own_parts and Flow.SURPLUSES in own_parts:
         return True
-    is_already_sold = movement.reason == MovementReason.ALREADY_SOLD
-    if is_already_sold and not reaches_its_sales(movement, history.newest_first, elsewhere):
-        return True
+    if movement.reason in flows.SETTLING:
+        upgraded_at = upgrades.TO_1_5.find_finish_time()
+        if not reaches_its_sales(movement, history.newest_first, elsewhere, upgraded_at):
+            return True
     return upgrades.TO_1_3.was_unfinished_at(movement.created_at - clocks.USUAL_SKEW)
 
 

@@ -229,7 +229,7 @@ def _decide_and_change(batch: Batch, request: StockRequest[Count | Adjustment]) 
         operation = _build_operation(batch, request, None)
         with suppress(VersionStale):
             changed = balances.change_units(product_id, operation, location)
-            if operation.reason == MovementReason.RECEIVED and changed.settled:
+            if changed.corrects_sales:
                 cost_adjustments.propagate_to_sold_ahead(product_id, location)
             return changed
         if isinstance(request.change, Count) and request.change.is_initial:  # the stock exists, so it stays

@@ -76,7 +76,7 @@ def _with_base(pack: Product, base: Product | None) -> Product:
         return pack.replace(state=ResourceState.RETIRED)
     return pack.replace(
         tax_class=base.tax_class,
-        cost=base.cost and base.cost * pack.pack_units,
+        cost=base.estimated_cost and base.estimated_cost * pack.pack_units,
         tracked=base.tracked,
         state=pack.state if base.state == ResourceState.ACTIVE else ResourceState.RETIRED,
     )

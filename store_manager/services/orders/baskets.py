@@ -295,7 +295,7 @@ def build_line(
             unit=product.unit,
             price_per=product.pack_units or product.price_per,
             open_price=product.open_price,
-            cost=product.cost,
+            cost=product.estimated_cost,
             pack_id=product.pack_of and product.product_id,
             base_label=packs.label_of_base(product, found),
         ).encode(),

@@ -27,6 +27,7 @@ from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.reports import stock_journal
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import shop
+from store_manager.services.shop.values import SOLD_AHEAD
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -176,10 +177,10 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
 
 
 def account_numbers_of(settings: Shop) -> dict[str, str]:
-    """Return the numbers by account. Without a number of its own, the initial stock has that of the surpluses."""
+    """Return the numbers by account. The initial stock and the goods sold ahead fall back on the surpluses' one."""
     numbers = {one.account: one.number for one in settings.accounts}
     if "stock_surpluses" in numbers:
-        numbers.setdefault("initial_stock", numbers["stock_surpluses"])
+        numbers = dict.fromkeys(("initial_stock", SOLD_AHEAD), numbers["stock_surpluses"]) | numbers
     return numbers
 
 

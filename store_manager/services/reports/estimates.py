@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.dao import former_costs as former_cost_rows
 from store_manager.dao import products as product_rows
 from store_manager.money import ZERO
 from store_manager.services.stock import moving_average
+from store_manager.services.stock.known_costs import FormerCosts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -16,7 +15,6 @@ if TYPE_CHECKING:
     from decimal import Decimal
     from uuid import UUID
 
-    from store_manager.models.former_costs import FormerCost
     from store_manager.models.products import Product
 
 MAX_REMEMBERED = 50_000
@@ -42,21 +40,6 @@ def sum_valued(several: Iterable[Valued]) -> Valued:
     return Valued(units, None if without_value else value, is_estimated)
 
 
-class FormerCosts:
-    """The former costs of some products. All are read when an estimate first needs one, in whichever thread."""
-
-    def __init__(self, product_ids: Iterable[UUID]) -> None:
-        self._product_ids, self._lock = list(product_ids), Lock()
-        self._found: dict[UUID, list[FormerCost]] | None = None
-
-    def list_of(self, product_id: UUID) -> list[FormerCost]:
-        """Return those of one of the products, oldest first."""
-        with self._lock:
-            if self._found is None:
-                self._found = former_cost_rows.list_many(self._product_ids)
-            return self._found.get(product_id, [])
-
-
 class Estimator:
     """Values the units of one product. Products that are reported together share their `former` costs."""
 
@@ -68,13 +51,9 @@ class Estimator:
         units, value = lot
         if value is not None or not units:
             return Valued(units, value or ZERO)
-        cost = self._find_cost(at)
+        cost = self._former.find_cost(self.product, at)
         estimate = None if cost is None else moving_average.at_unit_cost(self.product, units, cost)
         return Valued(units, estimate, is_estimated=True)
-
-    def _find_cost(self, at: datetime) -> Decimal | None:
-        later = self._former.list_of(self.product.product_id) if self.product.updated_at > at else []
-        return next((one.cost for one in later if one.held_until > at), self.product.estimated_cost)
 
 
 class Estimators:

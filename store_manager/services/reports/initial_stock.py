@@ -1,197 +1,161 @@
 """The initial stock: goods that a shop owned before the store knew of them. They are no profit.
 
-The ledger has them as surpluses, losses and revaluations. The reports tell them apart on reading.
-
-Invariant: only a movement and those before it decide whether it is initial stock. So a later booking never changes an
-earlier period, and the periods add up.
+The ledger has them as surpluses, losses and revaluations. The reports tell them apart on reading: by the location's
+last day of set-up (`SetUp`), or without one by `guessed_initial_stock`.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from datetime import timedelta
-from functools import cached_property
 from itertools import islice
 from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import Action, MovementReason
-from store_manager.services.reports import stock_scans
-from store_manager.services.stock import flows
+from store_manager.services.reports import stock_history
+from store_manager.services.reports.guessed_initial_stock import Guess
+from store_manager.services.shop import locations, shop
+from store_manager.services.stock import flows, set_up_costs
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
+from store_manager.services.stock.moving_average import Lot
+from store_manager.services.stock.replay_windows import MAX_MOVEMENTS
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-    from datetime import datetime
-    from uuid import UUID
+    from datetime import datetime, tzinfo
 
-    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
-
-    Movement = StockMovement | LedgerMovement
+    from store_manager.services.reports.stock_history import Movement, StockHistory
 
 INITIAL_STOCK = "initial_stock"
 """The name of its figure in the reports, and of its account."""
 
-CORRECTION_PERIOD = timedelta(days=7)
-"""How long a first count or a first value can be corrected, if no units have moved since."""
-
-MAX_MOVEMENTS = 2_000
-"""How far a report searches a stock's oldest movements for its first count."""
-
-_PAGE_SIZE = stock_scans.FIRST_MOVEMENTS
 _FLOWS = {*flows.ALL_SURPLUSES, *flows.ALL_MISSING, Flow.REVALUATIONS} - {Flow.LOST}
 """The flows in which the ledger may have initial stock."""
 
 
-@dataclass
-class _Beginning:
-    """The movements that have brought in a stock's first units, or corrected them."""
+class Dates:
+    """The dates by which a report reads all stocks (naive UTC). They are read anew, so a change applies at once."""
 
-    versions: set[int] = field(default_factory=set)
-    undo_ids: set[UUID] = field(default_factory=set)
-    count_times: set[datetime] = field(default_factory=set)
-    """An offline sale that arrives after a count finds its units as of that count."""
-    units: int = 0
-    lacks_value: bool = False
-    first_count: Movement | None = None
-
-    def add(self, movement: Movement) -> None:
-        self.versions.add(movement.sequence)
-        self.undo_ids.add(flows.undo_id_of(movement.movement_id))
-        self.units += movement.delta
-        self.lacks_value |= movement.delta > 0 and movement.value_delta is None
-        if movement.reason == Action.COUNT:
-            self.count_times.add(movement.dated_at)
-        count = self.first_count
-        if not self.units or (count and movement.movement_id == flows.undo_id_of(count.movement_id)):
-            self.first_count = None  # a count of nothing, as from an imported catalogue, is no first count either
-        elif count is None and movement.reason == Action.COUNT:
-            self.first_count = movement
-
-    def includes(self, movement: Movement) -> bool:
-        """Tell whether a movement is one of these, their undo, or finds units that were sold before the first count."""
-        is_sold_before = movement.reason == MovementReason.FOUND and movement.happened_at in self.count_times
-        return is_sold_before or movement.sequence in self.versions or movement.operation_id in self.undo_ids
+    def __init__(self, timezone: tzinfo) -> None:
+        settings = shop.read()
+        self.set_up_ends = {code: locations.find_set_up_end(settings, code, timezone) for code in settings.set_up_days}
+        self.upgraded_at = upgrades.TO_1_5.find_finish_time()
+        """When the account for goods sold ahead began."""
 
 
-def _read_beginning(oldest_first: Iterator[Movement]) -> _Beginning:
-    """Read movements only until no later one can add to the beginning."""
-    beginning = _Beginning()
-    changed_at: datetime | None = None
-    for one in oldest_first:
-        count = beginning.first_count
-        if count:
-            is_initial = one.reason in (Action.COUNT, Action.REVALUE, MovementReason.CORRECTION) and _is_soon(
-                one, count.created_at
-            )
-        elif one.reason == Action.REVALUE:
-            is_initial = changed_at is not None and _is_soon(one, changed_at)
-        else:
-            is_initial = one.reason in (Action.COUNT, MovementReason.CORRECTION, MovementReason.FOUND, *flows.SETTLING)
-        if is_initial or beginning.includes(one):
-            beginning.add(one)
-            changed_at = one.created_at
-        elif count and (one.delta or one.reason == Action.COUNT):
-            break
-        elif _is_delivery(one) or (one.consignment_id and one.delta):
-            if not _follow_delivery(beginning, one, oldest_first):
-                break
-        elif one.delta:
-            changed_at = None
-    return beginning
+class SetUp:
+    """The rule for one stock at a location whose set-up ends at a known time.
 
-
-def _follow_delivery(beginning: _Beginning, first: Movement, later: Iterator[Movement]) -> bool:
-    """Follow an uncounted stock while it has sold more than was delivered. What a delivery covers was not initial.
-
-    Return True if the first delivery is undone meanwhile, so that the first count may still come.
+    | A movement | Is initial stock |
+    |---|---|
+    | a count, a correction or a revaluation | if it is dated before that time |
+    | a count before which nothing has moved | always |
+    | a first value, or an estimate | always |
+    | an undo, or units that a count had wrongly taken off | as the movement that it corrects |
     """
-    delivered, undo_id = first.delta, flows.undo_id_of(first.movement_id)
-    for one in later:
-        if one.movement_id == undo_id:
+
+    has_the_estimate = True
+
+    def __init__(self, history: StockHistory, ends_at: datetime) -> None:
+        self._history = history
+        self._ends_at = ends_at
+
+    def is_initial(self, movement: Movement, flow: Flow) -> bool:
+        """Tell whether a surplus, a difference of a count or a revaluation is initial stock."""
+        if flow is Flow.REVALUATIONS and movement.reason not in (Action.COUNT, Action.REVALUE):
+            return movement.opening_value is not None or movement.delta > 0  # new units revalue only by a first value
+        if flow is Flow.REVALUATIONS and movement.opening_value is not None:
             return True
-        if one.reason == MovementReason.ALREADY_SOLD or one.operation_id == undo_id:
-            beginning.add(one)
-            delivered += one.delta
-        elif not one.delta and one.reason != Action.COUNT:
-            continue
-        elif delivered or beginning.units <= 0 or one.reason == Action.COUNT:
-            break
-        elif one.reason in (MovementReason.FOUND, *flows.SETTLING):
-            beginning.add(one)
-        elif _is_delivery(one):
-            delivered = one.delta
-    return False
+        if movement.dated_at < self._ends_at:
+            return True
+        original = self._find_corrected(movement) or movement
+        return original.dated_at < self._ends_at or self._is_first_count(original)
+
+    def find_unbooked(self, movement: Movement) -> Parts:
+        """Return what a revaluation adds to earlier sales and losses, if the day was named only after it."""
+        is_of_set_up = movement.reason == Action.REVALUE and movement.dated_at < self._ends_at
+        if not is_of_set_up or movement.sequence > MAX_MOVEMENTS:
+            return {}
+        return set_up_costs.find_unbooked(self._history.stock, list(self._history.walk_back_from(movement.sequence)))
+
+    def _find_corrected(self, movement: Movement) -> Movement | None:
+        """Return what a movement undoes, or the count that has taken off the units which it finds again."""
+        earlier = islice(self._history.walk_back_from(movement.sequence - 1), MAX_MOVEMENTS)
+        if flows.is_undo(movement):
+            return next((one for one in earlier if flows.undo_id_of(one.movement_id) == movement.movement_id), None)
+        if movement.reason != MovementReason.FOUND or movement.sold_ahead:
+            return None
+        counts = (one for one in earlier if one.reason == Action.COUNT)
+        if movement.order_id and movement.happened_at:  # an offline sale from before the count of that time
+            return next((count for count in counts if count.dated_at <= movement.happened_at), None)
+        corrects_an_arrival = movement.movement_id == self._find_next_operation(movement)
+        return next(counts, None) if corrects_an_arrival else None
+
+    def _find_next_operation(self, movement: Movement) -> object:
+        is_last = movement.sequence == self._history.stock.version
+        following = None if is_last else self._history.get(movement.sequence + 1)
+        return following.operation_id if following and following.consignment_id else None
+
+    def _is_first_count(self, movement: Movement) -> bool:
+        """Tell whether a movement is a count that follows only reservations, and what was undone."""
+        if movement.reason != Action.COUNT or movement.sequence > stock_history.PAGE_SIZE:
+            return False
+        earlier = flows.without_undone(list(self._history.walk_back_from(movement.sequence - 1)))
+        return not any(one.reason == Action.COUNT for one in earlier) and not any(_list_net_parts(earlier))
 
 
-def _is_delivery(movement: Movement) -> bool:
-    return bool(movement.delta > 0 and movement.reason in (MovementReason.RECEIVED, Action.RECEIVE))
-
-
-def _is_soon(movement: Movement, after: datetime) -> bool:
-    return bool(movement.created_at - after <= CORRECTION_PERIOD)
+def _list_net_parts(movements: list[Movement]) -> list[int]:
+    """Return the units of each flow. A rejected sale and a corrected arrival leave none."""
+    return [part.units for part in flows.add_parts(*map(flows.split, movements)).values()]
 
 
 class InitialStock:
-    """Tells the initial stock in the movements of one stock, which are read unless all are `known` (newest first).
+    """Tells the initial stock in the movements of one stock. Plain sales and deliveries need no further read."""
 
-    Plain sales and deliveries need no further read. Other movements usually need one page, of the oldest movements.
-    """
-
-    def __init__(self, stock: Stock, known: Sequence[Movement] = ()) -> None:
-        self._stock, self._known = stock, known
-        self._by_version: dict[int, Movement] = {}
-
-    def walk_back(self) -> Iterable[Movement]:
-        """Return the movements, newest first and read on demand. A short history is read once for all uses."""
-        if self._known or self._stock.version > _PAGE_SIZE:
-            return self._known or stock_scans.walk_back(self._stock)
-        return map(self._get, range(self._stock.version, 0, -1))
+    def __init__(self, history: StockHistory, dates: Dates) -> None:
+        self._history = history
+        self._upgraded_at = dates.upgraded_at
+        ends_at = dates.set_up_ends.get(history.stock.place.location)
+        self._rule = Guess(history) if ends_at is None else SetUp(history, ends_at)
 
     @property
-    def came_without_value(self) -> bool:
-        """Whether the first units had no cost. The stock's estimate and its first value are then initial stock."""
-        return self._beginning.lacks_value
+    def has_the_estimate(self) -> bool:
+        """Whether the changes of the stock's estimate are initial stock."""
+        return self._rule.has_the_estimate
 
     def split(self, movement: Movement, parts: Parts) -> tuple[Parts, Parts]:
         """Return the parts of a movement that are initial stock, and the others.
 
         A cost adjustment counts as the movement that it names.
         """
-        if movement.late_costs:
-            initial = flows.sum_cost_adjustments(
-                cost
-                for cost in map(CostAdjustment._make, movement.late_costs)
-                if cost.flow in _FLOWS and self._is_initial(self._get(cost.version), Flow(cost.flow))
-            )
-            return initial, flows.add_parts(parts, flows.negate(initial))
-        initial = {flow: part for flow, part in parts.items() if flow in _FLOWS and self._is_initial(movement, flow)}
-        return initial, {flow: part for flow, part in parts.items() if flow not in initial}
+        if not movement.late_costs and movement.reason != Action.REVALUE:
+            initial = self._select_initial(movement, parts)
+            return initial, {flow: part for flow, part in parts.items() if flow not in initial}
+        initial = flows.sum_cost_adjustments(
+            cost
+            for cost in map(CostAdjustment._make, movement.late_costs)
+            if cost.flow in _FLOWS and (cost.units or cost.value) and self._corrects_initial(movement, cost)
+        )
+        if movement.delta or movement.reason == Action.REVALUE:
+            unbooked = self._rule.find_unbooked(movement)
+            parts = flows.add_parts(parts, unbooked, {Flow.REVALUATIONS: flows.total(unbooked).negated()})
+            own = flows.add_parts(parts, flows.negate(flows.sum_cost_adjustments(movement.late_costs)))
+            initial = flows.add_parts(initial, self._select_initial(movement, own))
+        return initial, flows.add_parts(parts, flows.negate(initial))
 
-    def _is_initial(self, movement: Movement, flow: Flow) -> bool:
-        if flow is not Flow.REVALUATIONS:
-            return self._beginning.includes(movement)
-        if movement.reason in flows.SETTLING:  # the difference to the cost of what came belongs to the sales
-            return False
-        return self._beginning.includes(movement) or (self.came_without_value and self._gives_first_value(movement))
+    def _select_initial(self, movement: Movement, parts: Parts) -> Parts:
+        return {flow: part for flow, part in parts.items() if flow in _FLOWS and self._rule.is_initial(movement, flow)}
 
-    def _gives_first_value(self, movement: Movement) -> bool:
-        """Tell whether a movement values units of unknown value, or corrects such a revaluation at once."""
-        first = movement
-        while first.reason == Action.REVALUE and first.opening_value is None and first.sequence > 1:
-            first = self._get(first.sequence - 1)
-            if first.reason != Action.REVALUE or not _is_soon(movement, first.created_at):
-                return False
-        return first.opening_value is not None or _is_delivery(first)
+    def _corrects_initial(self, movement: Movement, cost: CostAdjustment) -> bool:
+        """Tell whether a movement's cost adjustment names initial stock."""
+        named = self._history.get(cost.version)
+        if movement.created_at > self._upgraded_at:
+            if cost.flow == Flow.REVALUATIONS and named.delta and named.value_delta is None:
+                return self.has_the_estimate  # the amount replaces an estimate
+            if cost.flow == Flow.SURPLUSES and flows.sold_ahead_of(named) != Lot():
+                return not cost.units and self._became_initial(named, movement)
+        return self._rule.is_initial(named, Flow(cost.flow))
 
-    @cached_property
-    def _beginning(self) -> _Beginning:
-        return _read_beginning(map(self._get, range(1, min(self._stock.version, MAX_MOVEMENTS) + 1)))
-
-    def _get(self, version: int) -> Movement:
-        if self._known:
-            return self._known[-version]
-        if version not in self._by_version:
-            last = min(version + -version % _PAGE_SIZE, self._stock.version)
-            page = islice(stock_scans.walk_back(self._stock.replace(version=last)), _PAGE_SIZE)
-            self._by_version |= {one.sequence: one for one in page}
-        return self._by_version[version]
+    def _became_initial(self, sold_ahead: Movement, now: Movement) -> bool:
+        """Tell whether a count has since turned units that were sold ahead into initial stock."""
+        later = map(self._history.get, range(sold_ahead.sequence, now.sequence))
+        count = next((one for one in later if one.reason == Action.COUNT), None)
+        return count is not None and bool(count.sold_ahead) and self._rule.is_initial(count, Flow.SURPLUSES)

@@ -23,7 +23,10 @@ _MAX_JOURNAL_NO = 21
 
 _CLASSES = {
     "assets": ("payments", "receivables", "cash_transfers", "inventory", "goods_in_transit", "stock_transfers"),
-    "liabilities": ("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits", "goods_received"),
+    "liabilities": (
+        *("tax", "gift_cards", "store_credit", "loyalty_points", "customer_deposits"),
+        *("goods_received", "sold_ahead"),
+    ),
     "equity": ("opening_balances", "initial_stock"),
     "revenues": ("sales", "returns", "voided_balances"),
     "expenses": (

@@ -9,6 +9,8 @@ from store_manager.money import ZERO
 from store_manager.services.money import journal, summaries
 from store_manager.services.reports import accounting, revenue_steps, roll_forward, sales
 from store_manager.services.requests import long_reports
+from store_manager.services.shop import shop
+from store_manager.services.shop.values import SOLD_AHEAD
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -26,6 +28,8 @@ class PeriodBooks:
     amounts: dict[str, Decimal]
     taxes: list[summaries.TaxSum]
     unknown_units: int
+    sold_ahead_lacks_number: bool
+    """Whether the period has goods sold ahead, and their account has no number of its own."""
 
     @property
     def revenues_agree(self) -> bool:
@@ -52,7 +56,10 @@ def read(days: DayRange) -> PeriodBooks:
         "cost_of_sales": ZERO - goods["cost_of_sales"],
         "gross_profit": revenue + goods["cost_of_sales"],
         "losses": ZERO - goods["losses"],
-        **{name: goods[name] for name in ("surpluses", "revaluations", "purchases", "supplier_returns", "transfers")},
+        **{name: goods[name] for name in ("revaluations", "purchases", "supplier_returns", "transfers")},
+        "surpluses": goods["surpluses"] - goods[SOLD_AHEAD],
+        "sold_ahead_change": goods[SOLD_AHEAD],
+        SOLD_AHEAD: stock.closing_sold_ahead,
         **{name: debits.get(name, ZERO) for name in ("bad_debts", "loyalty_costs")},
         "cash_differences": debits.get("cash_differences", ZERO) + debits.get("cash_rounding", ZERO),
         "voided_balances": ZERO - debits.get("voided_balances", ZERO),
@@ -69,4 +76,6 @@ def read(days: DayRange) -> PeriodBooks:
         **steps,
     }
     amounts["result"] = sum((amounts[name] for name in _GAINS), ZERO) - sum(amounts[name] for name in _COSTS)
-    return PeriodBooks(amounts, summaries.by_tax(figures), stock.unknown_units["closing"])
+    has_number = any(one.account == SOLD_AHEAD for one in shop.current().accounts)
+    lacks_number = bool(amounts[SOLD_AHEAD] or amounts["sold_ahead_change"]) and not has_number
+    return PeriodBooks(amounts, summaries.by_tax(figures), stock.unknown_units["closing"], lacks_number)

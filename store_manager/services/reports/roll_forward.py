@@ -14,6 +14,7 @@ from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
+from store_manager.services.shop.values import SOLD_AHEAD
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -27,18 +28,22 @@ if TYPE_CHECKING:
     from store_manager.services.reports.stock_books import Entry
 
 FIGURES = ("opening", *CHANGES, "closing")
+SHOWN = (*FIGURES, SOLD_AHEAD)
+"""What the shortages have grown by is a part of the surpluses, and is also shown alone."""
 
 _shared = PageShare[StockBooks]()
 
 
 @dataclass
 class Figures:
-    """Each of `FIGURES` as an amount, and with its units of unknown value."""
+    """Each of `SHOWN` as an amount, and with its units of unknown value."""
 
-    amounts: dict[str, Decimal] = field(default_factory=lambda: dict.fromkeys(FIGURES, ZERO))
-    unknown_units: dict[str, int] = field(default_factory=lambda: dict.fromkeys(FIGURES, 0))
+    amounts: dict[str, Decimal] = field(default_factory=lambda: dict.fromkeys(SHOWN, ZERO))
+    unknown_units: dict[str, int] = field(default_factory=lambda: dict.fromkeys(SHOWN, 0))
     booked_late: Decimal = ZERO
     """The part of the changes that was booked after the last day."""
+    closing_sold_ahead: Decimal = ZERO
+    """What the shop owes at the end for goods that it has sold ahead."""
 
     def add(self, figure: str, value: Decimal | None, unknown_units: int) -> None:
         """Add to one figure."""
@@ -64,10 +69,11 @@ def sum_stocks(
     books, first = _open_books(days, until, by_event=by_event), after
     with stock_scans.stopping_at_deadline(lambda: after != first):
         while True:
-            lines, after = _read_stocks(books, Scope(days.location, product_id), FIGURES, after, None)
+            lines, after = _read_stocks(books, Scope(days.location, product_id), None, after, None)
             for line in lines:
                 total.booked_late += line.figures.booked_late
-                for name in FIGURES:
+                total.closing_sold_ahead += line.figures.closing_sold_ahead
+                for name in SHOWN:
                     total.add(name, line.figures.amounts[name], line.figures.unknown_units[name])
             if after is None or context.require_time() < allowed_s / 4:
                 break
@@ -86,7 +92,7 @@ def find_stocks(
 ) -> Page[StockFigures]:
     """Return a page of the stocks that add to this figure, or to any."""
     until, after = holdings.read_cursor(cursor)
-    books, wanted = _open_books(days, until, by_event=by_event), (figure,) if figure else FIGURES
+    books, wanted = _open_books(days, until, by_event=by_event), (figure,) if figure else SHOWN
     lines, last = _read_stocks(books, Scope(days.location, product_id), wanted, after, limit)
     return Page(lines, holdings.write_cursor(books.until, last))
 
@@ -101,20 +107,28 @@ def _open_books(days: DayRange, until: datetime | None, *, by_event: bool) -> St
 
 
 def _read_stocks(
-    books: StockBooks, scope: Scope, wanted: tuple[str, ...], after: str | None, limit: int | None
+    books: StockBooks, scope: Scope, wanted: tuple[str, ...] | None, after: str | None, limit: int | None
 ) -> tuple[list[StockFigures], str | None]:
+    """Return the next stocks that add to one of the `wanted` figures. None wants every stock."""
+
     def describe(stock: Stock, estimator: Estimator) -> StockFigures | None:
-        (opening, entries, closing), figures = books.read(stock, estimator), Figures()
+        opening, entries, closing, owed = books.read(stock, estimator)
+        figures = Figures(closing_sold_ahead=owed)
         figures.add("opening", opening.value, opening.unknown_units)
         figures.add("closing", closing.value, closing.unknown_units)
         for entry in entries:
-            figures.add(entry.figure, entry.value, entry.unknown_units)
+            for figure in _list_figures(entry):
+                figures.add(figure, entry.value, entry.unknown_units)
             if entry.value and entry.booked_at and entry.booked_at > books.end:
                 figures.booked_late += entry.value
-        is_wanted = any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
+        is_wanted = wanted is None or any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
         return StockFigures(estimator.product, stock.place.location, figures) if is_wanted else None
 
     return stock_scans.read_lines(scope, describe, after=after, limit=limit)
+
+
+def _list_figures(entry: Entry) -> tuple[str, ...]:
+    return (entry.figure, SOLD_AHEAD) if entry.is_sold_ahead else (entry.figure,)
 
 
 def find_entries(
@@ -124,6 +138,6 @@ def find_entries(
     until, after = holdings.read_cursor(cursor, r"\d{1,9}")
     books, start = _open_books(days, until, by_event=by_event), int(after or 0)
     found, _ = stock_scans.read_lines(Scope(place.location, place.product_id), books.read, after=None, limit=1)
-    entries = [entry for account in found for entry in account.entries if figure in (None, entry.figure)]
+    entries = [entry for account in found for entry in account.entries if figure in (None, *_list_figures(entry))]
     rest = str(start + limit) if len(entries) > start + limit else None
     return Page(entries[start : start + limit], holdings.write_cursor(books.until, rest))

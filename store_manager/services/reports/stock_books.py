@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass, replace
 from datetime import datetime
-from itertools import chain, tee
+from itertools import tee
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -21,8 +21,11 @@ from store_manager.models.consignments import StepAction
 from store_manager.models.stocks import Action, StockPlace
 from store_manager.money import ZERO
 from store_manager.services.purchasing import transit
+from store_manager.services.reports import day_ends
 from store_manager.services.reports.holdings import Inventory
-from store_manager.services.reports.initial_stock import INITIAL_STOCK, InitialStock
+from store_manager.services.reports.initial_stock import INITIAL_STOCK, Dates, InitialStock
+from store_manager.services.reports.sold_ahead import Owed, SoldAheadAccount
+from store_manager.services.reports.stock_history import StockHistory
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.moving_average import Lot
@@ -44,6 +47,13 @@ CHANGES = (INITIAL_STOCK, *dict.fromkeys(flow.amount for flow in Flow))
 ESTIMATE = "ESTIMATE"
 """The reason of the entry that books a changed cost, or drops the estimate of units that have got a value."""
 
+ACCOUNT_OPENED = "ACCOUNT_OPENED"
+"""The reason of the entries that move a shortage of version 1.4.0 into the account for goods sold ahead."""
+
+OFFSET = "OFFSET"
+"""The reason of the entries of `day_ends`."""
+
+_SURPLUSES = Flow.SURPLUSES.amount
 _BEFORE_ANY_STORE = datetime(1970, 1, 1)  # noqa: DTZ001 - naive UTC
 
 
@@ -52,6 +62,7 @@ class Entry:
     """What a movement, or a step of a transfer, adds to one of `CHANGES`. What leaves is negative.
 
     The value of `unknown_units` is an estimate, or None without a cost. `booked_at` is set if it is after `at`.
+    An entry that `is_sold_ahead` is a part of the surpluses that has an account of its own.
     """
 
     at: datetime
@@ -67,6 +78,7 @@ class Entry:
     transfer_id: UUID | None = None
     purchase_order_id: UUID | None = None
     booked_at: datetime | None = None
+    is_sold_ahead: bool = False
 
 
 class Amount(NamedTuple):
@@ -78,11 +90,12 @@ class Amount(NamedTuple):
 
 
 class Account(NamedTuple):
-    """The books of one stock. The entries are newest first."""
+    """The books of one stock. The entries are newest first. `sold_ahead` is what the shop owes for it at the end."""
 
     opening: Amount
     entries: list[Entry]
     closing: Amount
+    sold_ahead: Decimal
 
 
 class StockBooks:
@@ -90,6 +103,8 @@ class StockBooks:
 
     def __init__(self, days: DayRange, until: datetime | None = None, *, by_event: bool = False) -> None:
         self._by_event = by_event
+        self._timezone = days.timezone
+        self.dates = Dates(days.timezone)
         start, end = (max(bound, _BEFORE_ANY_STORE) - clocks.TICK for bound in days.bounds)
         self.end, self.until = end, min(end, until or clocks.now())
         start = min(start, self.until)
@@ -107,27 +122,40 @@ class StockBooks:
 
     def read(self, stock: Stock, estimator: Estimator, known: Sequence[StockMovement | LedgerMovement] = ()) -> Account:
         """Return the books of a stock. It reads the movements since the first day once, unless they are `known`."""
-        initial = InitialStock(stock, known)
-        to_opening, to_closing, movements = tee(initial.walk_back(), 3)
+        history = StockHistory(stock, known)
+        initial = InitialStock(history, self.dates)
+        sold_ahead = SoldAheadAccount(history, estimator, self.dates.upgraded_at)
+        owed_now = sold_ahead.balance
+        to_opening, to_closing, movements = tee(history.walk_back(), 3)
         in_transit = self._in_transit.get(stock.place, [])
         opening = _sum_holding(self._opening.look_back(stock, estimator, to_opening), in_transit, self._opening.at)
         closing = _sum_holding(self._closing.look_back(stock, estimator, to_closing), in_transit, self.until)
-        found = chain(
-            self._list_moved(stock.place.product_id, movements, initial) if stock.updated_at >= self._since else (),
-            reversed(in_transit),
-        )
+        has_moved = stock.updated_at >= self._since
+        found = list(self._list_moved(stock.place.product_id, movements, initial, sold_ahead)) if has_moved else []
+        if self._by_event:
+            found += self._list_offsets(stock, owed_now, found)
+        found += reversed(in_transit)
+        if sold_ahead.begins_at > self.until:
+            owed_now -= sold_ahead.balance
+        elif sold_ahead.begins_at >= self._since:
+            found += _list_opening_entries(sold_ahead.begins_at, *sold_ahead.find_opening(initial))
+        owed = owed_now - sum(one.value or ZERO for one in found if one.is_sold_ahead and one.at > self.until)
         dated = [
-            replace(one, value=estimator.value((one.units, None), one.at).value) if one.unknown_units else one
+            replace(one, value=estimator.value((one.units, None), one.at).value) if one.value is None else one
             for one in found
             if one.at <= self.until
         ]
         opening, closing = _add_late(opening, dated, self._opening.at), _add_late(closing, dated, self.until)
         entries = [one for one in dated if one.at >= self._since]
         entries += self._adjust_estimate(opening, entries, closing, initial)
-        return Account(opening, sorted(entries, key=attrgetter("at"), reverse=True), closing)
+        return Account(opening, sorted(entries, key=attrgetter("at"), reverse=True), closing, owed)
 
     def _list_moved(
-        self, product_id: UUID, movements: Iterable[StockMovement | LedgerMovement], initial: InitialStock
+        self,
+        product_id: UUID,
+        movements: Iterable[StockMovement | LedgerMovement],
+        initial: InitialStock,
+        sold_ahead: SoldAheadAccount,
     ) -> Iterator[Entry]:
         at = datetime.max  # noqa: DTZ901 - naive UTC
         for movement, parts in flows.split_since(movements, self._since, self._transfers):
@@ -137,26 +165,49 @@ class StockBooks:
             if arrived and arrived.value and (document_id, product_id) in self._sent_without_value:
                 first_value = {Flow.REVALUATIONS: Lot(0, arrived.value)}
                 booked = flows.add_parts(parts | {Flow.TRANSFERS: Lot(arrived.units, None)}, first_value)
+            owed = Owed()
+            if at > sold_ahead.begins_at:
+                owed, booked = sold_ahead.take_off(movement, booked)
             first, others = initial.split(movement, booked)
-            named = [(INITIAL_STOCK, flow, part) for flow, part in first.items()]
+            named: list[tuple[str, Flow, Lot | Owed]] = [(INITIAL_STOCK, flow, part) for flow, part in first.items()]
             named += [(flow.amount, flow, part) for flow, part in others.items()]
-            for figure, flow, (units, value) in named:
+            if any(owed):
+                named.append((_SURPLUSES, Flow.SURPLUSES, owed))
+            for figure, flow, part in named:
                 # A first value replaces an estimate, which the value report shows until the booking.
                 is_earlier = self._by_event and movement.happened_at and flow is not Flow.REVALUATIONS
                 yield Entry(
                     min(movement.happened_at, at) if is_earlier else at,
                     figure,
                     movement.reason,
-                    units,
-                    value,
-                    unknown_units=units if value is None else 0,
+                    part.units,
+                    part.value,
+                    unknown_units=_count_unknown(part),
                     made_by=movement.created_by,
                     note=movement.note,
                     order_id=movement.order_id,
                     transfer_id=document_id if is_transfer else None,
                     purchase_order_id=None if is_transfer else document_id,
                     booked_at=at if is_earlier else None,
+                    is_sold_ahead=part is owed,
                 )
+
+    def _list_offsets(self, stock: Stock, owed_now: Decimal, moved: list[Entry]) -> list[Entry]:
+        """Return the entries that keep the days' ends possible, each with its reversal on the next day."""
+        if not any(one.booked_at for one in moved):
+            return []
+        now = day_ends.Position(Lot(stock.on_hand, stock.value or ZERO), Lot(stock.units_sold_ahead, owed_now))
+        changes = [
+            day_ends.Change(one.at, one.booked_at or one.at, Lot(one.units, one.value or ZERO), one.is_sold_ahead)
+            for one in moved
+        ]
+        bounds = max(self._opening.at, self.dates.upgraded_at), self.until
+        return [
+            Entry(at, flow.amount, OFFSET, *lot, booked_at=offset.booked_at, is_sold_ahead=flow is Flow.SURPLUSES)
+            for offset in day_ends.list_offsets(now, changes, bounds, self._timezone)
+            for at, parts in ((offset.at + clocks.TICK, flows.negate(offset.parts)), (offset.at, offset.parts))
+            for flow, lot in parts.items()
+        ]
 
     def _adjust_estimate(
         self, opening: Amount, entries: list[Entry], closing: Amount, initial: InitialStock
@@ -167,10 +218,24 @@ class StockBooks:
         units = closing.unknown_units - opening.unknown_units - sum(one.unknown_units for one in estimated)
         if not value and not units:
             return []
-        figure = INITIAL_STOCK if initial.came_without_value else Flow.REVALUATIONS.amount
+        figure = INITIAL_STOCK if initial.has_the_estimate else Flow.REVALUATIONS.amount
         revalued = [one.at for one in entries if one.unknown_units or one.figure == figure]
         at = max(revalued) if revalued and not closing.unknown_units else self.until
         return [Entry(at, figure, ESTIMATE, 0, value, unknown_units=units)]
+
+
+def _count_unknown(part: Lot | Owed) -> int:
+    if isinstance(part, Owed):
+        return part.unknown_units
+    return part.units if part.value is None else 0
+
+
+def _list_opening_entries(at: datetime, of_initial_stock: Owed, of_surpluses: Owed) -> Iterator[Entry]:
+    """Yield the entries that move a shortage out of the figures that have held it, and into its account."""
+    for figure, (units, value, unknown) in ((INITIAL_STOCK, of_initial_stock), (_SURPLUSES, of_surpluses)):
+        if units:
+            yield Entry(at, figure, ACCOUNT_OPENED, -units, ZERO - value, -unknown)
+            yield Entry(at, _SURPLUSES, ACCOUNT_OPENED, units, value, unknown, is_sold_ahead=True)
 
 
 def _add_late(held: Amount, entries: list[Entry], at: datetime) -> Amount:

@@ -1,6 +1,7 @@
 """The stock in the journal: what each day's movements debit and credit at each location.
 
-Invariant: over all days, `inventory` is the value on hand, and `goods_in_transit` the value in transit.
+Invariant: over all days, `inventory` is the value on hand, and `goods_in_transit` the value in transit. The account
+`sold_ahead` is what the shop owes for its shortages.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from store_manager.services.reports.initial_stock import INITIAL_STOCK
 from store_manager.services.reports.stock_books import StockBooks
 from store_manager.services.reports.stock_scans import Scope
 from store_manager.services.requests import long_reports
+from store_manager.services.shop.values import SOLD_AHEAD
 
 if TYPE_CHECKING:
     from datetime import date, datetime
@@ -33,6 +35,7 @@ _OTHER_SIDE = {
     "surpluses": "stock_surpluses",
     "revaluations": "stock_revaluations",
     INITIAL_STOCK: INITIAL_STOCK,
+    SOLD_AHEAD: SOLD_AHEAD,
 }
 ACCOUNTS = (INVENTORY, GOODS_IN_TRANSIT, *dict.fromkeys(_OTHER_SIDE.values()))
 
@@ -63,7 +66,7 @@ def sum_debits(days: DayRange, late_after: datetime | None = None) -> dict[Docum
                 day, booked_on = (clocks.day_of(at or entry.at, days.timezone) for at in (entry.at, entry.booked_at))
                 document = Document(day, stock.place.location, booked_on)
                 debits[document, GOODS_IN_TRANSIT if entry.is_in_transit else INVENTORY] += entry.value
-                debits[document, _OTHER_SIDE[entry.figure]] -= entry.value
+                debits[document, _OTHER_SIDE[SOLD_AHEAD if entry.is_sold_ahead else entry.figure]] -= entry.value
         return debits
 
     sums = defaultdict[Document, dict[str, Decimal]](lambda: dict.fromkeys(ACCOUNTS, Decimal(0)))

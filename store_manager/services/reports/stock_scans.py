@@ -21,9 +21,10 @@ from store_manager.errors import DatabaseUnavailable, field_error
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
 from store_manager.models.stocks import StockId, stock_id_of
-from store_manager.services.reports.estimates import Estimator, FormerCosts
+from store_manager.services.reports.estimates import Estimator
 from store_manager.services.requests import paging, throttling
 from store_manager.services.shop import shop
+from store_manager.services.stock.known_costs import FormerCosts
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 

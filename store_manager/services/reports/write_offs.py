@@ -19,7 +19,8 @@ from store_manager.services.indexes.sales_totals import EPOCH
 from store_manager.services.purchasing import transit
 from store_manager.services.reports import holdings, stock_scans
 from store_manager.services.reports.estimates import Estimator, Valued, sum_valued
-from store_manager.services.reports.initial_stock import InitialStock
+from store_manager.services.reports.initial_stock import Dates, InitialStock
+from store_manager.services.reports.stock_history import StockHistory
 from store_manager.services.requests import paging
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
@@ -61,6 +62,7 @@ class WriteOffs:
 
     def __init__(self, scope: Scope, days: DayRange) -> None:
         self._bounds, self._location = days.bounds, scope.location
+        self._dates = Dates(days.timezone)
         self._knows_losses = not upgrades.TO_1_2.was_unfinished_at(max(days.bounds[0], EPOCH) - clocks.USUAL_SKEW)
         self._in_transit: dict[StockPlace, list[transit.Loss]] = defaultdict(list)
         self.incoming: dict[UUID, list[transit.Loss]] = defaultdict(list)
@@ -74,7 +76,9 @@ class WriteOffs:
         return self._may_have_loss(stock) or stock.place in self._in_transit or stock.place.product_id in self.incoming
 
     def _may_have_loss(self, stock: Stock) -> bool:
-        latest = stock.lost_at if self._knows_losses else stock.updated_at
+        set_up_ends_at = self._dates.set_up_ends.get(stock.place.location)
+        may_be_revalued = stock.lost_at and set_up_ends_at and set_up_ends_at > self._bounds[0]  # with earlier losses
+        latest = stock.lost_at if self._knows_losses and not may_be_revalued else stock.updated_at
         return latest is not None and latest >= self._bounds[0]
 
     def describe(
@@ -85,8 +89,9 @@ class WriteOffs:
         place = stock.place if stock else StockPlace(product.product_id, self._location)
         found = {flow: list[Valued]() for flow in flows.LOSSES}
         if stock and self._may_have_loss(stock):
-            initial = InitialStock(stock, known)
-            for movement, booked in flows.split_since(initial.walk_back(), since):
+            history = StockHistory(stock, known)
+            initial = InitialStock(history, self._dates)
+            for movement, booked in flows.split_since(history.walk_back(), since):
                 _, parts = initial.split(movement, booked)  # the correction of a first count is no loss
                 for flow in found.keys() & parts.keys() if movement.created_at < before else ():
                     found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))

@@ -9,7 +9,7 @@ from uuid import uuid4
 
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.services.indexes import change_plans
-from store_manager.services.shop.values import Shop
+from store_manager.services.shop.values import SOLD_AHEAD, Shop
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -76,5 +76,7 @@ def require_upgrades(before: Shop, after: Shop) -> None:
             upgrades.TO_1_3.require_finished(what)
     if after.payment_methods != before.payment_methods:
         upgrades.TO_1_4.require_finished("A payment method")
+    if any(one.account == SOLD_AHEAD for one in after.accounts):  # 1.4.0 would refuse the list that it shows
+        upgrades.TO_1_5.require_finished("A number for goods sold ahead")
     if after.set_up_days != before.set_up_days:
         upgrades.TO_1_5.require_finished("A last day of set-up")

@@ -81,6 +81,10 @@ class Location(JsonValue):
     """The idempotency key and the digest of the request that added it."""
 
 
+SOLD_AHEAD = "sold_ahead"
+"""The name of the account for goods that were sold before the stock had them, and of its figure in the reports."""
+
+
 @dataclass
 class Account(JsonValue):
     """The number that an account of the journal has in the shop's own books."""

@@ -44,7 +44,8 @@ def _find_own(head: Stock) -> Lot | None:
     for one in movements:
         for cost in map(CostAdjustment._make, one.late_costs):
             adjustments[cost.version].append(cost)
-        if flows.undo_id_of(one.movement_id) in ids or one.late_costs or not (one.delta or one.value_delta):
+        is_ignored = not one.delta and (one.late_costs or not one.value_delta)
+        if is_ignored or flows.undo_id_of(one.movement_id) in ids:
             continue
         gone = _left_at_average(one, flows.sum_cost_adjustments(adjustments[one.sequence])) if one.delta < 0 else None
         if gone is not None and gone.value is not None:

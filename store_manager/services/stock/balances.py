@@ -56,7 +56,7 @@ from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
-from store_manager.services.stock.flows import SETTLING, sold_ahead_of
+from store_manager.services.stock.flows import SETTLING, CostAdjustment, sold_ahead_of
 from store_manager.services.stock.group_commit import (
     CompletedOperation,
     GroupCommits,
@@ -109,6 +109,8 @@ class Revaluation:
 
     unit_cost: Decimal
     note: str | None = None
+    late_costs: tuple[CostAdjustment, ...] = ()
+    """What it adds to earlier counts. They hold for one version of the stock; see `set_up_costs`."""
 
 
 class UnitsChange(NamedTuple):
@@ -117,6 +119,8 @@ class UnitsChange(NamedTuple):
     before: int
     after: int
     settled: int = 0
+    corrects_sales: bool = False
+    """Whether the units that came may give earlier sales another cost."""
 
     @property
     def is_empty(self) -> bool:
@@ -261,7 +265,12 @@ def revalue(
     """Value the units on hand at another cost; return the movement. Raises as `adjust` does, and `StockNotFound`."""
     get(product_id, location)
     operation = Operation(
-        Action.REVALUE, uuid4(), note=revaluation.note, expected_version=version, unit_cost=revaluation.unit_cost
+        Action.REVALUE,
+        uuid4(),
+        note=revaluation.note,
+        expected_version=version,
+        unit_cost=revaluation.unit_cost,
+        late_costs=revaluation.late_costs,
     )
     return _move_once(StockPlace(product_id, location), operation, key)
 
@@ -417,7 +426,8 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     place = StockPlace(product_id, location)
     done = _change_on_hand(place, operation)
     if done is not None:
-        return _units_change_of(done.decision)
+        corrects_sales = bool(done.decision.already_sold or done.movement.late_costs)
+        return _units_change_of(done.decision)._replace(corrects_sales=corrects_sales)
     since = clocks.now() - timedelta(seconds=DONE_TTL_S)
     changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:

@@ -23,7 +23,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown, StoreError, TooLateToCorrect
 from store_manager.models.consignments import ConsignmentRow, Step
 from store_manager.models.intents import Scope
-from store_manager.models.stocks import Action, MovementReason, StockId, stock_id_of
+from store_manager.models.stocks import Action, StockId, stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
@@ -34,12 +34,14 @@ from store_manager.services.stock import balances, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
 from store_manager.services.stock.flows import CostAdjustment
 from store_manager.services.stock.group_commit import intend_replay
+from store_manager.services.stock.known_costs import FormerCosts
+from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Operation, Undo
 from store_manager.services.system import upgrades
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
@@ -47,7 +49,6 @@ if TYPE_CHECKING:
     from store_manager.models.consignments import Consignment
     from store_manager.models.orders import Order
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
-    from store_manager.services.stock.moving_average import Lot
 
 T = TypeVar("T")
 
@@ -75,11 +76,15 @@ def _find_stocks(product_id: UUID) -> list[Stock]:
     )
 
 
+def read_window(stock: Stock, newest_first: Iterable[StockMovement | LedgerMovement], version: int) -> Window:
+    """Return the movements of one stock from a version on, each with what is left of its parts."""
+    reader = _WindowReader({stock.stock_id: iter(newest_first)})
+    return reader.read(stock, clocks.now(), version)
+
+
 def find_delivered(stock: Stock, delivery: StockMovement | LedgerMovement) -> Lot | None:
     """Return the units of an adjustment with their present value; None if they were reversed."""
-    window = replay_windows.read(
-        stock, balances.read_back(stock, since=None), clocks.now(), delivery.sequence, bool, lambda _: False
-    )
+    window = read_window(stock, balances.read_back(stock, since=None), delivery.sequence)
     standing = next(one.standing for one in window.movements if one.movement.sequence == delivery.sequence)
     return standing.get(flows.flow_of(delivery.reason, delivery.delta))
 
@@ -124,11 +129,16 @@ def propagate_since(place: StockPlace, since: datetime) -> None:
 
 
 def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
-    """Give the units that were sold before a delivery its cost. Recovery does it if this misses them."""
+    """Give the cost of units that have just come to the sales that waited for it. Recovery does it if this fails."""
     with suppress(StoreError):
         stock = balances.get(product_id, location)
-        latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=1)
-        propagate(stock.place, next((one for one in latest if one.reason == MovementReason.ALREADY_SOLD), None))
+        latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=2)
+        propagate(stock.place, next((one for one in latest if _corrects_sales(one)), None))
+
+
+def _corrects_sales(movement: StockMovement | LedgerMovement) -> bool:
+    """Tell whether a movement settles units that were sold ahead, or brings the first cost for earlier units."""
+    return movement.reason in flows.SETTLING or bool(movement.delta and movement.late_costs)
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
@@ -198,7 +208,8 @@ def replay_from(
     product = product_rows.find(product_id)
     if product is None:
         raise OutcomeUnknown(f"Product {product_id} can't be read.")
-    replay = Replay(product, windows, _find_sales(movements), transfers)
+    find_cost = partial(FormerCosts([product_id]).find_cost, product)
+    replay = Replay(product, windows, _find_sales(movements), transfers, find_cost, reader.upgraded_at)
     replay.run()
     return replay
 
@@ -209,6 +220,7 @@ class _WindowReader:
     def __init__(self, newest_first: dict[StockId, Iterator[StockMovement | LedgerMovement]]) -> None:
         self._unread_copies = {stock_id: tee(movements)[0] for stock_id, movements in newest_first.items()}
         self.is_transfer = cache(consignment_rows.is_transfer)
+        self.upgraded_at = upgrades.TO_1_5.find_finish_time()
 
     def read_all(self, stock: Stock, others: list[Stock], cause: StockMovement | LedgerMovement) -> list[Window]:
         """Return the window of the stock that has the cause, then those of the others, all from the same time on.
@@ -217,20 +229,22 @@ class _WindowReader:
         """
         since = cause.created_at
         while True:
-            own = self._read(stock, since, cause.sequence)
+            own = self.read(stock, since, cause.sequence)
             others_since = min(since, _start_of(own)) - clocks.USUAL_SKEW
-            windows = [own, *(self._read(other, others_since, None) for other in others)]
+            windows = [own, *(self.read(other, others_since, None) for other in others)]
             since = min(_start_of(window) for window in windows if window.movements)
             if since >= others_since:
                 return windows
 
-    def _read(self, stock: Stock, since: datetime, cause: int | None) -> Window:
+    def read(self, stock: Stock, since: datetime, cause: int | None) -> Window:
+        """Return the window of one stock, as `replay_windows.read` does."""
         is_in_reach = partial(self._reaches_its_sales, stock.stock_id)
-        return replay_windows.read(stock, self._read_back(stock.stock_id), since, cause, self.is_transfer, is_in_reach)
+        movements = self._read_back(stock.stock_id)
+        return replay_windows.read(stock, movements, since, cause, self.is_transfer, is_in_reach, self.upgraded_at)
 
     def _reaches_its_sales(self, stock_id: StockId, taken_off: StockMovement | LedgerMovement) -> bool:
         elsewhere = [self._read_back(other_id) for other_id in self._unread_copies if other_id != stock_id]
-        return replay_windows.reaches_its_sales(taken_off, self._read_back(stock_id), elsewhere)
+        return replay_windows.reaches_its_sales(taken_off, self._read_back(stock_id), elsewhere, self.upgraded_at)
 
     def _read_back(self, stock_id: StockId) -> Iterator[StockMovement | LedgerMovement]:
         """Return a stock's movements from the newest one again. `tee` keeps those that were read before."""
@@ -283,7 +297,10 @@ def _plan(window: Window) -> Operation | None:
         flows.sum_cost_adjustments(adjustments), window.end.value if window.stock.on_hand else window.stock.value
     )
     is_needed = right.parts or any(not one.units for one in adjustments)  # a later replay may begin between two of them
-    return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments) if is_needed else None
+    if not is_needed:
+        return None
+    sold_ahead = Lot(0, window.sum_sold_ahead_change()) if upgrades.TO_1_5.is_finished() else Lot()
+    return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments, sold_ahead=sold_ahead)
 
 
 def _book(stock: Stock, operation: Operation) -> StockMovement | None:

@@ -29,7 +29,8 @@ from store_manager.services.stock.operations import Balance
 from store_manager.services.stock.reservations import return_id_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
+    from collections.abc import Callable, Iterator, Mapping, Sequence
+    from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
@@ -56,6 +57,13 @@ class Booked:
     right: Parts = field(default_factory=dict)
     moved: Decimal | None = None
     """The right value of its units; None if it is unknown."""
+    after: Lot = field(default_factory=Lot)
+    """The right stock after it."""
+
+    @property
+    def adjustment(self) -> Parts:
+        """What it lacks of its right parts."""
+        return flows.add_parts(self.right, flows.negate(self.parts))
 
     @property
     def confirms_surplus(self) -> bool:
@@ -75,6 +83,21 @@ class Booked:
         return movement.moved_value == self.before.part(movement.delta).value
 
     @property
+    def is_at_last_average(self) -> bool:
+        """Whether its units came into an empty stock without a cost. Such a delivery says so by storing its `flows`."""
+        movement = self.movement
+        if movement.reason == MovementReason.RECEIVED:
+            return bool(movement.flows) and not self.before.units
+        is_for_sale = movement.reason == MovementReason.FOUND and bool(movement.sold_ahead)
+        return (is_for_sale or movement.reason == Action.COUNT) and not self.before.units
+
+    @property
+    def has_other_result(self) -> bool:
+        """Whether the right stock after it differs from the booked one."""
+        before = Lot(self.before.units, self.before.value or ZERO)
+        return self.after != before.plus(Lot(self.movement.delta, self.movement.value_delta))
+
+    @property
     def standing_units(self) -> int:
         """The units of its standing parts; negative if they leave."""
         return flows.total(self.standing).units
@@ -89,12 +112,37 @@ class Window:
     movements: list[Booked]
     end: Lot = field(default_factory=Lot)
 
+    def keeps_revaluation(self, booked: Booked) -> bool:
+        """Tell whether a movement is a revaluation that holds. One that corrects the counts replaces earlier ones."""
+        if booked.movement.reason != Action.REVALUE or not booked.before.units:
+            return False
+        later = (one.movement for one in self.movements if one.movement.sequence > booked.movement.sequence)
+        return not any(movement.reason == Action.REVALUE and movement.late_costs for movement in later)
+
+    def has_named_cost(self, booked: Booked) -> bool:
+        """Tell whether somebody has corrected what a movement's units cost."""
+        corrections = (one.movement for one in self.movements if one.movement.reason != Action.RECOST)
+        return any(version == booked.movement.sequence for one in corrections for version, *_ in one.late_costs)
+
+    def sum_sold_ahead_change(self) -> Decimal:
+        """Return what the cost adjustments add to the value of the units that are still sold ahead."""
+        units = self.stock.units_sold_ahead
+        change = ZERO
+        adjustments = {booked.movement.sequence: booked.adjustment for booked in self.movements}
+        for movement in reversed(flows.without_undone([booked.movement for booked in self.movements])):
+            if units <= 0:
+                break
+            if added := flows.sold_ahead_of(movement).units:
+                units -= added
+                change += flows.total(adjustments[movement.sequence], flows.ALL_SURPLUSES).value or ZERO
+        return change
+
     def list_cost_adjustments(self) -> list[CostAdjustment]:
         """Return what the movements lack of their right parts."""
         return [
             CostAdjustment(booked.movement.sequence, flow.value, units, value or ZERO)
             for booked in self.movements
-            for flow, (units, value) in flows.add_parts(booked.right, flows.negate(booked.parts)).items()
+            for flow, (units, value) in booked.adjustment.items()
         ]
 
 
@@ -155,7 +203,11 @@ def version_of(order: Order, sale: StockMovement | LedgerMovement) -> int:
 
 
 class Replay:
-    """Takes the movements of these windows again. A transfer that is not in `transfers` keeps its values."""
+    """Takes the movements of these windows again. A transfer that is not in `transfers` keeps its values.
+
+    `find_cost` returns the product's known cost at a time. `upgraded_at` is when the last server of 1.4.0 had stopped.
+    What was booked until then is replayed as that version does.
+    """
 
     def __init__(
         self,
@@ -163,8 +215,13 @@ class Replay:
         windows: Sequence[Window],
         orders: Mapping[UUID, Order],
         transfers: Mapping[UUID, Consignment],
+        find_cost: Callable[[datetime], Decimal | None],
+        upgraded_at: datetime,
     ) -> None:
         self.product = product
+        self._find_cost = find_cost
+        self._upgraded_at = upgraded_at
+        self._is_first_pass = True
         self.windows = windows
         self.orders = orders
         self.transfers = transfers
@@ -175,7 +232,8 @@ class Replay:
         """Give every movement its right parts, and every window its end. It repeats until no value changes."""
         everything = [booked for window in self.windows for booked in window.movements]
         self._note_outflows(everything)
-        for _ in range(MAX_PASSES):
+        for number in range(MAX_PASSES):
+            self._is_first_pass = number == 0
             values_before = [booked.moved for booked in everything]
             for window in self.windows:
                 self._replay_window(window)
@@ -219,12 +277,15 @@ class Replay:
     def _replay_window(self, window: Window) -> None:
         """Take a stock's movements once, oldest first.
 
-        Units that left before the stock had them wait for the next delivery, unless their sale puts them back.
+        Units that left before the stock had them wait for the next ones that come, unless their sale puts them back.
+        A return of a waiting sale waits with it, so that the sale does not take its cost from its own return.
         """
         window.end = window.start
         waiting: deque[Booked] = deque()
+        returns: defaultdict[Booked, list[Booked]] = defaultdict(list)
         changes = _Changes(window)
         for booked in window.movements:
+            now = booked.movement.created_at
             if booked.standing_units < 0:
                 waiting.append(booked)
             elif sale := _find_rejected_sale(booked, waiting):
@@ -232,53 +293,128 @@ class Replay:
                 for cancelled in (sale, booked):
                     cancelled.right = cancelled.standing
                     cancelled.moved = sale.movement.moved_value
+            elif now > self._upgraded_at and (sale := _find_returned_sale(booked, waiting)):
+                returns[sale].append(booked)
             else:
-                self._apply(window, booked, changes)
-            while waiting and -waiting[0].standing_units <= window.end.units:
-                self._apply(window, waiting.popleft(), changes)
+                self._apply(window, booked, changes, now)
+            while (
+                waiting and -sum(one.standing_units for one in (waiting[0], *returns[waiting[0]])) <= window.end.units
+            ):
+                sale = waiting.popleft()
+                for returned in returns[sale]:
+                    self._guess_cost(sale, window.end)
+                    self._apply(window, returned, changes, now)
+                self._apply(window, sale, changes, now)
 
-    def _apply(self, window: Window, booked: Booked, changes: _Changes) -> None:
-        """Add a movement to the end of its window, part by part, and note its right parts."""
+    def _guess_cost(self, sale: Booked, stock: Lot) -> None:
+        """Begin a sale that waits with its returns at the stock's average. Further passes then only settle cents."""
+        if self._is_first_pass and stock.units and stock.value is not None:
+            sale.moved = stock.part(-sale.standing_units).value
+
+    def _apply(self, window: Window, booked: Booked, changes: _Changes, now: datetime) -> None:
+        """Add a movement to the end of its window, part by part, and note its right parts. It may have waited."""
         value_before = window.end.value or ZERO
-        if booked.movement.reason == Action.REVALUE and booked.before.units:
+        if window.keeps_revaluation(booked):
             window.end = _revalue(window.end, booked)
         exact_changes = changes.find_exact(booked)
         right = Parts()
         changed = Parts()
         for flow, part in _sort_for_valuing(booked.standing):
             change = exact_changes[flow] if flow in exact_changes else changes.find_share(flow, part)
-            valuation = self._value_part(window.end, booked, flow, part.plus(Lot(0, change.value)))
+            valuation = self._value_part(window, booked, flow, part.plus(Lot(0, change.value)))
             if _was_among_turned_up(booked, part, right) and valuation.after is not None:
                 # These units leave the stock at the value at which they have just turned up.
                 stock_after = window.end.plus(right[Flow.TURNED_UP].part(part.units))
                 valuation = Valuation(part.plus(change).negated().value, stock_after.value)
             window.end = Lot(window.end.units + part.units, valuation.after)
-            booked.moved = valuation.moved if self._may_have_value(booked, flow) else None
+            booked.moved = valuation.moved if self._may_have_value(booked, flow, now) else None
             right[flow] = _with_sign_of_units(part.units, booked.moved)
             changed[flow] = right[flow].minus(Lot(0, part.value))
+            if booked.movement.value_delta is None and booked.movement.created_at > self._upgraded_at:
+                changed[flow] = Lot(part.units, None)  # as in the ledger, its reversal is at the average
             changes.note_part(flow, changed[flow])
         changes.note_movement(booked, changed)
         revalued = (window.end.value or ZERO) - value_before - (flows.total(right).value or ZERO)
         booked.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})
+        booked.after = window.end
 
-    def _may_have_value(self, booked: Booked, flow: Flow) -> bool:
+    def _may_have_value(self, booked: Booked, flow: Flow, now: datetime) -> bool:
         """Units without a value get one only if neither a transfer nor the reports' estimate would contradict it."""
         if booked.movement.value_delta is not None:
             return True
-        has_estimate = self.product.cost is not None or self.product.purchase_cost is not None
-        return not has_estimate and flow is not Flow.TRANSFERS
+        is_of_1_4 = now <= self._upgraded_at
+        estimate = self.product.estimated_cost if is_of_1_4 else self._find_cost(booked.movement.created_at)
+        return estimate is None and flow is not Flow.TRANSFERS
 
-    def _value_part(self, stock: Lot, booked: Booked, flow: Flow, part: Lot) -> Valuation:
-        """Value one part of a movement, in a stock that has these right units and value."""
+    def _find_product(self, stock: Lot, booked: Booked, brought: Decimal | None) -> Product | None:
+        """Return the product with the cost that values what has none, when units come into this stock."""
+        at = booked.movement.created_at
+        if stock.units and stock.value is not None:
+            return self.product
+        if at <= self._upgraded_at:
+            return moving_average.limit_to_1_4(self.product, brought)
+        return self.product.replace(cost=self._find_cost(at), purchase_cost=None)
+
+    def _follows_last_average(self, window: Window, booked: Booked, flow: Flow) -> bool:
+        """Tell whether units follow the former average at which they came, because nobody has named their cost."""
+        if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.movement.created_at <= self._upgraded_at:
+            return False
+        return booked.is_at_last_average and not window.has_named_cost(booked)
+
+    def _find_last_average(self, window: Window, found: Booked, came: Lot) -> Decimal | None:
+        """Return the right value of units that came at their stock's last average, or at that of another location.
+
+        It is None if all units with that average were undone.
+        """
+        movement = found.movement
+        earlier = [one for one in window.movements if one.movement.sequence < movement.sequence]
+        is_whole_history = len(earlier) == movement.sequence - 1
+        if is_whole_history and all(one.movement.value_delta is None for one in earlier):
+            others = (one for other in self.windows if other is not window for one in other.movements)
+            earlier = [one for one in others if one.movement.created_at <= movement.created_at]
+        sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
+        if not sources or not sources[-1].has_other_result:
+            return came.value
+        averages = [one.after for one in sources if one.after.units and one.after.value is not None]
+        return averages[-1].part(came.units).value if averages else None
+
+    def _find_first_cost(self, window: Window, uncosted: Booked, units: int) -> Decimal | None:
+        """Return what units that came without any cost are worth at the first cost that the stock got afterwards."""
+        for later in window.movements[uncosted.movement.sequence - window.movements[0].movement.sequence :]:
+            movement = later.movement
+            if window.keeps_revaluation(later):
+                return _revalue(Lot(units), later).value
+            if movement.value_delta is None or later.standing_units <= 0:
+                continue
+            if (cost := self._find_cost(movement.created_at)) is not None:
+                return moving_average.at_unit_cost(self.product, units, cost)
+            if not later.is_at_average and Flow.COST_OF_SALES not in later.standing:
+                came = flows.total(later.standing, set(Flow) - {Flow.REVALUATIONS})
+                return moving_average.share_of(
+                    round_amount(came.value or ZERO, self.product.currency), units, came.units
+                )
+        return None
+
+    def _value_part(self, window: Window, booked: Booked, flow: Flow, part: Lot) -> Valuation:
+        """Value one part of a movement at the end of its window."""
+        stock = window.end
         own_value = round_amount(part.value or ZERO, self.product.currency)
         if not part.units:
             return _value_without_units(stock, booked, own_value)
+        if part.units < 0 and part.value is None:
+            return moving_average.take(stock.value, stock.units, -part.units)
         if part.units < 0:
             return self._value_leaving(stock, booked, flow, -part.units, abs(own_value))
-        known_value = None if booked.movement.value_delta is None else abs(own_value)
+        known_value = None if booked.movement.value_delta is None or part.value is None else abs(own_value)
+        if known_value is not None and self._follows_last_average(window, booked, flow):
+            known_value = self._find_last_average(window, booked, Lot(part.units, known_value))
         brought = self._find_brought(stock, booked, flow, known_value)
-        product = None if brought is None else self.product  # its present cost must not value the past
-        return moving_average.add(stock.value, stock.units, part.units, brought, product)
+        product = self._find_product(stock, booked, brought)
+        valuation = moving_average.add(stock.value, stock.units, part.units, brought, product)
+        if valuation.moved is None and booked.movement.created_at > self._upgraded_at:
+            brought = self._find_first_cost(window, booked, part.units)
+            return moving_average.add(stock.value, stock.units, part.units, brought, product)
+        return valuation
 
     def _value_leaving(self, stock: Lot, booked: Booked, flow: Flow, units: int, own_value: Decimal) -> Valuation:
         """Value units that leave, by the first case that fits.
@@ -406,6 +542,14 @@ def _find_rejected_sale(release: Booked, sales: Sequence[Booked]) -> Booked | No
         if is_same_order and not flows.add_parts(sale.standing, release.standing):
             return sale
     return None
+
+
+def _find_returned_sale(returned: Booked, sales: Sequence[Booked]) -> Booked | None:
+    """If a movement is a customer's return, return the first of these sales that is of its order."""
+    order_id = returned.movement.order_id
+    if order_id is None or returned.movement.reason != Action.RETURN:
+        return None
+    return next((sale for sale in sales if sale.movement.order_id == order_id), None)
 
 
 def _pool_of(flow: Flow) -> Flow:

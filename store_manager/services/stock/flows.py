@@ -141,14 +141,14 @@ def is_undo_of_inflow(movement: MovementColumns) -> bool:
 
 def sold_ahead_of(movement: MovementColumns) -> Lot:
     """Return what a movement adds to the units that were sold ahead. Before 1.4.0, only an `ALREADY_SOLD` showed it."""
-    if movement.reason == MovementReason.ALREADY_SOLD:
+    if movement.reason == MovementReason.ALREADY_SOLD and not movement.sold_ahead:
         return Lot(*movement.flows[Flow.SURPLUSES])
     return Lot(*movement.sold_ahead or ())
 
 
 def needs_replay(movement: MovementColumns) -> bool:
     """Tell whether a movement changes what earlier units cost, so that the change must be propagated."""
-    if movement.reason == MovementReason.ALREADY_SOLD:
+    if movement.reason in SETTLING:
         return Flow.REVALUATIONS in split(movement)
     if movement.late_costs and movement.reason != Action.RECOST:  # a RECOST is the result of a replay
         return True
@@ -241,7 +241,7 @@ def sum_cost_adjustments(adjustments: Iterable[tuple[int, str, int, Decimal]]) -
 def split_since(
     newest_first: Iterable[MovementT], since: datetime, transfer_ids: Container[UUID] = ()
 ) -> Iterator[tuple[MovementT, Parts]]:
-    """Yield the movements from a time on (naive UTC) that have parts, newest first, each with its parts.
+    """Yield the movements from a time on (naive UTC) that change units, value or shortage, newest first, with parts.
 
     An undo by version 1.1.0 does not say which flow it reverses. Only for such an undo are older movements read.
     """
@@ -254,7 +254,7 @@ def split_since(
         parts = split(movement, transfer_ids)
         if unmatched_undos:
             _match_undo(unmatched_undos, movement)
-        if parts and is_in_period:
+        if (parts or movement.sold_ahead) and is_in_period:
             held_back.append((movement, parts))
             if is_undo(movement) and not movement.flows:
                 unmatched_undos[movement.movement_id] = parts

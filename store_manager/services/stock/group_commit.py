@@ -55,7 +55,7 @@ from store_manager.services.catalogue import low_stock
 from store_manager.services.documents.intents import Intent
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import ABSENT
-from store_manager.services.stock import averages, flows, recounts, rules, value_rules
+from store_manager.services.stock import averages, first_values, flows, recounts, rules, value_rules
 from store_manager.services.stock.backoff import Backoff
 from store_manager.services.stock.ledger_archive import MAX_REMEMBERED_PRODUCTS, Archiver
 from store_manager.services.stock.operations import BY_HAND, Balance, Decision, Operation, Reservation
@@ -353,6 +353,8 @@ def _plan(
         if decision.changes:
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
+    if head is not None and head.value is None and not balance.replays_as_1_4:
+        first_values.name_uncosted_units(head, [movement for change in changes for movement in change.movements])
     return _Plan(operations, completed, changes, balance, at)
 
 
@@ -363,6 +365,8 @@ def _balance_for_oldest_server(head: Stock | None) -> Balance:
         balance = replace(balance, recounted=None)
     if not upgrades.TO_1_4.is_finished() and balance.reserved <= balance.on_hand:
         balance = replace(balance, can_wait=False)
+    if not upgrades.TO_1_5.is_finished():
+        balance = replace(balance, replays_as_1_4=True)
     return balance
 
 
@@ -559,7 +563,7 @@ def _build_movement(stock_id: StockId, decision: Decision, at: datetime) -> Stoc
         consignment_id=operation.consignment_id,
         late_costs=list(map(tuple, operation.late_costs)),
         # The ledger of version 1.3.0 lacks this column.
-        sold_ahead=tuple(decision.sold_ahead) if decision.sold_ahead.units and decision.after.can_wait else None,
+        sold_ahead=tuple(decision.sold_ahead) if any(decision.sold_ahead) and decision.after.can_wait else None,
     )
     _add_columns_of_1_3(movement, operation)
     return movement

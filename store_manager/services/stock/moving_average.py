@@ -81,8 +81,10 @@ def at_unit_cost(product: Product, units: int, unit_cost: Decimal) -> Decimal:
 
 
 def at_product_cost(product: Product | None, units: int) -> Decimal | None:
-    """Return the value of units at the product's own cost; None if it has none."""
-    return None if product is None or product.cost is None else at_unit_cost(product, units, product.cost)
+    """Return the value of units at the product's known cost; None if it has none."""
+    if product is None or product.estimated_cost is None:
+        return None
+    return at_unit_cost(product, units, product.estimated_cost)
 
 
 def take(value: Decimal | None, on_hand: int, units: int, exactly: Decimal | None = None) -> Valuation:
@@ -125,24 +127,32 @@ def add(value: Decimal | None, on_hand: int, units: int, brought: Decimal | None
     |---|---|---|
     | is empty | they come at the product's cost | |
     | has a value | they come at the average | keep their value |
-    | has units of unknown value | all stays unknown | open at the product's cost, else at that of the new units |
+    | has units of unknown value | at the product's cost | open at the product's cost, else at that of the new units |
 
-    If 2 units bring 30.00 to 10 of unknown value, and the product has no cost, the opening value is 150.00.
+    If 2 units bring 30.00 to 10 of unknown value, and the product has no cost, the opening value is 150.00. Without any
+    cost, all stays unknown.
     """
     if brought is not None and product is not None:
         brought = round_amount(brought, product.currency)
-    if not on_hand:
-        moved = at_product_cost(product, units) if brought is None else brought
-        return Valuation(moved, after=moved)
-    if value is not None:
+    if on_hand and value is not None:
         moved = share_of(value, units, on_hand) if brought is None else brought
         return Valuation(moved, after=value + moved)
     if brought is None:
-        return Valuation()
+        brought = at_product_cost(product, units)
+    if brought is None or not on_hand:
+        return Valuation(brought, after=brought)
     opening = at_product_cost(product, on_hand)
     if opening is None:
         opening = share_of(brought, on_hand, units)
     return Valuation(brought, after=opening + brought, opening=opening)
+
+
+def limit_to_1_4(product: Product | None, brought: Decimal | None) -> Product | None:
+    """Return the product with which `add` gives units on hand their first value as version 1.4.0 does.
+
+    That version knows only `cost`, and waits for units that bring a value.
+    """
+    return None if product is None or brought is None else product.replace(purchase_cost=None)
 
 
 def add_freight(value: Decimal | None, on_hand: int, freight: Lot) -> Valuation:

@@ -85,7 +85,7 @@ class Operation:
     # What it reverses.
     is_undo: bool = False  # of a batch's line or of an arrival
     undo: Undo | None = None  # holds only for the `expected_version`
-    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock: the undo of a count brings them back
+    sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock: by the undo of a count, or by a replay
     settled: Lot = NO_UNITS  # the units sold ahead that the undone delivery had settled; they return at this value
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
@@ -113,6 +113,7 @@ class Balance:
     and the `correction_value` of a movement.
     While servers of 1.2.0 may run, `recounted` is None: those could not read the flows that reverse it.
     While servers of 1.3.0 may run, `can_wait` is false: those expect all reserved units to be on hand.
+    While servers of 1.4.0 may run, the stock `replays_as_1_4`: those give other first values, and replay no `SETTLED`.
     """
 
     on_hand: int = 0
@@ -127,6 +128,7 @@ class Balance:
     recounted: recounts.Recounts | None = field(default=(), compare=False)
     is_plain: bool = field(default=False, compare=False)
     can_wait: bool = field(default=True, compare=False)
+    replays_as_1_4: bool = field(default=False, compare=False)
 
     @classmethod
     def of(cls, head: Stock | None, *, is_plain: bool = False) -> Balance:

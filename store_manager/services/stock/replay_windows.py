@@ -1,7 +1,9 @@
 """Reads the movements for a replay, each with the cost adjustments that name it, and without what was reversed.
 
-The reading walks back from a stock's newest movement. An undo of a delivery, or an `ALREADY_SOLD`, starts a search for
-the units that it reverses. The replay then sees neither those units nor their reversal.
+The reading walks back from a stock's newest movement. An undo of a delivery, or the settling of units that were sold
+ahead, starts a search for the units that it reverses. The replay then sees neither those units nor their reversal.
+
+`upgraded_at` is when the last server of 1.4.0 had stopped. What was booked until then is read as that version does.
 """
 
 from __future__ import annotations
@@ -39,14 +41,15 @@ class _Search:
     undo: Booked
     wanted: Lot
     """The units that are not found yet, with their value if the undo names it."""
+    upgraded_at: datetime
     found: list[tuple[Booked, Parts]] = field(default_factory=list)
 
     def look_at(self, earlier: Booked, unclaimed: Parts) -> None:
         """Claim what a movement has of the wanted units. `unclaimed` has its parts that no other search has claimed."""
         undo = self.undo.movement
         movement = earlier.movement
-        if undo.reason == MovementReason.ALREADY_SOLD:
-            if movement.reason == MovementReason.FOUND:
+        if undo.reason in flows.SETTLING:
+            if _finds_for_sale(movement, self.upgraded_at):
                 self._claim(earlier, Flow.SURPLUSES, unclaimed)
         elif undo.consignment_id:
             if movement.consignment_id == undo.consignment_id:
@@ -73,15 +76,21 @@ class _Search:
             earlier.standing = flows.add_parts(earlier.standing, flows.negate(parts))
 
 
+def _finds_for_sale(movement: StockMovement | LedgerMovement, upgraded_at: datetime) -> bool:
+    """Tell whether a movement has brought in units that were sold ahead. Version 1.4.0 takes any found ones."""
+    return movement.reason == MovementReason.FOUND and bool(movement.sold_ahead or movement.created_at <= upgraded_at)
+
+
 def reaches_its_sales(
     taken_off: StockMovement | LedgerMovement,
     own: Iterable[StockMovement | LedgerMovement],
     elsewhere: Iterable[Iterable[StockMovement | LedgerMovement]],
+    upgraded_at: datetime,
 ) -> bool:
-    """Tell whether the units of an `ALREADY_SOLD` were sold within the product's last `MAX_MOVEMENTS` before it.
+    """Tell whether the units that a movement settles were sold within the product's last `MAX_MOVEMENTS` before it.
 
     The movements of its `own` stock, and of each other one, are newest first. Later ones never change the result.
-    A `SETTLED` in between hides the sales too: a replay would take their cost from their own returns.
+    A `SETTLED` of version 1.4.0 hides the sales too, because it is not replayed.
     """
     # The movements of other stocks only count towards the limit, so they stand as None.
     here = ((movement.created_at, movement) for movement in own if movement.sequence <= taken_off.sequence)
@@ -94,9 +103,9 @@ def reaches_its_sales(
     for _, movement in islice(newest_first, MAX_MOVEMENTS):
         if movement is None:
             continue
-        if movement.reason == MovementReason.SETTLED:
+        if movement.reason == MovementReason.SETTLED and movement.created_at <= upgraded_at:
             return False
-        if movement.reason in (MovementReason.ALREADY_SOLD, MovementReason.FOUND):
+        if movement.reason in flows.SETTLING or _finds_for_sale(movement, upgraded_at):
             surplus_units += flows.split(movement).get(Flow.SURPLUSES, Lot()).units
             if surplus_units >= 0:
                 return True
@@ -110,13 +119,15 @@ def read(
     cause: int | None,
     is_transfer: Callable[[UUID], bool],
     is_in_reach: Callable[[StockMovement | LedgerMovement], bool],
+    upgraded_at: datetime,
 ) -> Window:
     """Return the movements since a time (naive UTC), and the earlier ones that a replay of them needs.
 
     The window reaches back until all of these hold:
 
     - it has the version `cause`, and all that the movements from that version on have corrected;
-    - it has the units that its movements reverse. An `ALREADY_SOLD` reverses none unless it `is_in_reach` of its sales;
+    - it has the units that its movements reverse. A settling reverses none unless it `is_in_reach` of its sales;
+    - it has the units without a cost that a first value in it corrects;
     - it starts with units and a value that a stock can have.
 
     For example, version 2 is a delivery, 3 and 4 are sales, and the cause 5 is freight for that delivery. The window
@@ -129,7 +140,7 @@ def read(
         has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
         booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
         if _reverses_inflow(booked, is_in_reach):
-            walk.start_search(booked)
+            walk.start_search(booked, upgraded_at)
     return walk.to_window()
 
 
@@ -137,7 +148,7 @@ def _reverses_inflow(booked: Booked, is_in_reach: Callable[[StockMovement | Ledg
     """Tell whether a movement takes out units that a replay must treat as if they had never come."""
     if flows.total(booked.parts).units >= 0:
         return False
-    if booked.movement.reason == MovementReason.ALREADY_SOLD:
+    if booked.movement.reason in flows.SETTLING:
         return is_in_reach(booked.movement)
     return flows.is_undo_of_inflow(booked.movement)
 
@@ -172,16 +183,17 @@ class _WalkBack:
         parts = self._find_present_parts(movement, transfer_ids)
         self._as_corrected = self._as_corrected.minus(flows.total(parts))
         before = Lot(self._as_booked.units, None if self._is_value_unknown else self._as_booked.value)
-        booked = Booked(movement, before, parts, standing={} if movement.late_costs else parts)
+        booked = Booked(movement, before, parts, standing={} if movement.late_costs and not movement.delta else parts)
         self._newest_first.append(booked)
         self._continue_searches(booked)
         return booked
 
-    def start_search(self, undo: Booked) -> None:
+    def start_search(self, undo: Booked, upgraded_at: datetime) -> None:
         """Look for the units that a movement reverses, from the next older one on."""
         movement = undo.movement
         value = movement.moved_value if movement.consignment_id else None
-        self._searches.insert(0, _Search(undo, Lot(-movement.delta, value)))  # the earlier undo had the first choice
+        search = _Search(undo, Lot(-movement.delta, value), upgraded_at)
+        self._searches.insert(0, search)  # the earlier undo had the first choice
 
     def to_window(self) -> Window:
         """Return the movements so far, oldest first, with the stock before them."""
@@ -200,10 +212,10 @@ class _WalkBack:
             self._was_value_forgotten = True
 
     def _note_cost_adjustments(self, movement: StockMovement | LedgerMovement) -> None:
-        """Keep what a movement adds to earlier ones. From the cause on, the window must reach those."""
+        """Keep what a movement adds to earlier ones. The window must reach those of the causes and first values."""
         for adjustment in map(CostAdjustment._make, movement.late_costs):
             self._adjustments_by_version[adjustment.version].append(adjustment)
-            if self._cause and movement.sequence >= self._cause:
+            if movement.delta or (self._cause and movement.sequence >= self._cause):
                 self._oldest_needed_version = min(self._oldest_needed_version, adjustment.version)
 
     def _find_present_parts(self, movement: StockMovement | LedgerMovement, transfer_ids: list[UUID]) -> Parts:

@@ -145,11 +145,12 @@ def _settle_sold_ahead(decision: Decision) -> Decision:
 
     | The units | Reason | They leave at |
     |---|---|---|
-    | came with a delivery | ALREADY_SOLD | the delivery's cost; a replay gives the sales that cost |
+    | came with a delivery | ALREADY_SOLD | the delivery's cost |
     | were released | SETTLED | what they brought when they were found |
     | came in another way | SETTLED | the average |
 
-    For example, 2 units were sold ahead, and then 10 come for 150.00. The stock keeps 8 units at 120.00.
+    For example, 2 units were sold ahead, and then 10 come for 150.00. The stock keeps 8 units at 120.00. A replay gives
+    the sales their 30.00.
     """
     operation = decision.operation
     balance = decision.after
@@ -161,14 +162,15 @@ def _settle_sold_ahead(decision: Decision) -> Decision:
     if is_delivery:
         reason = MovementReason.ALREADY_SOLD
         value = Lot(decision.delta, decision.value).part(units).value
-        false_surplus = sold
     elif balance.can_wait:
         reason = MovementReason.SETTLED
         brought = sold.value if operation.action is Action.RELEASE else None
         value = moving_average.reverse(balance.value, balance.on_hand, units, brought).moved
-        false_surplus = Lot(units, value)
     else:  # while servers of 1.3.0 may run, only a delivery settles
         return decision
+    is_replayed = is_delivery or not balance.replays_as_1_4
+    lacks_any_cost = value is None and not sold.value
+    false_surplus = sold if is_replayed and not lacks_any_cost else Lot(units, value)
     taking = Operation(
         Action.SEND,
         operation.operation_id,

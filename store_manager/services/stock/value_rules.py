@@ -6,7 +6,7 @@
 |---|---|
 | a replay has prepared its `undo` | what the replay has found |
 | late freight, or a corrected cost | the share of the units that are still on hand |
-| a correction removes units that were found for a sale | what these units brought |
+| a recount removes units that were found for a sale | what these units brought |
 | a recount finds more units | what earlier recounts took, then what the missing units took, then the average |
 | a recount finds fewer units | what earlier recounts brought, then what the surplus brought, then the average |
 | a revaluation | the given cost, for all units on hand |
@@ -88,7 +88,9 @@ def _value_by_case(before: Balance, decision: Decision) -> tuple[Valuation, Part
     if _finds_units(decision) or _misses_units(decision):
         return _value_recount(before, decision)
     valuation = _value_units(before, operation, decision.delta)
-    return valuation, _mark_own_cost(before, decision, valuation)
+    if operation.late_costs:  # a revaluation that corrects the counts
+        return valuation, flows.sum_cost_adjustments(operation.late_costs)
+    return valuation, _mark_own_cost(before, decision, valuation) or _mark_last_average(before, decision, valuation)
 
 
 def _record_valuation(before: Balance, decision: Decision, valuation: Valuation) -> Decision:
@@ -152,8 +154,8 @@ def _misses_units(decision: Decision) -> bool:
 
 
 def _count_found_but_unsold(before: Balance, decision: Decision) -> int:
-    """Return how many units a correction removes that were found for a sale, and then not sold."""
-    if decision.operation.action is Action.ADJUST and _misses_units(decision):
+    """Return how many units a recount removes that were found for a sale, and then not sold."""
+    if _misses_units(decision):
         return min(-decision.delta, before.sold_ahead.units)
     return 0
 
@@ -195,7 +197,10 @@ def _value_units(before: Balance, operation: Operation, delta: int) -> Valuation
         return _value_leaving_units(before, -delta, given)
     if given is None and not before.on_hand and operation.average:
         given = operation.average.part(delta).value
-    return moving_average.add(before.value, before.on_hand, delta, given, operation.product)
+    product = operation.product
+    if before.on_hand and before.replays_as_1_4:
+        product = moving_average.limit_to_1_4(product, given)
+    return moving_average.add(before.value, before.on_hand, delta, given, product)
 
 
 def _find_given_value(before: Balance, operation: Operation, delta: int) -> Decimal | None:
@@ -238,6 +243,15 @@ def _mark_own_cost(before: Balance, decision: Decision, valuation: Valuation) ->
     if came != at_average:
         return None
     return {flows.flow_of(operation.reason, came.units): came}
+
+
+def _mark_last_average(before: Balance, decision: Decision, valuation: Valuation) -> Parts | None:
+    """Return parts for a delivery that comes into an empty stock at a former average, which a replay then follows."""
+    operation = decision.operation
+    is_delivery = operation.reason == MovementReason.RECEIVED and not before.replays_as_1_4
+    if is_delivery and operation.average is not None and needs_average(before, decision):
+        return {Flow.PURCHASES: Lot(decision.delta, valuation.moved)}
+    return None
 
 
 def _value_recount(before: Balance, decision: Decision) -> tuple[Valuation, Parts | None]:
@@ -348,16 +362,23 @@ def _update_sold_ahead(before: Balance, decision: Decision) -> Decision:
     if operation.action is Action.COUNT:  # a count ends the shortage
         added = before.sold_ahead.negated()
     elif operation.finds is Finds.SOLD_AHEAD and not before.is_plain:
-        added = Lot(decision.delta, decision.value)
+        added = Lot(decision.delta, _value_sold_ahead(decision))
     elif unsold := _count_found_but_unsold(before, decision):
         added = before.sold_ahead.part(unsold).negated()
     else:
         added = operation.sold_ahead
-    if not added.units:
+    if not (added.units or added.value):
         return decision
     total = before.sold_ahead.plus(added)
     after = replace(decision.after, sold_ahead=total if total.units else NO_UNITS)
     return replace(decision, sold_ahead=added, after=after)
+
+
+def _value_sold_ahead(decision: Decision) -> Decimal | None:
+    """Return what the shop owes for units that are found for a sale: nothing without any cost, as in the reports."""
+    product = decision.operation.product
+    has_no_cost = product is not None and product.estimated_cost is None
+    return ZERO if decision.value is None and has_no_cost else decision.value
 
 
 def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision:
@@ -467,8 +488,4 @@ def may_need_cost(before: Balance, decision: Decision) -> bool:
     operation = decision.operation
     if decision.delta <= 0:
         return False
-    if before.on_hand == 0 or operation.action is Action.RECEIVE:
-        return True
-    # Units that bring a value give those on hand their first one, at the product's cost.
-    may_bring_value = operation.value is not None or before.missing.units != 0
-    return before.value is None and may_bring_value
+    return before.on_hand == 0 or before.value is None or operation.action is Action.RECEIVE

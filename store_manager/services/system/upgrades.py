@@ -77,8 +77,13 @@ class Upgrade:
 
     def was_unfinished_at(self, moment: datetime) -> bool:
         """Tell whether older servers may have run at this time (naive UTC)."""
-        finished_at = metadata_rows.find(self.fact)
-        return moment <= datetime.fromisoformat(finished_at) if finished_at else not self.is_finished()
+        return moment <= self.find_finish_time()
+
+    def find_finish_time(self) -> datetime:
+        """Return when the gate opened (naive UTC): the earliest time if it was never closed, the latest if it is."""
+        if finished_at := metadata_rows.find(self.fact):
+            return datetime.fromisoformat(finished_at)
+        return datetime.min if self.is_finished() else datetime.max  # noqa: DTZ901 - naive UTC
 
 
 UPGRADES = (

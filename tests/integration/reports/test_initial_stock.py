@@ -10,7 +10,7 @@ from store_manager import clocks
 from store_manager.dao import stocks as stock_rows
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
-from store_manager.services.reports import initial_stock, stock_scans
+from store_manager.services.reports import guessed_initial_stock, stock_history, stock_scans
 from store_manager.services.reports.roll_forward import FIGURES
 from tests.support.plugins.times import at
 from tests.support.shop.locations import chain_of_shops
@@ -18,7 +18,7 @@ from tests.support.shop.purchasing import transfer
 from tests.support.stories import Shop
 
 URL = "/stocks/reports/roll-forward"
-SHOWN = ("initial_stock", "surpluses", "losses", "revaluations")
+SHOWN = ("initial_stock", "surpluses", "sold_ahead", "losses", "revaluations")
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -90,7 +90,7 @@ STORIES = {
     "cost 4, sell 3, deliver 10 400, undo_first, buy 10 4": {},
     "cost 4, sell 3, buy 10 4": {},
     "cost 4, sell 5, buy 3 5, sell 2, buy 10 6": {},
-    "cost 4, sell 3, buy 4 4, sell 3": {"surpluses": 8},
+    "cost 4, sell 3, buy 4 4, sell 3": {"surpluses": 8, "sold_ahead": 8},
     "cost 4, count 10, sell 12, buy 5 5": {"initial_stock": 40},
     # Units without a cost
     "count 10, cost 4": {"initial_stock": 40},
@@ -119,7 +119,7 @@ def test_a_correction_counts_on_its_own_day_and_is_no_write_off(app, travel, tod
 @pytest.mark.parametrize(("last", "pages"), [("sell 1", 1), ("buy 1 4", 1), ("count 5", 2)])
 def test_a_long_history_costs_at_most_a_page_of_its_oldest_movements(app, travel, today, monkeypatch, last, pages):
     play(shop := Shop(app), f"cost 4, count 20, {'break 1, ' * 9}wait 4, {last}", travel)
-    monkeypatch.setattr(initial_stock, "_PAGE_SIZE", 3)
+    monkeypatch.setattr(stock_history, "PAGE_SIZE", 3)
     monkeypatch.setattr(stock_scans, "FIRST_MOVEMENTS", 3)
     limits, list_movements = [], stock_rows.list_movements
     monkeypatch.setattr(
@@ -134,10 +134,10 @@ def test_a_long_history_costs_at_most_a_page_of_its_oldest_movements(app, travel
 def test_the_search_for_a_first_count_goes_through_pages_up_to_its_limit(app, travel, today, monkeypatch):
     play(shop := Shop(app), "cost 4, sell 1, sell 1, count 8", travel)
     days = today - timedelta(days=1), today + timedelta(days=1)
-    monkeypatch.setattr(initial_stock, "_PAGE_SIZE", 2)
+    monkeypatch.setattr(stock_history, "PAGE_SIZE", 2)
     assert read(shop, *days) == {"initial_stock": 40}
-    monkeypatch.setattr(initial_stock, "MAX_MOVEMENTS", 4)
-    assert read(shop, *days) == {"initial_stock": 8, "surpluses": 32}
+    monkeypatch.setattr(guessed_initial_stock, "MAX_MOVEMENTS", 4)
+    assert read(shop, *days) == {"surpluses": 40}
 
 
 def test_the_account_has_the_number_of_the_surpluses_until_it_gets_its_own(app):
@@ -160,4 +160,4 @@ def test_the_account_has_the_number_of_the_surpluses_until_it_gets_its_own(app):
 @pytest.mark.parametrize("report", ["", "/stocks"])
 def test_the_released_columns_of_a_table_keep_their_positions(api, report):
     header = api.request("GET", f"{URL}{report}?from=2018-01-01&to=2018-01-01", Accept="text/csv").text.splitlines()[0]
-    assert header.endswith(",initial_stock,initial_stock_unknown_units")
+    assert header.endswith(",initial_stock,initial_stock_unknown_units,sold_ahead,sold_ahead_unknown_units")

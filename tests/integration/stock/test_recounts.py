@@ -66,8 +66,8 @@ def test_missing_units_without_a_value_turn_up_at_the_average_also_after_a_sale_
     order = shop.buy(3, 2)
     shop.sell(shop.units(4), sold_at=note_moment())
     shop.count(4)
-    order.post("freight", freight="0.01")
-    assert stock(shop)["value"] == "8.00"
+    order.post("freight", freight="0.30")
+    assert stock(shop)["value"] == "8.40"
 
 
 def test_the_undo_of_a_higher_count_keeps_an_earlier_surplus(app):

@@ -114,10 +114,10 @@ def test_a_return_settles_the_shortage_first(shop):
     assert shop.books("surpluses closing") == ("0.00", "8.00")
 
 
-def test_a_delivery_keeps_its_cost_after_a_return_has_settled_part_of_the_shortage(shop):
+def test_a_sale_shares_the_cost_of_a_delivery_after_a_return_has_settled_part_of_the_shortage(shop):
     shop.on(shop.sell_anyway(30), "returns", items=[shop.units(22)])
     shop.change(10, unit_cost=7)
-    assert pick(shop.stock(shop.units(1)), "quantity value") == (7, "49.00")
+    assert pick(shop.stock(shop.units(1)), "quantity value") == (7, "42.00")  # 5 at 4.00 and 10 at 7.00
 
 
 def test_an_exchange_is_refused_before_its_return_if_that_would_only_settle_the_shortage(shop):

@@ -17,6 +17,9 @@ import { Editor } from "../settings/editing.js";
 
 const t = texts("journal");
 
+/** Without a number of their own, these accounts have that of the stock surpluses. */
+const LIKE_SURPLUSES = ["initial_stock", "sold_ahead"];
+
 const PROGRAMS = {
   quickbooks: "QuickBooks Online",
   xero: "Xero",
@@ -89,7 +92,7 @@ const numberOf = (settings, account) => settings?.accounts.find((one) => one.acc
 
 /** Return the number that a file gives an account. @type {typeof numberOf} */
 export const exportedNumberOf = (settings, account) =>
-  numberOf(settings, account) ?? (account === "initial_stock" ? numberOf(settings, "stock_surpluses") : null);
+  numberOf(settings, account) ?? (LIKE_SURPLUSES.includes(account) ? numberOf(settings, "stock_surpluses") : null);
 
 /** @param {EditorProps & { accounts: Accounts }} props */
 function NumbersDialog({ shop: opened, accounts, onClose }) {
@@ -114,7 +117,7 @@ function NumbersDialog({ shop: opened, accounts, onClose }) {
         key: name,
         name,
         label,
-        hint: name === "initial_stock" ? t("initial_stock_hint") : undefined,
+        hint: LIKE_SURPLUSES.includes(name) ? t(`${name}_hint`) : undefined,
         maxLength: 40,
       }),
     ),

@@ -22,8 +22,8 @@ const SECTIONS = {
   income:
     "revenue -cost_of_sales =gross_profit -losses ?surpluses ?revaluations ?-bad_debts ?-loyalty_costs ?-cash_differences ?voided_balances =result",
   stock:
-    "opening_stock ?initial_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations =closing_stock",
-  balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits",
+    "opening_stock ?initial_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations ?sold_ahead_change =closing_stock",
+  balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits ?sold_ahead",
   steps:
     "sales_report_revenue ?imported_sales ?not_yet_paid ?placed_earlier ?refunded_later ?refunds_of_earlier_sales ?other_locations =revenue",
   notes: "not_handed_over late_revenue late_stock",
@@ -66,6 +66,7 @@ export function Period({ days }) {
       h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print")),
     ),
     !books.revenues_agree && h(Notice, { kind: "warn" }, t("revenues_differ")),
+    books.sold_ahead_lacks_number && h(Notice, { kind: "warn" }, t("sold_ahead_lacks_number")),
     books.unknown_units !== 0 && h(Notice, { kind: "warn" }, reports("unknown_units_text")),
     h(
       "div",

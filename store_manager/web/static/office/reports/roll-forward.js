@@ -33,6 +33,7 @@ const FIGURES = /** @type {const} */ ([
   "cost_of_sales",
   "losses",
   "surpluses",
+  "sold_ahead",
   "revaluations",
   "closing",
 ]);
@@ -57,7 +58,7 @@ export function RollForward({ days }) {
         figure,
         value: total(pages, (page) => page[figure] ?? "0"),
         unknown: pages.reduce((units, page) => units + unknownOf(page, figure), 0),
-      }));
+      })).filter((row) => row.figure !== "sold_ahead" || Number(row.value) !== 0);
       const hasUnknown = rows.some((row) => row.unknown);
       const late = total(pages, (page) => page.booked_late ?? "0");
       /** @param {Figure} figure */

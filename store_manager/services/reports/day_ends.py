@@ -1,0 +1,93 @@
+"""At the end of a day, a stock has goods or owes some, and never both. An empty one is worth nothing.
+
+An offline sale or a count that is booked on a later day can break that, because it has met the stock of that later day.
+For example, 1 unit is there on Monday, and 3 are sold offline. On Tuesday the unit breaks, and the sale arrives and
+finds 3. Monday would end with 1 unit on hand and 3 owed. An offset takes 1 off both, and is reversed on Tuesday.
+"""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from itertools import groupby
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from store_manager import clocks
+from store_manager.services.stock import flows
+from store_manager.services.stock.flows import Flow, Parts
+from store_manager.services.stock.moving_average import Lot
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+    from datetime import datetime, tzinfo
+
+
+class Position(NamedTuple):
+    """What a stock has, and what it owes because it has sold it ahead."""
+
+    held: Lot = Lot()
+    owed: Lot = Lot()
+
+    def plus(self, changes: Iterable[Change], sign: int = 1) -> Position:
+        """Return the position with these changes, or with the `sign` -1 without them."""
+        held, owed = self
+        for change in changes:
+            lot = change.lot if sign > 0 else change.lot.negated()
+            held = held.plus(lot)
+            if change.is_sold_ahead:
+                owed = owed.plus(lot)
+        return Position(held, owed)
+
+    def find_offset(self) -> Parts:
+        """Return what empties the smaller side. Its surpluses change both sides, and a value that is left was sold."""
+        held, owed = self
+        if held.units < owed.units:
+            return {Flow.SURPLUSES: held.negated()}
+        left = Lot() if held.units > owed.units else held.minus(owed)
+        return {Flow.SURPLUSES: owed.negated(), Flow.COST_OF_SALES: left.negated()}
+
+
+class Change(NamedTuple):
+    """Units and value that a stock has gained, when that happened, and when it was booked (naive UTC)."""
+
+    at: datetime
+    booked_at: datetime
+    lot: Lot
+    is_sold_ahead: bool
+
+
+class Offset(NamedTuple):
+    """What a late booking makes necessary in the last moment of a day."""
+
+    at: datetime
+    booked_at: datetime
+    parts: Parts
+
+
+def list_offsets(
+    now: Position, changes: Sequence[Change], bounds: tuple[datetime, datetime], timezone: tzinfo
+) -> Iterator[Offset]:
+    """Yield the offsets of the days that end within the bounds. `changes` has all that were booked since the first."""
+    late = sorted((change for change in changes if change.at < change.booked_at), key=attrgetter("booked_at"))
+    if not late or bounds[0] > bounds[1]:
+        return
+    first = max(bounds[0], min(change.at for change in late))
+    for day_end in _list_day_ends(first, min(bounds[1], late[-1].booked_at), timezone):
+        of_this_day = [change for change in late if change.at <= day_end < change.booked_at]
+        if not of_this_day:
+            continue
+        position = now.plus((change for change in changes if change.booked_at > day_end), -1)
+        so_far = Parts()
+        for booked_at, together in groupby(of_this_day, attrgetter("booked_at")):
+            position = position.plus(together)
+            offset = position.find_offset()
+            if added := flows.add_parts(offset, flows.negate(so_far)):
+                yield Offset(day_end, booked_at, added)
+            so_far = offset
+
+
+def _list_day_ends(first: datetime, last: datetime, timezone: tzinfo) -> Iterator[datetime]:
+    day = clocks.day_of(first, timezone)
+    while (day_end := clocks.bounds_of_day(day, timezone)[1] - clocks.TICK) <= last:
+        yield day_end
+        day += timedelta(days=1)

@@ -1,0 +1,39 @@
+"""A stock's first value is a late cost of the units that came without any cost, and so of their sales.
+
+For example, 5 units are counted without a cost, and 2 are sold. Then 10 come at 4.00. A replay gives the count 20.00,
+and the sale 8.00.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from store_manager.dao import stocks as stock_rows
+from store_manager.money import ZERO
+from store_manager.services.stock.flows import Flow
+from store_manager.services.system import upgrades
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from store_manager.models.stocks import Stock, StockMovement
+
+MAX_MOVEMENTS = 2_000
+"""How far back a first value reaches. The writer of the stock reads them, while its sales wait."""
+
+
+def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> None:
+    """Let the new movement that gives a stock its first value name where its replay begins, if any units have left.
+
+    The late cost itself is zero, because only the replay knows the amounts. Units of version 1.4.0 stay as they are.
+    """
+    first = next((movement for movement in new_movements if movement.value_delta is not None), None)
+    if first is None or not (first.delta > 0 or first.opening_value):
+        return
+    earlier = stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
+    uncosted = [movement for movement in (*new_movements, *earlier) if movement.value_delta is None]
+    if not any(movement.delta < 0 for movement in uncosted):
+        return
+    upgraded_at = upgrades.TO_1_5.find_finish_time()
+    if came := [movement.sequence for movement in uncosted if movement.delta > 0 and movement.created_at > upgraded_at]:
+        first.late_costs = [*first.late_costs, (min(came), Flow.REVALUATIONS.value, 0, ZERO)]
