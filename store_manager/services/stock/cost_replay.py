@@ -321,6 +321,8 @@ class Replay:
         changed = Parts()
         for flow, part in _sort_for_valuing(booked.standing):
             change = exact_changes[flow] if flow in exact_changes else changes.find_share(flow, part)
+            if change.value is None:
+                change = Lot(change.units, self._find_change_to_average(window, booked, part))
             valuation = self._value_part(window, booked, flow, part.plus(Lot(0, change.value)))
             if _was_among_turned_up(booked, part, right) and valuation.after is not None:
                 # These units leave the stock at the value at which they have just turned up.
@@ -355,6 +357,12 @@ class Replay:
             return moving_average.limit_to_1_4(self.product, brought)
         return self.product.replace(cost=self._find_cost(at), purchase_cost=None)
 
+    def _find_change_to_average(self, window: Window, booked: Booked, part: Lot) -> Decimal:
+        """Return what a part lacks of the average, if it reverses units that had no value."""
+        stock = window.end
+        at_average = stock.part(part.units).value if stock.units else self._find_last_average(window, booked, part)
+        return ZERO if at_average is None else at_average - (part.value or ZERO)
+
     def _follows_last_average(self, window: Window, booked: Booked, flow: Flow) -> bool:
         """Tell whether units follow the former average at which they came, because nobody has named their cost."""
         if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.movement.created_at <= self._upgraded_at:
@@ -380,7 +388,7 @@ class Replay:
 
     def _find_first_cost(self, window: Window, uncosted: Booked, units: int) -> Decimal | None:
         """Return what units that came without any cost are worth at the first cost that the stock got afterwards."""
-        for later in window.movements[uncosted.movement.sequence - window.movements[0].movement.sequence :]:
+        for later in window.movements[uncosted.movement.sequence - window.movements[0].movement.sequence + 1 :]:
             movement = later.movement
             if window.keeps_revaluation(later):
                 return _revalue(Lot(units), later).value
@@ -401,11 +409,9 @@ class Replay:
         own_value = round_amount(part.value or ZERO, self.product.currency)
         if not part.units:
             return _value_without_units(stock, booked, own_value)
-        if part.units < 0 and part.value is None:
-            return moving_average.take(stock.value, stock.units, -part.units)
         if part.units < 0:
             return self._value_leaving(stock, booked, flow, -part.units, abs(own_value))
-        known_value = None if booked.movement.value_delta is None or part.value is None else abs(own_value)
+        known_value = None if booked.movement.value_delta is None else abs(own_value)
         if known_value is not None and self._follows_last_average(window, booked, flow):
             known_value = self._find_last_average(window, booked, Lot(part.units, known_value))
         brought = self._find_brought(stock, booked, flow, known_value)
