@@ -30,7 +30,7 @@ _ADDRESS = "127.0.0.1"
 _NODE: Json = {"address": _ADDRESS, "datacenter": "dc1", "schema_version": "00000000-0000-3000-8000-000000000000"}
 _READINESS: Json = {"status": "ready", "reasons": []}
 _HEALTH = _NODE | _READINESS | {"version": "…", "build": "…", "clock_skew_s": 0.001, "events_lag_s": 35.0}
-_HEALTH["backup_downloaded_at"] = None  # a slow backup is not noted
+_HEALTH["backup_downloaded_at"] = None  # by the real clock of the process that makes the backup
 _TOKEN = str(-(2**63))
 
 OF_THE_MACHINE: dict[str, Json] = {

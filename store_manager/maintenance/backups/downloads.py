@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pickle
 import sys
-from contextlib import closing
+from contextlib import closing, suppress
 
 from store_manager import logs
 from store_manager.database import connections
-from store_manager.errors import StoreError
+from store_manager.errors import DatabaseUnavailable, OutcomeUnknown, StoreError
 from store_manager.maintenance.backups import saving
 from store_manager.maintenance.backups.targets import Target
+from store_manager.services.system import backup_records
 
 
 def main() -> None:
@@ -21,6 +22,9 @@ def main() -> None:
         target = Target.at(folder, settings, is_recorded=False)
         with closing(connections.connect(saving.with_long_timeouts(settings))) as database:
             saving.save(database, target, on_progress=lambda *_: None)
+            # Here, because the request's deadline has passed by now, unless the store is small.
+            with suppress(DatabaseUnavailable, OutcomeUnknown):  # the backup is worth more than the note
+                backup_records.record_download()
     except StoreError as error:
         sys.stdout.write(error.message)
         sys.exit(1)

@@ -2,22 +2,24 @@
 
 import shutil
 import subprocess
+import time
 from dataclasses import replace
 from datetime import timedelta
 from itertools import count
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
 from store_manager.app import create_app
 from store_manager.dao import metadata as metadata_rows
-from store_manager.database import connections
+from store_manager.database import connections, context
 from store_manager.hosting.run import scheduled_backups
 from store_manager.hosting.run.deployments import SingleMachine
 from store_manager.maintenance.backups import encryption, fetching, files, saving
 from store_manager.maintenance.backups.errors import BackupFailed, StorageFailed
 from store_manager.maintenance.backups.schedules import Schedule
-from store_manager.services.system import backup_records
+from store_manager.services.system import backup_downloads, backup_records
 from tests.support.shop import shops
 
 SECRET, PUBLIC = encryption.create_key()
@@ -142,6 +144,23 @@ def test_a_download_is_a_new_encrypted_backup(database, settings, tmp_path):
     with fetching.fetch(str(tmp_path), keyed, SECRET.encode) as backup:
         rows = (rows for table, rows in files.read(backup, files.verify(backup)) if table == "products")
         assert str(product.product_id) in {values["product_id"] for some in rows for values, *_ in some}
+
+
+def test_a_download_that_outlasts_the_deadline_of_its_request_is_noted(database, settings, monkeypatch):
+    make = backup_downloads.make
+
+    def make_slowly(settings):
+        made = make(settings)
+        slow.setattr(context, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + 3600))
+        return made
+
+    shops.new_product()
+    metadata_rows.record(backup_records.LAST_DOWNLOAD, "")
+    monkeypatch.setattr(backup_downloads, "make", make_slowly)
+    client = create_app(settings, database).test_client()
+    with monkeypatch.context() as slow, client.get("/backup") as response:
+        assert response.status_code == 200
+    assert client.get("/health").json["backup_downloaded_at"]
 
 
 @pytest.mark.parametrize(("alarm_mb", "is_nearly_full"), [(100_000_000, True), (1, False)])
