@@ -15,7 +15,7 @@ from store_manager.app import roles_of
 from store_manager.controllers.access.keys import LINK_NEW
 from store_manager.database import connections
 from store_manager.errors import FieldError, RequestInvalid
-from store_manager.services.access import callers, leaks, roles, staff
+from store_manager.services.access import callers, first_key, leaks, roles, staff
 from store_manager.services.access import keys as access_keys
 from store_manager.services.shop import locations
 from store_manager.settings import load
@@ -203,6 +203,8 @@ def clear(*, yes: bool) -> None:
         found = access_keys.list_all()
         if not yes:
             click.confirm(f"Remove all {len(found)} keys and devices, and the staff?", abort=True)
+        if found:  # else STORE_FIRST_KEY could bring one of them back, even a revoked one
+            first_key.spend()
         staff.remove_all()
         for one in found:
             access_keys.remove(one)

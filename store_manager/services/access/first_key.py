@@ -43,12 +43,17 @@ def is_allowed() -> bool:
     return metadata_rows.find(SPENT) is None and restores.find_time() is None
 
 
+def spend() -> None:
+    """Record that the store has had a key, so that it ignores the setting from now on."""
+    metadata_rows.record(SPENT, clocks.now().isoformat())
+
+
 def create_once(secret: str) -> None:
     """Give the store an owner's key with this secret, unless it has ever had a key. Safe to call at every start."""
     if is_allowed():
         if not any(key.kind in LASTING for key in keys.list_all()):
             keys.save_new(_make_row(secret))
-        metadata_rows.record(SPENT, clocks.now().isoformat())
+        spend()
     digest = callers.digest_of(secret)
     if not any(key.digest == digest and key.revoked_at is None for key in keys.list_all()):
         log.warning("first_key_ignored", reason="The store has had a key, or was restored. Remove STORE_FIRST_KEY.")

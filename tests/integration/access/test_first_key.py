@@ -1,5 +1,6 @@
 """The first key from `STORE_FIRST_KEY`: a new store takes it once, and nothing brings it back."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
@@ -7,6 +8,7 @@ from click.testing import CliRunner
 from structlog.testing import capture_logs
 
 from store_manager import app as application
+from store_manager.cli import keys as command
 from store_manager.cli import main
 from store_manager.dao import access_keys as access_key_rows
 from store_manager.errors import SettingError
@@ -91,6 +93,15 @@ def test_the_key_does_not_return_after_all_keys_were_removed(start, secret):
         start(secret)
     first_key.create_once(secret)
     assert keys.list_all() == []
+
+
+def test_the_setting_does_not_revive_a_key_that_was_revoked_and_cleared_before_it_was_set(start, monkeypatch):
+    leaked = keys.create("Marie", "owner")
+    keys.revoke(leaked.key)
+    monkeypatch.setattr(command, "_connected", lambda _: nullcontext())
+    assert CliRunner().invoke(command.keys, ["clear", "--yes"]).exit_code == 0
+    with pytest.raises(SettingError, match="STORE_FIRST_KEY is ignored"):
+        start(leaked.secret)
 
 
 def test_a_store_that_was_restored_from_before_its_first_key_does_not_take_it(start, secret):
