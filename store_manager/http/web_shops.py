@@ -57,18 +57,24 @@ def confine(operation: str, body: Input | None, arguments: dict[str, Any], *, wr
 
 
 def _list_given_fields(fields: Fields, values: dict[str, Any], prefix: str = "") -> Iterator[str]:
-    """Yield the names that a body uses, such as `items.sku`. An empty value counts only where it clears a field."""
+    """Yield the names that a body uses, such as `items.sku`."""
     for name, field in fields.items():
         attribute = field.attribute or name
         value = values.get(attribute)
-        is_empty = value is None or value is False or value == []
-        if attribute not in values or (is_empty and request.method != "PATCH"):
+        if attribute not in values or _has_no_effect(value):
             continue
         yield prefix + name
         inner = field.container if isinstance(field, restx.List) else field
         if isinstance(inner, restx.Nested):
             for part in value if isinstance(value, list) else [value or {}]:
                 yield from _list_given_fields(inner.model, part, f"{prefix}{name}.")
+
+
+def _has_no_effect(value: object) -> bool:
+    """Tell whether a value is empty and clears nothing. Generated clients send such values unasked."""
+    if value == []:
+        return request.method == "POST"  # in a change of items, `discounts: []` removes those of the staff
+    return (value is None or value is False) and request.method != "PATCH"
 
 
 def _not_allowed_error(action: str) -> OperationNotAllowed:

@@ -604,6 +604,7 @@ class OrdersByStatus(Listing):
 
     Scope: the status. An order's row is written before the order takes an open status, and deleted after it has left
     it. The day is that of the order, so that a partition never has more deleted rows than the day had orders.
+    The rejected and the cancelled orders of a web shop are also in scopes of that web shop.
 
     Partition size: 1/8 of a day's orders, one row each.
     """
@@ -612,7 +613,7 @@ class OrdersByStatus(Listing):
 
 
 class OrdersByStatusDirectory(ListingDirectory):
-    """Which buckets `open_order_listing` has. Serves: pages of it. Scope: the status.
+    """Which buckets `open_order_listing` has. Serves: pages of it. Scope: as there.
 
     It forgets days whose orders are all done. So the oldest open order is found at once, though it may be the only one
     of two years; a mark of the first open day would stay at the first order that nobody ever collects.

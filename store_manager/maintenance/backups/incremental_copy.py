@@ -263,9 +263,9 @@ class IncrementCopy(StoreCopy):
             return scope, *listing_rows.bucket_of(table, head.order_id, head.created_at)
 
         keys["order_listing"] |= {partition_of(listing_rows.ORDERS, one) for one in order_listings.list_scopes(order)}
-        keys["open_order_listing"] |= {
-            partition_of(listing_rows.OPEN_ORDERS, one) for one in (*STATUSES_LISTED_APART, FLAGGED)
-        }
+        for status in (*STATUSES_LISTED_APART, FLAGGED):
+            scopes = order_listings.list_status_scopes(order, status)
+            keys["open_order_listing"] |= {partition_of(listing_rows.OPEN_ORDERS, one) for one in scopes}
         keys["order_numbers"] |= {(one,) for one in (order.number.upper(), order.terms.slip_number) if one}
         keys["order_search_terms"] |= {row.values[:2] for row in order_search.rows_of(order)}
         if head.user_id:

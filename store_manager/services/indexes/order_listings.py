@@ -46,7 +46,7 @@ def _lists_of(order: Order) -> list[str]:
     status, terms = order.head.status, order.terms
     is_apart = status in STATUSES_LISTED_APART and not (terms.is_sale and status in OPEN_STATUSES)
     is_flagged = status == OrderStatus.FULFILLED and terms.flags and not terms.review
-    return [*([status] if is_apart else []), *([FLAGGED] if is_flagged else [])]
+    return [*(list_status_scopes(order, status) if is_apart else []), *([FLAGGED] if is_flagged else [])]
 
 
 def scope_of(web_shop: str | None) -> str:
@@ -57,6 +57,20 @@ def scope_of(web_shop: str | None) -> str:
 def list_scopes(order: Order) -> set[str]:
     """Return the scopes of `listing_rows.ORDERS` that have an order."""
     return {listing_rows.ALL, scope_of(order.head.web_shop)}
+
+
+def status_scope_of(status: str, web_shop: str | None) -> str:
+    """Return the smallest scope of `listing_rows.OPEN_ORDERS` with a web shop's orders of a status, or all for None.
+
+    Open orders are few, so everybody shares their lists. The cancelled and the rejected ones pile up for years.
+    """
+    piles_up = status in STATUSES_LISTED_APART and status not in OPEN_STATUSES
+    return f"{status} of {scope_of(web_shop)}" if web_shop and piles_up else status
+
+
+def list_status_scopes(order: Order, status: str) -> set[str]:
+    """Return the scopes of `listing_rows.OPEN_ORDERS` that have an order while it has a status."""
+    return {status, status_scope_of(status, order.head.web_shop)}
 
 
 def _number_rows(order: Order) -> list[IndexRow]:
@@ -84,8 +98,9 @@ def _as_confirmed(order: Order) -> Order:
     return Order((order.head.replace(status=OrderStatus.CONFIRMED), *order.lines[1:]))
 
 
-def _status_row(order: Order, status: str) -> IndexRow:
-    return listing_rows.OPEN_ORDERS.row(status, *INDEXED.position_of(order))
+def _status_rows(order: Order, *statuses: str) -> list[IndexRow]:
+    scopes = (scope for status in statuses for scope in list_status_scopes(order, status))
+    return [listing_rows.OPEN_ORDERS.row(scope, *INDEXED.position_of(order)) for scope in scopes]
 
 
 def add(order: Order) -> None:
@@ -126,13 +141,13 @@ def add_to_status(order: Order, status: str, *, others: Iterable[BatchPart] = ()
     Raises `DatabaseUnavailable`.
     """
     with outcomes.preparing():
-        index_rows.add([_status_row(order, status)], others=others)
+        index_rows.add(_status_rows(order, status), others=others)
 
 
 def remove_from_statuses(order: Order, *statuses: str) -> None:
     """Take an order off the lists of open statuses that it has left, if the database responds."""
     with suppress(DatabaseUnavailable, OutcomeUnknown), context.deadline(REMOVAL_TIMEOUT_S):
-        index_rows.remove([_status_row(order, status) for status in statuses], for_good=True)
+        index_rows.remove(_status_rows(order, *statuses), for_good=True)
 
 
 def forget_past_days() -> None:

@@ -191,7 +191,8 @@ def _walk_all(**bounds: Any) -> listing_rows.Walk:
 
 def _walk_of_status(status: OrderStatus) -> _Walker:
     if status != OrderStatus.PENDING:
-        return partial(listing_rows.walk, listing_rows.OPEN_ORDERS, status)
+        scope = order_listings.status_scope_of(status, callers.web_shop())
+        return partial(listing_rows.walk, listing_rows.OPEN_ORDERS, scope)
     # Only calls that are under way and recent crashes have left PENDING orders.
     recovered_until = listing_rows.time_of(checkpoint_rows.find_finished_until(checkpoint_rows.PENDING))
     return lambda after, **bounds: _walk_all(after=max(after, recovered_until), **bounds)

@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 from store_manager.app import create_app
 from store_manager.cli import keys as command
+from store_manager.dao import orders as order_rows
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.access import keys
 from tests.support.backed_up_stories import checked_chain
@@ -40,6 +41,7 @@ def test_a_backup_restores_the_orders_and_customers_of_a_web_shop(app, database,
         with closed_store(app) as owner:
             web = KeyClient(app, "Web shop", "webshop")
             web.place(*owner.items(), user_id=web.post("/users", {"name": "Ada"})["user_id"])
+            web.on(web.place(*owner.items()), verb="DELETE")
         chain.save()
 
 
@@ -87,6 +89,28 @@ def test_it_uses_no_till_no_balance_and_no_price_of_its_own(owner, web):
         assert web.request(method, path, body, status=403).json["code"] == NOT_ALLOWED
     web.post(f"{url}/payment", status=403, Till_Records="all")
     assert web.get(url)["entries"] == []
+
+
+def test_it_cannot_remove_a_discount_that_the_staff_have_given(owner, web):
+    order = web.place(*owner.items(2))
+    owner.on(order, "items", "PUT", items=owner.items(2), discounts=[{"percent": 10, "reason": "Dented"}])
+    assert web.on(order, "items", "PUT", items=owner.items(2), discounts=[], status=403)["code"] == NOT_ALLOWED
+    assert web.on(order, "items", "PUT", items=owner.items(), allow_short=False)["discount"] == "1.04"
+
+
+def test_its_list_of_cancelled_orders_reads_none_of_the_others(app, owner, monkeypatch):
+    web = KeyClient(app, "Marketplace", "webshop")
+    _, own, other = (one.on(one.place(*owner.items()), verb="DELETE")["order_id"] for one in (owner, web, owner))
+    read, find_many = set(), order_rows.find_many
+
+    def note_ids(order_ids):
+        read.update(map(str, order_ids))
+        return find_many(order_ids)
+
+    monkeypatch.setattr(order_rows, "find_many", note_ids)
+    assert [order["order_id"] for order in web.get("/orders?status=CANCELLED")["orders"]] == [own]
+    assert read == {own}
+    assert [order["order_id"] for order in owner.get("/orders?status=CANCELLED&limit=2")["orders"]] == [other, own]
 
 
 @pytest.mark.parametrize("at_the_counter", [{"method": "CASH"}, {"method": "CARD"}])
