@@ -52,13 +52,24 @@ def name_types(schemas: Json, *, is_closed: bool) -> Json:
             declared = {"type": text.pop("type"), "description": "The known values", "enum": text.pop(KNOWN_VALUES)}
             if name in schemas or types.setdefault(name, declared) != declared:
                 raise ValueError(f"{schema_name}.{field_name} needs another `{TYPE_NAME}`: {name} is taken")
-            others = _list_other_values(is_closed=is_closed, is_nullable=text.pop("nullable", False))
-            text["anyOf"] = [{"$ref": f"#/components/schemas/{name}"}, *others]
+            refer = _refer_to_type if is_closed else _refer_to_type_or_text
+            text |= refer(name, is_nullable=text.pop("nullable", False))
     return types
 
 
-def _list_other_values(*, is_closed: bool, is_nullable: bool) -> list[Json]:
-    """Return the schemas of what a field may have beside its known values."""
-    if is_closed:
-        return [{"type": "string", "nullable": True, "enum": [None]}] if is_nullable else []
-    return [{"type": "string", "nullable": True}] if is_nullable else [{"type": "string"}]
+def _refer_to_type(name: str, *, is_nullable: bool) -> Json:
+    null = [{"type": "string", "nullable": True, "enum": [None]}] if is_nullable else []
+    return {"anyOf": [{"$ref": f"#/components/schemas/{name}"}, *null]}
+
+
+def _refer_to_type_or_text(name: str, *, is_nullable: bool) -> Json:
+    """Return the schema of a known value or any text.
+
+    For Java and Go, openapi-generator makes a class of it. Without a `title`, the class for the `status` of an `Order`
+    would be `OrderStatus`, and contain itself. The class takes null only if the whole schema is `nullable`.
+    """
+    known = {"$ref": f"#/components/schemas/{name}"}
+    if not is_nullable:
+        return {"title": f"{name}OrText", "anyOf": [known, {"type": "string"}]}
+    text_or_null = {"type": "string", "nullable": True}
+    return {"title": f"{name}OrTextOrNull", **text_or_null, "anyOf": [known, text_or_null]}

@@ -144,23 +144,34 @@ def test_a_status_has_a_type_and_only_the_closed_document_refuses_a_later_value(
         assert schema["anyOf"][0] == {"$ref": f"#/components/schemas/{type_name}"}
 
 
-def list_texts_of_responses(document):
-    """Yield the name and the schema of each text field of a response. Only inputs refuse other fields."""
+def list_fields_of_responses(document):
+    """Yield the name and the schema of each field of a response, or of its items. Only inputs refuse other fields."""
     for name, schema in document["components"]["schemas"].items():
         for field, one in schema.get("properties", {}).items() if "additionalProperties" not in schema else ():
-            if one.get("items", one).get("type") == "string":
-                yield f"{name}.{field}", one.get("items", one)
+            yield f"{name}.{field}", one.get("items", one)
 
 
 def test_no_text_of_a_response_is_limited_to_the_values_of_this_release(document):
-    assert [name for name, text in list_texts_of_responses(document) if "enum" in text] == []
+    fields = list_fields_of_responses(document)
+    assert [name for name, field in fields if "enum" in field and field["type"] == "string"] == []
+
+
+def test_the_class_that_java_and_go_get_for_a_status_has_a_name_of_its_own_and_takes_null_if_it_may_be(document):
+    fields = [field for _, field in list_fields_of_responses(document)]
+    unions = [field for field in fields if field.get("anyOf", [{}])[-1].get("type") == "string"]
+    shapes = {(union["title"], str(union["anyOf"])) for union in unions}
+    assert len(dict(shapes)) == len(shapes) > 0
+    assert dict(shapes).keys().isdisjoint(document["components"]["schemas"])
+    assert all(union.get("nullable") == union["anyOf"][1].get("nullable") for union in unions)
 
 
 def test_every_status_kind_and_reason_of_a_response_has_a_type(document):
     written_by_people = {"Mail.reason", "OrderDiscount.reason", "ReceiptDiscount.reason", "TillRecord.reason"}
     constant = {"Life.status", "PayoutReceipt.kind"}
     names_of_sentences = {"SkippedRow.reason", "SpreadsheetItem.reason", "WrongCell.reason"}
-    names = [name for name, _ in list_texts_of_responses(document)]
+    names = [
+        name for name, one in list_fields_of_responses(document) if one.get("type") == "string" and "anyOf" not in one
+    ]
     untyped = {name for name in names if re.search(r"[._](status|state|kind|reason|action|outcome)$", name)}
     assert untyped == written_by_people | constant | names_of_sentences, "see store_manager/http/vocabularies.py"
 
