@@ -124,6 +124,13 @@ def test_the_response_warns_if_past_periods_may_change(api, today):
     assert [warns(one) for one in days] == [True, False, False, True, True, False, True, False]
 
 
+def test_the_table_of_locations_ends_with_the_day_and_has_no_column_for_the_warning(api, app):
+    api.call("PATCH", "/locations/main", set_up_until=DAY)
+    header, main = app.test_client().get("/locations", headers={"Accept": "text/csv"}).text.splitlines()
+    assert header.endswith(",closed,set_up_until")
+    assert main.endswith(f",false,{DAY}")
+
+
 def test_the_activity_log_shows_each_change_of_the_day_to_those_who_work_there(api, monkeypatch):
     limit_caller(monkeypatch, role="owner")
     api.call("POST", "/locations", location="west", name="West", set_up_until=DAY, status=201)
