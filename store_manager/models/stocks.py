@@ -89,7 +89,7 @@ class MovementReason(TextEnum):
     ALREADY_SOLD = "ALREADY_SOLD"
     """Takes off a delivery what was sold before the delivery was booked."""
     SETTLED = "SETTLED"
-    """The same for units that came or were freed without a delivery. The sales keep their cost."""
+    """The same for units that came or were freed without a delivery."""
 
 
 CALLERS_REASONS = (

@@ -1,6 +1,7 @@
 """Audit of the books of each product's stocks, over their whole life: no value comes or leaves unseen.
 
 The roll-forward leads to the value report, its losses are the write-offs, and the margins explain its cost of sales.
+The account for goods sold ahead is what the movements have added to the shortage.
 Each revaluation has a named cause, and the cost adjustments that left one stock have reached another or a transfer.
 A product that moves during each inspection is left to the next audit.
 """
@@ -34,7 +35,7 @@ from store_manager.models.locations import ALL
 from store_manager.models.order_values import value_goods
 from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
-from store_manager.models.stocks import Action, stock_id_of
+from store_manager.models.stocks import Action, MovementReason, stock_id_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, to_money, total_order
 from store_manager.services.reports import write_offs
@@ -50,6 +51,7 @@ from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+    from datetime import datetime
 
     from store_manager.dao.scans import ScanPage
     from store_manager.maintenance.audit.findings import GracePeriod
@@ -86,6 +88,10 @@ class _Reports:
     @cached_property
     def losses(self) -> write_offs.WriteOffs:
         return write_offs.WriteOffs(Scope(ALL), _ALL_DAYS)
+
+    @cached_property
+    def shortages_recorded_at(self) -> datetime:
+        return upgrades.TO_1_4.find_finish_time()
 
 
 class MarginSums:
@@ -218,21 +224,46 @@ def _find_unexplained_value(product: Product, histories: list[History], reports:
 
 def _judge_stock(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
     yield from _compare_reports(history, estimator, reports)
+    yield from _find_wrong_sold_ahead(history, reports)
     yield from _find_false_surplus(history)
     yield from _find_unnoted_loss(history)
 
 
 def _compare_reports(history: History, estimator: Estimator, reports: _Reports) -> Iterator[str]:
     stock, movements = history
-    opening, entries, closing, _ = reports.books.read(stock, estimator, movements)
+    opening, entries, closing, owed = reports.books.read(stock, estimator, movements)
     if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
         yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
+    if (booked := sum((one.value or ZERO for one in entries if one.is_sold_ahead), ZERO)) != owed:
+        yield f"owes {owed} for goods sold ahead, but its journal leads to {booked}"
     if stock.updated_at > reports.books.until:
         return
     line = reports.losses.describe(stock, estimator, movements) if reports.losses.may_have_line(stock) else None
     losses = -sum((one.value or ZERO for one in entries if one.figure == Flow.LOST.amount), ZERO)
     if losses != (written_off := (line and line.total.value) or ZERO) and not (line and line.total.is_estimated):
         yield f"has lost {losses}, but its write-offs show {written_off}"
+
+
+def _find_wrong_sold_ahead(history: History, reports: _Reports) -> Iterator[str]:
+    """Compare the value of each shortage with its movements. `audit.shortages` compares the units.
+
+    Version 1.3.0 did not record what it sold ahead, so the units that it found are excused until the next count.
+    """
+    short = Lot()
+    is_recorded = True
+    for one in reversed(history.newest_first):
+        if one.reason == MovementReason.FOUND and one.created_at - clocks.USUAL_SKEW <= reports.shortages_recorded_at:
+            is_recorded = False
+        short = short.plus(flows.sold_ahead_of(one))
+        if is_recorded and short.value and not short.units:
+            yield f"has no shortage after version {one.sequence}, but still owes {short.value} for goods sold ahead"
+            return
+        is_recorded |= one.reason == Action.COUNT
+        if not short.units or one.reason == Action.COUNT:
+            short = Lot()
+    stored = Lot(*history.stock.sold_ahead or ())
+    if is_recorded and stored.units == short.units and stored.value != short.value:
+        yield f"owes {stored.value} for goods sold ahead, but its movements add up to {short.value}"
 
 
 def _find_unnoted_loss(history: History) -> Iterator[str]:
@@ -320,7 +351,8 @@ def _may_revalue(
         return True
     if movement.reason in flows.SETTLING:
         upgraded_at = upgrades.TO_1_5.find_finish_time()
-        if not reaches_its_sales(movement, history.newest_first, elsewhere, upgraded_at):
+        is_replayed = movement.reason == MovementReason.ALREADY_SOLD or movement.created_at > upgraded_at
+        if is_replayed and not reaches_its_sales(movement, history.newest_first, elsewhere, upgraded_at):
             return True
     return upgrades.TO_1_3.was_unfinished_at(movement.created_at - clocks.USUAL_SKEW)
 

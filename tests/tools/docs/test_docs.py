@@ -50,6 +50,7 @@ TWINS = [
     ("docs/fr/grow-to-three-machines.md", "docs/how-to/grow-to-three-machines.md"),
     ("docs/fr/money.md", "docs/how-to/money.md"),
     ("docs/fr/several-shops.md", "docs/how-to/several-shops.md"),
+    ("docs/fr/stock-value.md", "docs/reference/stock-value.md"),
     ("docs/fr/till.md", "docs/how-to/till.md"),
     ("docs/fr/trade-customers.md", "docs/how-to/trade-customers.md"),
     ("docs/fr/promotions-and-points.md", "docs/how-to/promotions-and-points.md"),
