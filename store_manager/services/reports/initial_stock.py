@@ -126,6 +126,8 @@ class InitialStock:
 
         A cost adjustment counts as the movement that it names.
         """
+        if not parts and movement.created_at <= self._upgraded_at:  # 1.4.0 skips adjustments that cancel out
+            return {}, {}
         if not movement.late_costs and movement.reason != Action.REVALUE:
             initial = self._select_initial(movement, parts)
             return initial, {flow: part for flow, part in parts.items() if flow not in initial}

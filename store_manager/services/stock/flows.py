@@ -241,7 +241,7 @@ def sum_cost_adjustments(adjustments: Iterable[tuple[int, str, int, Decimal]]) -
 def split_since(
     newest_first: Iterable[MovementT], since: datetime, transfer_ids: Container[UUID] = ()
 ) -> Iterator[tuple[MovementT, Parts]]:
-    """Yield the movements from a time on (naive UTC) that change units, value or shortage, newest first, with parts.
+    """Yield the movements from a time on (naive UTC) that may change the books, newest first, with their parts.
 
     An undo by version 1.1.0 does not say which flow it reverses. Only for such an undo are older movements read.
     """
@@ -254,7 +254,7 @@ def split_since(
         parts = split(movement, transfer_ids)
         if unmatched_undos:
             _match_undo(unmatched_undos, movement)
-        if (parts or movement.sold_ahead) and is_in_period:
+        if is_in_period and (parts or movement.sold_ahead or movement.late_costs):
             held_back.append((movement, parts))
             if is_undo(movement) and not movement.flows:
                 unmatched_undos[movement.movement_id] = parts
