@@ -224,12 +224,26 @@ def test_the_pages_of_several_statuses_have_each_order_once_in_the_order_of_time
                 api.on(order, "payment") if status == "PAID" else api.on(order, verb="DELETE")
             placed.append((order["order_id"], status))
 
-    period = f"from={date.fromisoformat(first_day) + timedelta(days=2)}"
+    period = "from={}&to={}".format(*(date.fromisoformat(first_day) + timedelta(days=days) for days in (2, 11)))
     for asked in ("CONFIRMED,PAID", " paid , Cancelled,PAID", "PENDING,PAID", "FULFILLED,CANCELLED"):
         expected = [order_id for order_id, status in placed if status in asked.upper()]
         for limit in (1, 2, 50):
             query = f"statuses={asked}&limit={limit}&{period}"
             assert (find(api, f"{query}&sort=oldest"), find(api, query)) == (expected, expected[::-1]), query
+
+
+def test_no_order_is_skipped_where_a_filter_drops_some_of_two_statuses(api, travel):
+    there, lacking = new_item(), new_item(on_hand=0)
+    travel.by(days=500)
+    placed = []
+    for number, item in enumerate((lacking, there, there, lacking, there, there)):
+        travel.by(seconds=1)
+        order = api.place(item, allow_short=True)
+        placed.append(api.on(order, "payment") if number % 2 else order)
+
+    since = date.fromisoformat(placed[0]["created_at"][:10]) - timedelta(days=1)
+    ready = ids(*placed[1:3], *placed[4:])
+    assert find(api, f"waiting=false&from={since}&sort=oldest&limit=2") == ready
 
 
 def test_waiting_parts_the_open_orders_into_those_with_and_without_their_goods(api):
