@@ -30,7 +30,7 @@ from store_manager.services.stock.moving_average import Lot
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterator, Sequence
     from uuid import UUID
 
     from store_manager.models.products import Product
@@ -85,16 +85,12 @@ class WriteOffs:
         self, stock: Stock | None, estimator: Estimator, known: Sequence[StockMovement | LedgerMovement] = ()
     ) -> WriteOff | None:
         """Return what a stock has lost, or None if nothing. It reads the movements, unless they are `known`."""
-        (since, before), product = self._bounds, estimator.product
+        product = estimator.product
         place = stock.place if stock else StockPlace(product.product_id, self._location)
         found = {flow: list[Valued]() for flow in flows.LOSSES}
         if stock and self._may_have_loss(stock):
-            history = StockHistory(stock, known)
-            initial = InitialStock(history, self._dates)
-            for movement, booked in flows.split_since(history.walk_back(), since):
-                _, parts = initial.split(movement, booked)  # the correction of a first count is no loss
-                for flow in found.keys() & parts.keys() if movement.created_at < before else ():
-                    found[flow].append(estimator.value(parts[flow].negated(), movement.created_at))
+            for flow, loss in self._list_losses(StockHistory(stock, known), estimator):
+                found[flow].append(loss)
         sums = {flow: sum_valued(some) for flow, some in found.items()}
         in_transit, incoming = (
             sum_valued(estimator.value((one.quantity, one.value), one.at) for one in lost)
@@ -106,6 +102,21 @@ class WriteOffs:
             return None
         by_cause = {flow.value: one for flow, one in sums.items()}
         return WriteOff(product, place.location, total, lost_in_transit=in_transit, lost_incoming=incoming, **by_cause)
+
+    def _list_losses(self, history: StockHistory, estimator: Estimator) -> Iterator[tuple[Flow, Valued]]:
+        """Yield the losses of these days. If a late cost has valued units without a cost, their value is in that."""
+        since, before = self._bounds
+        initial = InitialStock(history, self._dates)
+        recosted_versions: set[int] = set()
+        for movement, booked in flows.split_since(history.walk_back(), since):
+            if movement.created_at >= before:
+                continue
+            recosted_versions.update(version for version, _, _, value in movement.late_costs if value)
+            _, parts = initial.split(movement, booked)  # the correction of a first count is no loss
+            for flow in parts.keys() & flows.LOSSES:
+                loss = estimator.value(parts[flow].negated(), movement.created_at)
+                is_valued_later = loss.value is None and movement.sequence in recosted_versions
+                yield flow, Valued(loss.units) if is_valued_later else loss
 
 
 _shared = PageShare[WriteOffs]()

@@ -87,6 +87,7 @@ class Operation:
     undo: Undo | None = None  # holds only for the `expected_version`
     sold_ahead: Lot = NO_UNITS  # what it adds to those of the stock: by the undo of a count, or by a replay
     settled: Lot = NO_UNITS  # the units sold ahead that the undone delivery had settled; they return at this value
+    counted_off: recounts.Recounts = ()  # what the latest count took, if that count has missed its sale
     late_costs: tuple[CostAdjustment, ...] = ()  # what it adds to earlier movements
     came_at: int | None = None  # the stock's version after the arrival that it corrects; see `count_written_off`
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from itertools import islice, takewhile
-from typing import TYPE_CHECKING
+from operator import attrgetter
+from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID, uuid5
 
 import structlog
@@ -19,20 +20,21 @@ from store_manager.dao import products as product_rows
 from store_manager.errors import Conflict, StoreError
 from store_manager.models.locations import MAIN
 from store_manager.models.orders import INTENT_TTL_S, OrderStatus
-from store_manager.models.stocks import Action, StockPlace, stock_id_of
-from store_manager.services.stock import balances, flows, shortages
+from store_manager.models.stocks import Action, MovementReason, StockPlace, stock_id_of
+from store_manager.services.stock import balances, flows, recounts, shortages
 from store_manager.services.stock.balances import GROUP_COMMITS, locate, read_back
+from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.operations import ANY_SHORTAGE, Finds, Operation, Refusal
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Iterable, Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
 
     from store_manager.models.handovers import Handover
     from store_manager.models.orders import Order
     from store_manager.models.products import Product
-    from store_manager.models.stocks import Stock
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
     from store_manager.services.stock.group_commit import CompletedOperation
     from store_manager.services.stock.moving_average import Lot
 
@@ -100,8 +102,15 @@ def reserve(
     return _list_short(_run_operations(locate(operations, location)), demand)
 
 
-def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, datetime]:
-    """Return those of these products whose stock was counted after a time (naive UTC), with the first date since.
+class LaterCount(NamedTuple):
+    """The date of the first count after a sale (naive UTC), and what it took that the sale can still give back."""
+
+    dated_at: datetime
+    taken: recounts.Recounts
+
+
+def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, LaterCount]:
+    """Return those of these products whose stock was counted after a time (naive UTC), with the first count since.
 
     The first count of a product that was created after that time is left out: it can't lack units sold before.
     """
@@ -112,9 +121,29 @@ def find_counted(heads: Mapping[UUID, Stock], since: datetime) -> dict[UUID, dat
             list(takewhile(lambda one: one.created_at > since, islice(movements, MAX_MOVEMENTS_SINCE_SALE)))
         )
         counts = (one for one in later if one.reason == Action.COUNT and one.dated_at > since)
-        if dates := [one.dated_at for one in counts if one.sequence > 1 or _existed_at(product_id, since)]:
-            counted[product_id] = min(dates)
+        if missed := [one for one in counts if one.sequence > 1 or _existed_at(product_id, since)]:
+            first = min(missed, key=attrgetter("dated_at", "sequence"))
+            counted[product_id] = LaterCount(first.dated_at, _list_taken(first, later))
     return counted
+
+
+def _list_taken(
+    count: StockMovement | LedgerMovement, newest_first: Sequence[StockMovement | LedgerMovement]
+) -> recounts.Recounts:
+    """Return what a count took, at its present value, less what other late sales have given back.
+
+    It is nothing once another recount has reversed some units, which may have been these.
+    """
+    changes: recounts.Recounts = ()
+    late_costs = [CostAdjustment._make(cost) for movement in newest_first for cost in movement.late_costs]
+    for movement in reversed(newest_first):
+        is_late_sale = movement.reason == MovementReason.FOUND and movement.happened_at == count.dated_at
+        if movement is count or is_late_sale:
+            added = flows.sum_cost_adjustments(cost for cost in late_costs if cost.version == movement.sequence)
+            changes = recounts.add(changes, flows.add_parts(flows.split(movement), added))
+        elif flows.total(flows.split(movement), (Flow.TURNED_UP, *flows.RECOUNTED)).units:
+            changes = ()
+    return tuple((flow, change) for flow, change in changes if change.units < 0 and change.value is not None)
 
 
 def _existed_at(product_id: UUID, at: datetime) -> bool:
@@ -125,7 +154,7 @@ def _existed_at(product_id: UUID, at: datetime) -> bool:
 def reserve_sold(
     order: Order,
     demand: Mapping[UUID, int],
-    counted: Mapping[UUID, datetime],
+    counted: Mapping[UUID, LaterCount],
     ordered: Mapping[UUID, Lot] | None = None,
 ) -> dict[UUID, int]:
     """Reserve units that have already left the shop, and return how many of them were not available.
@@ -138,9 +167,13 @@ def reserve_sold(
         order_id, Action.RESERVE, demand, order.name_for(OrderStatus.PENDING), allow_short=True
     )
     for key, operation in operations.items():
-        finds = Finds.COUNTED_OFF if key in counted else Finds.SOLD_AHEAD
-        at, average = counted.get(key, order.sold_offline_at), (ordered or {}).get(key)
-        operations[key] = replace(operation, finds=finds, in_one_piece=True, average=average, happened_at=at)
+        sale = replace(operation, in_one_piece=True, average=(ordered or {}).get(key))
+        if count := counted.get(key):
+            operations[key] = replace(
+                sale, finds=Finds.COUNTED_OFF, happened_at=count.dated_at, counted_off=count.taken
+            )
+        else:
+            operations[key] = replace(sale, finds=Finds.SOLD_AHEAD, happened_at=order.sold_offline_at)
     lacking = {}
     for product_id, one in _run_operations(locate(operations, location)).items():
         found, after = one.decision.delta, one.decision.after

@@ -256,7 +256,10 @@ def _mark_last_average(before: Balance, decision: Decision, valuation: Valuation
 
 def _value_recount(before: Balance, decision: Decision) -> tuple[Valuation, Parts | None]:
     """Value units that were found, or are not there. They first reverse what the latest recounts have changed."""
-    balance, reversals = _reverse_latest_recounts(before, decision.delta)
+    reversible = before.recounted
+    if reversible == ():  # a late sale corrects its count, whatever has come since
+        reversible = decision.operation.counted_off
+    balance, reversals = _reverse_recounts(before, reversible or (), decision.delta)
     reversed_lot = flows.total(reversals)
     rest = replace(decision, delta=decision.delta - reversed_lot.units)
     if decision.delta >= 0 and (reversals or balance.missing.units):
@@ -271,11 +274,11 @@ def _value_recount(before: Balance, decision: Decision) -> tuple[Valuation, Part
     return valuation._replace(moved=moved), reversals | parts
 
 
-def _reverse_latest_recounts(before: Balance, delta: int) -> tuple[Balance, Parts]:
-    """Reverse up to `delta` units of the latest recounts. Return the balance afterwards, and the parts that did it."""
+def _reverse_recounts(before: Balance, reversible: recounts.Recounts, delta: int) -> tuple[Balance, Parts]:
+    """Reverse up to `delta` units of these recounts. Return the balance afterwards, and the parts that did it."""
     balance = before
     reversals = Parts()
-    for flow, lot in sorted(recounts.reverse(before.recounted or (), delta).items()):
+    for flow, lot in sorted(recounts.reverse(reversible, delta).items()):
         if lot.units > 0:
             valuation = moving_average.add(balance.value, balance.on_hand, lot.units, lot.value, product=None)
         else:

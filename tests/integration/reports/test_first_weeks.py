@@ -86,3 +86,25 @@ def test_the_first_units_of_a_new_product_in_a_trading_shop_are_bought_or_owned_
     shop.create_product(cost="4.00")
     enter(shop, 12)
     assert shop.page() == {line: 48, "closing_stock": 48}
+
+
+def test_a_late_offline_sale_gives_back_what_its_count_took_also_after_a_delivery(shop):
+    shop.create_product()
+    shop.receive(1, "40.00")
+    shop.go_to("12-29")
+    shop.count(3)
+    shop.go_to("12-31")
+    shop.count(0)
+    shop.receive(6)
+    shop.sell(3, sold_at=f"{shop.date_of('12-30')}T15:00:00Z")
+    page = shop.page()
+    assert (page["surpluses"], page.get("losses")) == (80, None), "the last count has found no difference after all"
+
+
+def test_a_first_cost_values_the_earlier_write_offs_in_their_report_too(shop):
+    shop.create_product()
+    shop.count(3)
+    shop.api.adjust(shop.item, -1, reason="DAMAGED")
+    shop.receive(1)
+    [write_off] = shop.api.get(f"/stocks/reports/write-offs?from={shop.date_of('12-01')}")["write_offs"]
+    assert (write_off["value"], shop.page()["losses"]) == ("4.00", 4)

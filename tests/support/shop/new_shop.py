@@ -49,4 +49,4 @@ class NewShop:
     def page(self, first="12-01", last="01-31"):
         """Return the amounts that are not zero."""
         page = self.api.get(f"/journal/period?from={self.date_of(first)}&to={self.date_of(last)}&location=main")
-        return {line: amount for line in LINES if (amount := Decimal(page.get(line, 0)))}
+        return {line: amount for line in LINES if (amount := Decimal(page[line]))}

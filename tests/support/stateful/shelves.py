@@ -81,7 +81,9 @@ class Staff:
 
     def __init__(self, client, random, costs=SEVERAL_COSTS):
         self.client, self.random, self.sku = client, random, uuid4().hex
-        self.costs, self.accountant = costs, Accountant()
+        self.costs = costs
+        self.accountant = Accountant()
+        self.requests_sent = 0
         self.key = self.post("/products", sku=self.sku, name=self.sku, price=str(PRICE))["product_id"]
         pack = {"sku": f"{self.sku}-2", "name": "Two", "pack_of": self.key, "pack_units": PACK_UNITS}
         self.pack_key = self.post("/products", **pack, price=str(PACK_PRICE))["product_id"]
@@ -179,6 +181,7 @@ class Staff:
 
     def send(self, method, path, /, **body):
         response = self.client.open(path, method=method, json=body or None)
+        self.requests_sent += 1
         print(method, path, body, response.status_code)  # noqa: T201 - pytest shows it after a failure
         return response
 
