@@ -234,7 +234,10 @@ def _compare_reports(history: History, estimator: Estimator, reports: _Reports) 
     opening, entries, closing, owed = reports.books.read(stock, estimator, movements)
     if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
         yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
-    if (booked := sum((one.value or ZERO for one in entries if one.is_sold_ahead), ZERO)) != owed:
+    sold_ahead = [one for one in entries if one.is_sold_ahead]
+    booked = sum((one.value or ZERO for one in sold_ahead), ZERO)
+    has_right_units = sum(one.units for one in sold_ahead) == stock.units_sold_ahead  # `audit.shortages` reports others
+    if has_right_units and booked != owed:
         yield f"owes {owed} for goods sold ahead, but its journal leads to {booked}"
     if stock.updated_at > reports.books.until:
         return
