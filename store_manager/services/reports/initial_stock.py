@@ -6,6 +6,7 @@ last day of set-up (`SetUp`), or without one by `guessed_initial_stock`.
 
 from __future__ import annotations
 
+from datetime import timedelta
 from itertools import islice
 from typing import TYPE_CHECKING
 
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
 INITIAL_STOCK = "initial_stock"
 """The name of its figure in the reports, and of its account."""
 
+BOOKING_PERIOD = timedelta(days=7)
+"""How long after the set-up its counts can be entered. A count that is dated further back could hide a theft."""
+
 _FLOWS = {*flows.ALL_SURPLUSES, *flows.ALL_MISSING, Flow.REVALUATIONS} - {Flow.LOST}
 """The flows in which the ledger may have initial stock."""
 
@@ -46,7 +50,7 @@ class SetUp:
 
     | A movement | Is initial stock |
     |---|---|
-    | a count, a correction or a revaluation | if it is dated before that time |
+    | a count, a correction or a revaluation | if it is dated before that time, and booked within `BOOKING_PERIOD` |
     | a count before which nothing has moved | always |
     | a first value, or an estimate | always |
     | an undo, or units that a count had wrongly taken off | as the movement that it corrects |
@@ -64,14 +68,18 @@ class SetUp:
             return movement.opening_value is not None or movement.delta > 0  # new units revalue only by a first value
         if flow is Flow.REVALUATIONS and movement.opening_value is not None:
             return True
-        if movement.dated_at < self._ends_at:
+        if self.includes(movement):
             return True
         original = self._find_corrected(movement) or movement
-        return original.dated_at < self._ends_at or self._is_first_count(original)
+        return self.includes(original) or self._is_first_count(original)
+
+    def includes(self, movement: Movement) -> bool:
+        """Tell whether a movement is dated within the set-up, and was booked in time."""
+        return bool(movement.dated_at < self._ends_at and movement.created_at < self._ends_at + BOOKING_PERIOD)
 
     def find_unbooked(self, movement: Movement) -> Parts:
         """Return what a revaluation adds to earlier sales and losses, if the day was named only after it."""
-        is_of_set_up = movement.reason == Action.REVALUE and movement.dated_at < self._ends_at
+        is_of_set_up = movement.reason == Action.REVALUE and self.includes(movement)
         if not is_of_set_up or movement.sequence > MAX_MOVEMENTS:
             return {}
         return set_up_costs.find_unbooked(self._history.stock, list(self._history.walk_back_from(movement.sequence)))

@@ -6,8 +6,8 @@ It predicts the accountant's page of one product, by these rules:
 2. Without a cost, they come at the average, else at the product's cost.
 3. A cost that becomes known later corrects the sales that it concerns.
 4. Goods sold ahead are a liability. A delivery clears it. A count turns it into a count difference.
-5. Counts, corrections and revaluations until the last day of set-up are initial stock. So are a stock's first value,
-   and a count that is its first movement.
+5. Counts, corrections and revaluations until the last day of set-up are initial stock, if they are booked at most 7
+   days after it. So are a stock's first value, and a count that is its first movement.
 6. Later differences are losses, surpluses or revaluations. Damage and declared losses are always losses.
 7. An undo or a late cost counts as the movement that it corrects. It is dated when it is booked.
 
@@ -25,7 +25,7 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
 
 from collections import defaultdict
 from dataclasses import dataclass, field
-from datetime import date, datetime
+from datetime import date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum, auto
 
@@ -81,11 +81,12 @@ class Kind(Enum):
 
 @dataclass(eq=False)
 class Event:
-    """One thing that the store was told. `at` is when it happened, which may be before it was told."""
+    """One thing that the store was told. `at` is when it happened, which may be before `told_at`."""
 
     kind: Kind
     location: str
     at: datetime
+    told_at: datetime
     units: int = 0
     revenue: Decimal = Decimal(0)
     costs: dict[datetime, Decimal] = field(default_factory=dict)
@@ -236,7 +237,7 @@ class Books:
         if is_first and event.kind is Kind.COUNT:
             return True
         if last_day := self.accountant.set_up_until.get(self.location):
-            return event.at.date() <= last_day
+            return event.at.date() <= last_day and event.told_at.date() <= last_day + timedelta(days=7)
         return False if self.was_supplied else None
 
     def book_write_off(self, event: Event) -> None:

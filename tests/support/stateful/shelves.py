@@ -111,7 +111,7 @@ class Staff:
         """Tell the accountant what the store has just accepted. `at` is the time that the request has named."""
         moment = datetime.fromisoformat(at.removesuffix("Z")) if at else clocks.now()
         costs = {moment: Decimal(cost)} if cost else {}
-        return self.accountant.hear(Event(kind, self.shelf.location, moment, units, costs=costs, **more))
+        return self.accountant.hear(Event(kind, self.shelf.location, moment, clocks.now(), units, costs=costs, **more))
 
     def tell_sale(self, item, sign=1, *, at=None):
         """Tell a sale, or with the `sign` -1 a return that is restocked."""

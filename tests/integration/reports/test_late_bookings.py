@@ -1,0 +1,48 @@
+"""What is told late in a shop's first weeks: a count of an earlier day, a first cost, and the last day of set-up."""
+
+from datetime import timedelta
+from uuid import UUID
+
+import pytest
+
+from store_manager.maintenance.audit.findings import GracePeriod
+from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from tests.support.database.keyspaces import reset
+from tests.support.shop.new_shop import NewShop
+from tests.support.shop.stock_api import Stockroom
+
+pytestmark = pytest.mark.one_location
+
+
+@pytest.fixture
+def shop(app, database, travel):
+    """The audit must find nothing after the story."""
+    reset(database)
+    new_shop = NewShop(Stockroom(app), travel)
+    new_shop.create_product()
+    yield new_shop
+    findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(new_shop.item["product_id"]))
+    reset(database)
+    assert findings == []
+
+
+def count_in_a_batch(shop, quantity, **more):
+    batch = shop.api.call("POST", "/batches/counts", status=207, lines=[shop.item | {"quantity": quantity, **more}])
+    assert not batch["lines"][0]["problem"]
+    return f"/batches/{batch['batch_id']}"
+
+
+@pytest.mark.parametrize(("booked_on", "initial_stock", "losses"), [("01-07", 280, None), ("01-08", 400, 120)])
+def test_a_count_of_the_set_up_is_a_loss_if_it_is_booked_over_a_week_later(shop, booked_on, initial_stock, losses):
+    shop.change_product(cost="4.00")
+    shop.set_up_until("12-31")
+    shop.count(100)
+    shop.go_to("01-02")
+    shop.receive(50)
+    shop.go_to(booked_on)
+    batch = count_in_a_batch(shop, 70, counted_at=f"{shop.date_of('12-31')}T10:00:00Z")
+    page = shop.page()
+    assert (page["initial_stock"], page.get("losses"), page["closing_stock"]) == (initial_stock, losses, 480)
+    shop.go_to("01-25")
+    shop.api.call("DELETE", batch, status=207)
+    assert shop.page() == {"initial_stock": 400, "purchases": 200, "closing_stock": 600}
