@@ -426,8 +426,7 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     place = StockPlace(product_id, location)
     done = _change_on_hand(place, operation)
     if done is not None:
-        corrects_sales = bool(done.decision.already_sold or done.movement.late_costs)
-        return _units_change_of(done.decision)._replace(corrects_sales=corrects_sales)
+        return _units_change_of(done.decision)._replace(corrects_sales=bool(done.decision.already_sold))
     since = clocks.now() - timedelta(seconds=DONE_TTL_S)
     changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:

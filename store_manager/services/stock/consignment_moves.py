@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
-    from store_manager.models.stocks import Stock, StockMovement
+    from store_manager.models.stocks import Stock
 
 UNDO_ATTEMPTS = 30
 """The lines of one import may compete for a stock, and each round lets at least one of them through."""
@@ -210,7 +210,7 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
                 moved[product_id] = Moved(abs(found.delta), found.moved_value, found.created_at, found.sequence)
     rest = {key: operation for key, operation in operations.items() if key not in moved}
     for product_id, one in balances.run_together(balances.locate(rest, location)).items():
-        if one.decision.already_sold or _brings_first_cost(one.movement):
+        if one.decision.already_sold:
             cost_adjustments.propagate_to_sold_ahead(product_id, location)
         if one.movement is not None:
             moved[product_id] = Moved(
@@ -219,10 +219,6 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
         else:
             moved[product_id] = _read_recorded(StockPlace(product_id, location), rest[product_id].operation_id)
     return moved
-
-
-def _brings_first_cost(movement: StockMovement | None) -> bool:
-    return movement is not None and bool(movement.delta and movement.late_costs)
 
 
 def _read_recorded(place: StockPlace, operation_id: UUID) -> Moved:

@@ -6,7 +6,7 @@ propagate the same adjustment again, and the work is done once a replay finds no
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cache, partial
 from itertools import chain, islice, takewhile, tee
@@ -26,6 +26,7 @@ from store_manager.models.intents import Scope
 from store_manager.models.stocks import Action, StockId, stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.access import callers
+from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import consignment_listings, periods, sales_sums
 from store_manager.services.requests import outcomes
@@ -119,6 +120,17 @@ def recover(stock_id: UUID, since: datetime) -> bool:
     return True
 
 
+@contextmanager
+def propagating_first_values() -> Iterator[None]:
+    """Surround a request. The first values that it has brought then correct the earlier sales, before it responds."""
+    with follow_ups.collecting() as intents:
+        yield
+    with suppress(StoreError):  # recovery does the rest
+        for intent in intents:
+            if stock := stock_rows.find(StockId(intent.document_id), serial=True):
+                propagate_since(stock.place, intent.at)
+
+
 def propagate_since(place: StockPlace, since: datetime) -> None:
     """Propagate a stock's cost adjustments since a time (naive UTC). The replay of the oldest includes the others."""
     since -= clocks.USUAL_SKEW
@@ -133,12 +145,7 @@ def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
     with suppress(StoreError):
         stock = balances.get(product_id, location)
         latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=2)
-        propagate(stock.place, next((one for one in latest if _corrects_sales(one)), None))
-
-
-def _corrects_sales(movement: StockMovement | LedgerMovement) -> bool:
-    """Tell whether a movement settles units that were sold ahead, or brings the first cost for earlier units."""
-    return movement.reason in flows.SETTLING or bool(movement.delta and movement.late_costs)
+        propagate(stock.place, next((one for one in latest if one.reason in flows.SETTLING), None))
 
 
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:

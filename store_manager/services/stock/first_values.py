@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import structlog
+
 from store_manager.dao import stocks as stock_rows
 from store_manager.money import ZERO
 from store_manager.services.stock.flows import Flow
@@ -21,19 +23,31 @@ if TYPE_CHECKING:
 MAX_MOVEMENTS = 2_000
 """How far back a first value reaches. The writer of the stock reads them, while its sales wait."""
 
+log = structlog.get_logger(__name__)
 
-def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> None:
+
+def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> StockMovement | None:
     """Let the new movement that gives a stock its first value name where its replay begins, if any units have left.
 
-    The late cost itself is zero, because only the replay knows the amounts. Units of version 1.4.0 stay as they are.
+    Return that movement. Its late cost is zero, because only the replay knows the amounts.
     """
     first = next((movement for movement in new_movements if movement.value_delta is not None), None)
     if first is None or not (first.delta > 0 or first.opening_value):
-        return
+        return None
+    version = _find_first_uncosted(head, new_movements)
+    if version is None:
+        return None
+    first.late_costs = [*first.late_costs, (version, Flow.REVALUATIONS.value, 0, ZERO)]
+    return first
+
+
+def _find_first_uncosted(head: Stock, new_movements: Sequence[StockMovement]) -> int | None:
+    """Return the version with which units first came without a value, if any have left. Those of 1.4.0 stay."""
     earlier = stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
     uncosted = [movement for movement in (*new_movements, *earlier) if movement.value_delta is None]
     if not any(movement.delta < 0 for movement in uncosted):
-        return
+        return None
+    if head.version > MAX_MOVEMENTS:
+        log.warning("late_cost_out_of_reach", product_id=str(head.place.product_id), location=head.place.location)
     upgraded_at = upgrades.TO_1_5.find_finish_time()
-    if came := [movement.sequence for movement in uncosted if movement.delta > 0 and movement.created_at > upgraded_at]:
-        first.late_costs = [*first.late_costs, (min(came), Flow.REVALUATIONS.value, 0, ZERO)]
+    return min((one.sequence for one in uncosted if one.delta > 0 and one.created_at > upgraded_at), default=None)

@@ -52,6 +52,7 @@ from store_manager.models.stocks import (
 )
 from store_manager.services.access import callers
 from store_manager.services.catalogue import low_stock
+from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import ABSENT
@@ -94,6 +95,8 @@ class CompletedOperation:
 
     decision: Decision
     movement: StockMovement | None
+    follow_up: Intent | None = None
+    """The intent of a first value that corrects earlier movements."""
 
 
 class _Plan(NamedTuple):
@@ -178,6 +181,7 @@ class GroupCommits:
         def write() -> bool:
             if is_written := place.stock_id not in self._queues and prepared.write():
                 self._note_head(prepared.after, [operation])
+                _note_follow_up(prepared.completed[0])
             return is_written
 
         return prepared._replace(write=write)
@@ -295,7 +299,13 @@ def await_completion(future: Future[CompletedOperation]) -> CompletedOperation:
         raise OutcomeUnknown("The database did not respond in time; the stock may have been changed.") from None
     if completed.movement is not None:  # a thread of the pool has sent the statement, outside the request's context
         context.note_change()
+    _note_follow_up(completed)
     return completed
+
+
+def _note_follow_up(completed: CompletedOperation) -> None:
+    if completed.follow_up is not None:
+        follow_ups.note(completed.follow_up)
 
 
 def _commit_operations(
@@ -354,8 +364,16 @@ def _plan(
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
     if head is not None and head.value is None and not balance.replays_as_1_4:
-        first_values.name_uncosted_units(head, [movement for change in changes for movement in change.movements])
+        first = first_values.name_uncosted_units(head, [one for change in changes for one in change.movements])
+        if first is not None:
+            completed = [_with_follow_up(one, place, first) for one in completed]
     return _Plan(operations, completed, changes, balance, at)
+
+
+def _with_follow_up(completed: CompletedOperation, place: StockPlace, first_value: StockMovement) -> CompletedOperation:
+    """Have a first value propagated by the request that has brought it."""
+    is_its_own = completed.decision.operation.operation_id == first_value.operation_id
+    return replace(completed, follow_up=intend_replay(place, first_value)) if is_its_own else completed
 
 
 def _balance_for_oldest_server(head: Stock | None) -> Balance:

@@ -1,12 +1,15 @@
 """What is told late in a shop's first weeks: a count of an earlier day, a first cost, and the last day of set-up."""
 
 from datetime import timedelta
+from decimal import Decimal
+from unittest.mock import patch
 from uuid import UUID
 
 import pytest
 
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
+from store_manager.services.stock import first_values
 from tests.support.database.keyspaces import reset
 from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
@@ -46,3 +49,32 @@ def test_a_count_of_the_set_up_is_a_loss_if_it_is_booked_over_a_week_later(shop,
     shop.go_to("01-25")
     shop.api.call("DELETE", batch, status=207)
     assert shop.page() == {"initial_stock": 400, "purchases": 200, "closing_stock": 600}
+
+
+def costs_of_sales(shop):
+    """Return the cost of sales on the accountant's page, and in the margins."""
+    days = f"from={shop.date_of('12-01')}&to={shop.date_of('01-31')}"
+    [margin] = shop.api.get(f"/orders/reports/margins?{days}")["margins"]
+    return shop.page().get("cost_of_sales", 0), Decimal(margin["cost"])
+
+
+FIRST_VALUES = {
+    "revaluation": lambda shop: shop.api.revalue(shop.item, "4.00"),
+    "count": lambda shop: shop.count(4),
+    "batch": lambda shop: count_in_a_batch(shop, 4),
+    "adjustment": lambda shop: shop.api.adjust(shop.item, 1, reason="FOUND"),
+    "return": lambda shop: shop.api.call("POST", "/returns", items=[shop.item | {"quantity": 1}], method="CARD"),
+}
+
+
+@pytest.mark.parametrize("writer", FIRST_VALUES)
+def test_a_first_value_corrects_earlier_sales_within_its_request(shop, writer):
+    shop.count(5)
+    shop.sell(2)
+    shop.travel.by(minutes=1)
+    with patch.object(first_values, "MAX_MOVEMENTS", 1):  # so the product's cost does not reach the sale by itself
+        shop.change_product(cost="4.00")
+    shop.travel.by(minutes=1)
+    FIRST_VALUES[writer](shop)
+    cost = 4 if writer == "return" else 8
+    assert costs_of_sales(shop) == (cost, cost)
