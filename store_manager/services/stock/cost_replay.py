@@ -277,7 +277,7 @@ class Replay:
     def _replay_window(self, window: Window) -> None:
         """Take a stock's movements once, oldest first.
 
-        Units that left before the stock had them wait for the next ones that come, unless their sale puts them back.
+        Units that left before the stock had them wait for the next ones that come, unless they are put back.
         A return of a waiting sale waits with it, so that the sale does not take its cost from its own return.
         """
         window.end = window.start
@@ -288,11 +288,11 @@ class Replay:
             now = booked.movement.created_at
             if booked.standing_units < 0:
                 waiting.append(booked)
-            elif sale := _find_rejected_sale(booked, waiting):
-                waiting.remove(sale)
-                for cancelled in (sale, booked):
+            elif outflow := self._find_cancelled(booked, waiting):
+                waiting.remove(outflow)
+                for cancelled in (outflow, booked):
                     cancelled.right = cancelled.standing
-                    cancelled.moved = sale.movement.moved_value
+                    cancelled.moved = outflow.movement.moved_value
             elif now > self._upgraded_at and (sale := _find_returned_sale(booked, waiting)):
                 returns[sale].append(booked)
             else:
@@ -305,6 +305,17 @@ class Replay:
                     self._guess_cost(sale, window.end)
                     self._apply(window, returned, changes, now)
                 self._apply(window, sale, changes, now)
+
+    def _find_cancelled(self, booked: Booked, outflows: Sequence[Booked]) -> Booked | None:
+        """Return the outflow that a movement cancels out in units and value: a rejected sale, or what it undoes."""
+        movement = booked.movement
+        if movement.reason == Action.RELEASE:
+            named = [sale for sale in outflows if sale.movement.order_id == movement.order_id]
+        elif flows.is_undo(movement) and movement.created_at > self._upgraded_at:
+            named = [one for one in outflows if flows.undo_id_of(one.movement.movement_id) == movement.movement_id]
+        else:
+            return None
+        return next((outflow for outflow in named if not flows.add_parts(outflow.standing, booked.standing)), None)
 
     def _guess_cost(self, sale: Booked, stock: Lot) -> None:
         """Begin a sale that waits with its returns at the stock's average. Further passes then only settle cents."""
@@ -537,17 +548,6 @@ def _comes_at_average(stock: Lot, booked: Booked, flow: Flow) -> bool:
         if was_cost_corrected or stock.value is None:
             return False
     return booked.is_at_average
-
-
-def _find_rejected_sale(release: Booked, sales: Sequence[Booked]) -> Booked | None:
-    """If a movement is a release, return the sale that it cancels out, in units and in value."""
-    if release.movement.reason != Action.RELEASE:
-        return None
-    for sale in sales:
-        is_same_order = sale.movement.order_id == release.movement.order_id
-        if is_same_order and not flows.add_parts(sale.standing, release.standing):
-            return sale
-    return None
 
 
 def _find_returned_sale(returned: Booked, sales: Sequence[Booked]) -> Booked | None:

@@ -108,3 +108,18 @@ def test_a_first_cost_values_the_earlier_write_offs_in_their_report_too(shop):
     shop.receive(1)
     [write_off] = shop.api.get(f"/stocks/reports/write-offs?from={shop.date_of('12-01')}")["write_offs"]
     assert (write_off["value"], shop.page()["losses"]) == ("4.00", 4)
+
+
+def test_an_undone_count_leaves_no_loss_if_a_delivery_before_it_is_undone_too(shop):
+    def run_batch(kind, **line):
+        return shop.api.call("POST", f"/batches/{kind}", status=207, lines=[shop.item | line])["batch_id"]
+
+    def undo(batch_id):
+        assert not shop.api.send("DELETE", f"/batches/{batch_id}").json["lines"][0]["problem"]
+
+    shop.create_product()
+    shop.receive(5)
+    never_came = run_batch("adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    undo(run_batch("counts", quantity=1))
+    undo(never_came)
+    assert shop.page() == {"purchases": 20, "closing_stock": 20}

@@ -13,8 +13,8 @@ It predicts the accountant's page of one product, by these rules:
 
 While one cost is known, every figure is exact. These bounds stand for an exact figure:
 
-- With several costs, a unit counts between the lowest and the highest, give or take a cent for each movement.
-  Revenue, purchases, an empty shelf and revaluations that nobody made stay exact.
+- With several costs, a unit counts between the lowest and the highest in whole cents, give or take a cent for each
+  movement. Revenue, purchases, an empty shelf and revaluations that nobody made stay exact.
 - Units that moved before their location knew a cost count between zero and the cost. Sales and initial stock are exact
   again with the next delivery. Losses, surpluses and transfers keep the bound, and so does their share of the first
   value.
@@ -136,7 +136,8 @@ class Books:
         self.standing = [event for event in accountant.events if event.at <= until < event.undone_at]
         self.told = [event for event in self.standing if event.location == location]
         named = [cost for event in accountant.events for cost in event.costs_since(until)]
-        self.cost = Between.of(*[*named, *accountant.product_costs.values()] or [0])
+        costs = [*named, *accountant.product_costs.values()] or [Decimal(0)]
+        self.cost = Between(min(costs).quantize(CENT, "ROUND_FLOOR"), max(costs).quantize(CENT, "ROUND_CEILING"))
         self.lines: dict[str, Between] = defaultdict(Between)
         self.on_hand = self.sold_ahead = 0
         self.was_supplied = self.has_differences = False
