@@ -3,11 +3,14 @@
 An offline sale or a count that is booked on a later day can break that, because it has met the stock of that later day.
 For example, 1 unit is there on Monday, and 3 are sold offline. On Tuesday the unit breaks, and the sale arrives and
 finds 3. Monday would end with 1 unit on hand and 3 owed. An offset takes 1 off both, and is reversed on Tuesday.
+
+An offset also keeps the average of that later day out of the goods that are left.
 """
 
 from __future__ import annotations
 
 from datetime import timedelta
+from functools import reduce
 from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
@@ -38,13 +41,27 @@ class Position(NamedTuple):
                 owed = owed.plus(lot)
         return Position(held, owed)
 
-    def find_offset(self) -> Parts:
-        """Return what empties the smaller side. Its surpluses change both sides, and a value that is left was sold."""
+    @property
+    def net(self) -> Lot:
+        """What it has, less what it owes."""
+        return self.held.minus(self.owed)
+
+    def find_offset(self, before: Position, taken: Lot) -> Parts:
+        """Return what empties the smaller side. Its surpluses change both sides, and a value that is left was sold.
+
+        The late bookings have changed the position `before`, and have `taken` some units at a later day's average.
+        Units that are left keep the average of their own day. Lacking units are owed at the later one.
+        """
         held, owed = self
+        if held.units < 0 < taken.units:
+            lacking = taken.part(-held.units)
+            return {Flow.SURPLUSES: lacking, Flow.COST_OF_SALES: held.plus(lacking).negated()}
         if held.units < owed.units:
             return {Flow.SURPLUSES: held.negated()}
-        left = Lot() if held.units > owed.units else held.minus(owed)
-        return {Flow.SURPLUSES: owed.negated(), Flow.COST_OF_SALES: left.negated()}
+        left = self.net
+        has_own_average = left.units < before.net.units and before.net.value
+        kept = before.net.part(left.units) if has_own_average or not left.units else left
+        return {Flow.SURPLUSES: owed.negated(), Flow.COST_OF_SALES: kept.minus(left)}
 
 
 class Change(NamedTuple):
@@ -54,14 +71,20 @@ class Change(NamedTuple):
     booked_at: datetime
     lot: Lot
     is_sold_ahead: bool
+    figure: str
 
 
 class Offset(NamedTuple):
-    """What a late booking makes necessary in the last moment of a day."""
+    """What a late booking makes necessary in the last moment of a day. `figure` is that of the booking."""
 
     at: datetime
     booked_at: datetime
     parts: Parts
+    figure: str
+
+    def figure_of(self, flow: Flow) -> str:
+        """Return the figure that one of its parts changes."""
+        return self.figure if flow is Flow.COST_OF_SALES else flow.amount
 
 
 def list_offsets(
@@ -76,13 +99,18 @@ def list_offsets(
         of_this_day = [change for change in late if change.at <= day_end < change.booked_at]
         if not of_this_day:
             continue
-        position = now.plus((change for change in changes if change.booked_at > day_end), -1)
+        before = now.plus((change for change in changes if change.booked_at > day_end), -1)
+        position = before
         so_far = Parts()
-        for booked_at, together in groupby(of_this_day, attrgetter("booked_at")):
+        taken = Lot()
+        for booked_at, group in groupby(of_this_day, attrgetter("booked_at")):
+            together = list(group)
             position = position.plus(together)
-            offset = position.find_offset()
+            taken = reduce(Lot.minus, (change.lot for change in together if change.lot.units < 0), taken)
+            offset = position.find_offset(before, taken)
             if added := flows.add_parts(offset, flows.negate(so_far)):
-                yield Offset(day_end, booked_at, added)
+                largest_outflow = min(together, key=lambda change: change.lot.units)
+                yield Offset(day_end, booked_at, added, largest_outflow.figure)
             so_far = offset
 
 

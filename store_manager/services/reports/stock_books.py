@@ -198,12 +198,21 @@ class StockBooks:
             return []
         now = day_ends.Position(Lot(stock.on_hand, stock.value or ZERO), Lot(stock.units_sold_ahead, owed_now))
         changes = [
-            day_ends.Change(one.at, one.booked_at or one.at, Lot(one.units, one.value or ZERO), one.is_sold_ahead)
+            day_ends.Change(
+                one.at, one.booked_at or one.at, Lot(one.units, one.value or ZERO), one.is_sold_ahead, one.figure
+            )
             for one in moved
         ]
         bounds = max(self._opening.at, self.dates.upgraded_at), self.until
         return [
-            Entry(at, flow.amount, OFFSET, *lot, booked_at=offset.booked_at, is_sold_ahead=flow is Flow.SURPLUSES)
+            Entry(
+                at,
+                offset.figure_of(flow),
+                OFFSET,
+                *lot,
+                booked_at=offset.booked_at,
+                is_sold_ahead=flow is Flow.SURPLUSES,
+            )
             for offset in day_ends.list_offsets(now, changes, bounds, self._timezone)
             for at, parts in ((offset.at + clocks.TICK, flows.negate(offset.parts)), (offset.at, offset.parts))
             for flow, lot in parts.items()

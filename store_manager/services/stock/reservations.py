@@ -140,7 +140,9 @@ def _list_taken(
         is_late_sale = movement.reason == MovementReason.FOUND and movement.happened_at == count.dated_at
         if movement is count or is_late_sale:
             added = flows.sum_cost_adjustments(cost for cost in late_costs if cost.version == movement.sequence)
-            changes = recounts.add(changes, flows.add_parts(flows.split(movement), added))
+            no_difference = {Flow.SURPLUSES: flows.sold_ahead_of(movement).negated()}
+            # The first keys give the order of valuing: a count takes off a surplus before it misses units.
+            changes = recounts.add(changes, flows.add_parts(no_difference, flows.split(movement), added))
         elif flows.total(flows.split(movement), (Flow.TURNED_UP, *flows.RECOUNTED)).units:
             changes = ()
     return tuple((flow, change) for flow, change in changes if change.units < 0 and change.value is not None)

@@ -1,6 +1,5 @@
 """The accountant's page in a shop's first weeks: short sales, costs that come late, and counts during the set-up."""
 
-
 import pytest
 
 from tests.support.database.keyspaces import reset
@@ -123,3 +122,40 @@ def test_an_undone_count_leaves_no_loss_if_a_delivery_before_it_is_undone_too(sh
     undo(run_batch("counts", quantity=1))
     undo(never_came)
     assert shop.page() == {"purchases": 20, "closing_stock": 20}
+
+
+def test_a_late_sale_that_empties_the_old_year_owes_only_its_lacking_units(shop):
+    shop.create_product()
+    shop.receive(1)
+    shop.go_to("01-02")
+    shop.receive(3, "40.00")
+    shop.sell(2, sold_at=f"{shop.date_of('12-30')}T15:00:00Z")
+    december = {"revenue": 20, "cost_of_sales": 4 + 31, "result": -15, "purchases": 4, "sold_ahead": 31}
+    assert shop.page(last="12-31") == december
+    assert shop.page()["cost_of_sales"] == 2 * 31
+
+
+def test_a_late_sale_reverses_the_loss_of_a_count_that_has_also_ended_a_shortage(shop):
+    shop.create_product()
+    shop.receive(5)
+    shop.go_to("12-31")
+    shop.api.adjust(shop.item, 30, reason="FOUND", for_sale=True)
+    shop.count(0)
+    shop.sell(5, sold_at=f"{shop.date_of('12-30')}T15:00:00Z")
+    assert shop.page() == {"revenue": 50, "cost_of_sales": 20, "result": 30, "purchases": 20}
+
+
+@pytest.mark.parametrize("line", ["cost_of_sales", "losses"])
+def test_a_late_sale_or_count_leaves_the_old_year_its_own_average(shop, line):
+    shop.create_product()
+    shop.receive(3)
+    shop.go_to("01-02")
+    shop.receive(3, "40.00")
+    in_december = f"{shop.date_of('12-30')}T15:00:00Z"
+    if line == "losses":
+        shop.api.call("POST", "/batches/counts", 207, lines=[shop.item | {"quantity": 1, "counted_at": in_december}])
+    else:
+        shop.sell(2, sold_at=in_december)
+    december = shop.page(last="12-31")
+    assert (december[line], december["closing_stock"]) == (8, 4)
+    assert shop.page()[line] == 2 * 22
