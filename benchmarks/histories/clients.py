@@ -103,7 +103,7 @@ def parse_reply(status: int, data: bytes, headers: Any) -> Reply:
     return Reply(
         status,
         orjson.loads(data) if data else None,
-        int(etag.strip('"').partition("-")[0]) if etag and not etag.startswith("W/") else None,  # a list has no version
+        int(etag.strip('"')) if etag and not etag.startswith("W/") else None,  # that of a list is no version
         float(retry_after) if retry_after else None,
         headers.get(STALE) == "true",
     )

@@ -57,10 +57,10 @@ def named_entries(item: ColumnField, what: str) -> CommaList:
     )
 
 
-def page_query(name: str, filters: Fields | None = None) -> Query:
-    """Return the query of a list: `limit`, `cursor` and these filters."""
+def page_query(name: str, filters: Fields | None = None, *, last: tuple[str, ...] = ()) -> Query:
+    """Return the query of a list: `limit`, `cursor` and these filters. `Query` explains `last`."""
     cursor = TextField(description="The `next` value of the previous page", limits={"minLength": 1, "maxLength": 500})
-    return Query(name, {**limit_field(), "cursor": cursor, **(filters or {})})
+    return Query(name, {**limit_field(), "cursor": cursor, **(filters or {})}, last=last)
 
 
 def page_of(name: str, collection: str, entry: Representation, *, lines: str | None = None) -> Representation:

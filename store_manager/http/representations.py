@@ -74,8 +74,8 @@ class Representation:
         """The columns that a table ends with, so that the released ones keep their positions."""
         self.complete: Callable[[Any], Any] = lambda thing: thing
         """Returns the thing with what is shown of it but stored elsewhere. It may read the database."""
-        self.describe_unversioned: Callable[[Any], str] = lambda _: ""
-        """Returns a text of what `complete` has added, so that the ETag changes with it."""
+        self.has_unversioned_parts: Callable[[Any], bool] = lambda _: False
+        """Tells whether what `complete` adds to a thing can change while its version stays. Then it gets no 304."""
 
 
 class _InputModel(RestxModel):
@@ -118,12 +118,17 @@ class Input:
 
 
 class Query(Input):
-    """The parameters that callers may give in the query; one that is absent reads as its default, or None."""
+    """The parameters that callers may give in the query; one that is absent reads as its default, or None.
+
+    `last` names those that were added after the operation's release. Swagger lists them after the headers, so that the
+    arguments of a generated client keep their positions.
+    """
 
     whole = "query"
 
-    def __init__(self, name: str, fields: Fields) -> None:
+    def __init__(self, name: str, fields: Fields, *, last: tuple[str, ...] = ()) -> None:
         super().__init__(name, fields)
+        self.last = last
         self._absent = {field.attribute or key: field.default for key, field in fields.items()}
 
     def read(self, given: Any, errors: list[FieldError]) -> dict[str, Any]:

@@ -264,7 +264,7 @@ def read_precondition(errors: list[FieldError], heeded: Collection[str]) -> int 
     if tag is None:
         errors.append(FieldError("If-Match", 'must be one entity tag such as "17", or *'))
         return None
-    ours = re.fullmatch(r"([0-9]{1,18})(-[0-9a-f]{8})?", tag[2])  # a suffix stands for what is not versioned
+    ours = re.fullmatch(r"([0-9]{1,18})(-[0-9a-f]{8})?", tag[2])  # the ETag of a masked response has a suffix
     return int(ours[1]) if ours and tag[1] is None else UNKNOWN_VERSION
 
 

@@ -33,7 +33,7 @@ from store_manager.http.shared_fields import collection_of
 from store_manager.models import OrderRow
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind, FlagKind
-from store_manager.models.orders import STATUSES
+from store_manager.models.orders import OPEN_STATUSES, STATUSES
 from store_manager.services.money import loyalty
 from store_manager.services.orders import shown_orders
 from store_manager.services.requests.paging import Page
@@ -85,16 +85,16 @@ def _show_page(page: Page[Order]) -> Page[ShownOrder]:
     return Page(shown_orders.show_all(page.items, with_names=STAFF_IS_SHOWN.get()), page.next)
 
 
-def _describe_unversioned(order: ShownOrder) -> str:
-    is_plain = order.is_waiting is False and order.customer_name is None
-    return "" if is_plain else repr((order.is_waiting, order.customer_name))
+def _has_unversioned_parts(order: Order) -> bool:
+    """Tell whether `waiting` or `customer_name` may have had another value in this version of an order."""
+    return order.head.status in OPEN_STATUSES or order.head.user_id is not None
 
 
 def single_order(name: str, fields: Fields) -> Representation:
     """Return the representation of a response that is one order."""
     shown = Representation(name, fields, version="head.version")
     shown.complete = show_order
-    shown.describe_unversioned = _describe_unversioned
+    shown.has_unversioned_parts = _has_unversioned_parts
     return shown
 
 

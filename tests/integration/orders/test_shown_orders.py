@@ -133,21 +133,28 @@ def test_a_table_has_the_columns_and_cells_that_it_always_had(api):
 def test_a_cached_order_is_sent_again_once_its_goods_or_its_customers_name_have_changed(api):
     user_id, item = new_customer(api), new_item(on_hand=0)
     url = f"/orders/{api.place(item, user_id=user_id, allow_short=True)['order_id']}"
-    first_tag = tag = api.request("GET", url).headers["ETag"]
+    tag = api.request("GET", url).headers["ETag"]
+    assert tag.strip('"').isdigit()
     changes = [
         (("PUT", f"/stocks/{item['product_id']}", {"quantity": 1}), [False, "Zoé Roy"]),
         (("PATCH", f"/users/{user_id}", {"name": "Zoé Roy-Côté"}), [False, "Zoé Roy-Côté"]),
         (("DELETE", f"/users/{user_id}"), [False, None]),
     ]
     for change, expected in changes:
-        api.request("GET", url, status=304, If_None_Match=tag)
         api.request(*change)
         response = api.request("GET", url, status=200, If_None_Match=tag)
         assert pick(response.json, "waiting customer_name") == expected
-        tag = response.headers["ETag"]
+        assert response.headers["ETag"] == tag
 
-    api.request("PATCH", url, {"note": "The order itself has not changed"}, If_Match=first_tag)
-    api.request("PATCH", url, {"note": "Now it has"}, status=412, If_Match=first_tag)
+    api.request("PATCH", url, {"note": "The order itself has not changed"}, If_Match=tag)
+    api.request("PATCH", url, {"note": "Now it has"}, status=412, If_Match=tag)
+
+
+def test_only_a_closed_order_without_a_customer_gets_304(api):
+    orders = (api.sell(new_item()), api.sell(new_item(), user_id=new_customer(api)), api.place(new_item()))
+    for order, status in zip(orders, (304, 200, 200), strict=True):
+        url = f"/orders/{order['order_id']}"
+        api.request("GET", url, status=status, If_None_Match=api.request("GET", url).headers["ETag"])
 
 
 def test_an_erased_name_is_in_no_list_and_no_repeated_response(api):

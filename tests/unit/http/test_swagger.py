@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -407,3 +408,12 @@ def test_a_line_of_a_batch_names_its_product_once_in_its_example(swagger: Any) -
     for name in ("PriceLine", "AdjustmentLine", "CountLine"):
         assert {"product_id", "sku", "barcode"} & set(definitions[name]["example"]) == {"sku"}, name
     assert definitions["PriceBatch"]["example"] == {"lines": [definitions["PriceLine"]["example"]]}
+
+
+def test_released_parameters_keep_their_positions_for_generated_clients(store_app: Flask) -> None:
+    paths = store_app.test_client().get("/openapi.json").json["paths"]
+    parameters = {one["operationId"]: one["parameters"] for item in paths.values() for one in item.values()}
+    for line in Path(__file__).with_name("parameters_of_1_4.txt").read_text(encoding="utf-8").splitlines():
+        operation, *released = line.split()
+        names = [parameter["name"] for parameter in parameters[operation]]
+        assert names[: len(released)] == released, f"name the new parameters of {operation} in `last` of its Query"

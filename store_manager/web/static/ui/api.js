@@ -91,7 +91,7 @@ export function abortAfter(delayMs) {
   return controller.signal;
 }
 
-/** Return the version in the ETag that came with a result of `call`. @param {object} result */
+/** Return the ETag that came with a result of `call`. @param {object} result */
 export const versionOf = (result) => versions.get(result);
 
 /**
@@ -123,7 +123,7 @@ export async function call(method, path, options = {}) {
   await takeRecords(result, path === "/users" ? result.user_id : undefined);
   const version = response.headers.get("ETag");
   if (version) {
-    versions.set(result, version.replace(/-[0-9a-f]{8}"$/, '"')); // the suffix changes also while the version stays
+    versions.set(result, version);
   }
   if (response.headers.has("Idempotency-Replayed")) {
     replays.add(result);
