@@ -75,6 +75,7 @@ _PUT = {
         "card_debits",
         "stock_values",
         "deposit_totals",
+        "web_shop_payments",
     )
 }
 """For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
@@ -145,19 +146,22 @@ def change_status(
     short_lines: str | None = None,
     step_key: str = "",
     method: str | None = None,
+    web_shop: str | None = None,
 ) -> Order | None:
     """Move an order to a status if it still has the version that was read; return the new order, else None.
 
     `at` is naive UTC, `by` the name of the caller. `settled` is false if the status has yet to be applied to the stock.
     `entries` are the payment or the refunds that go with it. `short_lines` says why the order was rejected.
     `step_key` identifies the request. `method` is that of the payment, as the caller has spelled it.
+    `web_shop` has taken the payment.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
     changed = {"status": status, "updated_at": at, "short_lines": short_lines, "settled": settled}
     if entries:
         changed |= {"payment_method": method} if method else {}
-        return _advance(order, changed, _reach([status], at, by) | {"step_keys": {status: step_key}}, entries)
+        added = _reach([status], at, by) | {"step_keys": {status: step_key}} | _mark_payments(entries, web_shop)
+        return _advance(order, changed, added, entries)
     items = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
     return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items))
 
@@ -181,12 +185,14 @@ def complete_sale(
     return _advance(order, changed, added, payments, keeps_settled=True)
 
 
-def add_entries(order: Order, entries: Sequence[Entry], **values: Any) -> Order | None:
+def add_entries(order: Order, entries: Sequence[Entry], *, web_shop: str | None = None, **values: Any) -> Order | None:
     """Add entries that leave the status as it is; return the new, unsettled order, or None if the order has changed.
+
+    With `web_shop`, they are payments that it has taken.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
-    return _advance(order, {"updated_at": entries[0].at, **values}, {}, entries)
+    return _advance(order, {"updated_at": entries[0].at, **values}, _mark_payments(entries, web_shop), entries)
 
 
 def note_debit(order: Order, payment: Entry) -> Order | None:
@@ -301,6 +307,10 @@ def _replace_line(line: OrderRow) -> BatchPart:
 
 def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, dict[Any, Any]]:
     return {"reached": dict.fromkeys(statuses, at), "reached_by": dict.fromkeys(statuses, by) if by else {}}
+
+
+def _mark_payments(payments: Sequence[Entry], web_shop: str | None) -> dict[str, dict[Any, Any]]:
+    return {"web_shop_payments": {payment.number: web_shop for payment in payments}} if web_shop else {}
 
 
 def _advance(

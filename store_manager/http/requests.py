@@ -284,7 +284,8 @@ def read_key(body: dict[str, Any] | None, errors: list[FieldError]) -> Idempoten
         return None
     lease = timedelta(seconds=min(store().settings.request_timeout_s, MAX_LEASE_S))
     caller = callers.caller()
-    former_id, owner = _derive_id(given) if quoted else None, owner_of(key, caller and caller.name)
+    former_id = _derive_id(given) if quoted else None
+    owner = owner_of(key, caller and caller.name, callers.web_shop())
     return IdempotencyKey(_derive_id(key), digest_of(body), lease, former_id=former_id, owner=owner)
 
 
@@ -304,8 +305,6 @@ def _make_plain(value: Any) -> Any:
 
 def _derive_id(key: str) -> UUID:
     path = "".join(request.path.lower().split()).rstrip("/")
-    if web_shop := callers.web_shop():  # no key has a space, so a web shop never meets another caller's key
-        key = f"{web_shop} {key}"
     return derive_id(f"{request.method} {path}", key)
 
 

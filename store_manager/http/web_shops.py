@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any
 from flask import request
 from flask_restx import fields as restx
 
-from store_manager.errors import EmailTaken, FieldError, OperationNotAllowed, ReferenceInvalid
+from store_manager.errors import EmailTaken, FieldError, OperationNotAllowed, ReferenceInvalid, field_error
 from store_manager.http import till_records
 from store_manager.models.orders import Order
+from store_manager.models.users import User
 from store_manager.services.access.roles import WEBSHOP
-from store_manager.services.access.web_shop_rights import FIELDS
+from store_manager.services.access.web_shop_rights import FIELDS, REQUIRED
 from store_manager.services.customers.users import USERS
 from store_manager.services.events import feed
 from store_manager.services.orders import lifecycle, web_shops
@@ -36,7 +37,8 @@ PURCHASING_FIELDS = ("supplier", "supplier_sku", "pack_size", "low_stock_at", "r
 def confine(operation: str, body: Input | None, arguments: dict[str, Any], *, writes: bool) -> Iterator[None]:
     """Surround an operation of a web shop. `arguments` are those that were read from the request.
 
-    Raises `OperationNotAllowed`, `OrderNotFound`, `UserNotFound`, `ReferenceInvalid` and `UpgradeUnfinished`.
+    Raises `OperationNotAllowed`, `OrderNotFound`, `UserNotFound`, `ReferenceInvalid`, `RequestInvalid` and
+    `UpgradeUnfinished`.
     """
     given = arguments.get("body") or {}
     named = [*request.args, *(_list_given_fields(body.model, given) if body else ())]
@@ -44,11 +46,13 @@ def confine(operation: str, body: Input | None, arguments: dict[str, Any], *, wr
         raise _not_allowed_error(f"send `{closed[0]}`")
     if till_records.ENVIRON_KEY in request.environ:
         raise _not_allowed_error("send `Till-Records`")
-    if web_shops.is_counter_method(given.get("payment_method")):
-        raise _not_allowed_error(f"take a payment by {given['payment_method']}")
+    if (method := given.get("payment_method")) and web_shops.is_counter_method(method):
+        raise _not_allowed_error(f"take a payment by {method}")
     if writes:  # the key may be older than the role, if `STORE_ROLES` once had this name
         upgrades.TO_1_5.require_finished(f"A change by the role {WEBSHOP}")
     _require_owned(arguments, given, serial=writes)
+    if missing := [name for name in REQUIRED.get(operation, ()) if name not in named]:
+        raise field_error(missing[0], f"is required for the role {WEBSHOP}")
     try:
         yield
     except EmailTaken as error:
@@ -101,6 +105,8 @@ def serialise(representation: Representation, thing: Any) -> dict[str, Any]:
 def _narrow(thing: Any) -> Any:
     if isinstance(thing, Order):
         return web_shops.hide_staff_additions(thing)
+    if isinstance(thing, User):
+        return web_shops.hide_exemption(thing)
     if isinstance(thing, Page):
         return replace(thing, items=[_narrow(item) for item in thing.items])
     if isinstance(thing, feed.Page):

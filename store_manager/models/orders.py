@@ -233,6 +233,8 @@ class OrderRow(VersionedModel):
     """Whether it was fully paid by then. Its points are then earned at that time, and not by its last payment."""
     web_shop = hidden(columns.Text(static=True))
     """The normalized name of the key with the role `webshop` that has placed it. It never changes."""
+    web_shop_payments = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
+    """For each payment that a key with that role has booked, by the number of its entry: the key's normalized name."""
 
     product_id = shown(columns.UUID(), "The ordered product", nullable=False)
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7", nullable=False)

@@ -52,4 +52,7 @@ FIELDS: dict[str, tuple[str, ...]] = {
     "return_items": (*_SOLD_ITEMS, "items.restock", "refund", "note"),
 }
 
+REQUIRED: dict[str, tuple[str, ...]] = {"pay_order": ("method", "amount")}
+"""The fields that only other roles may leave out. The staff can change an order while its web shop charges a card."""
+
 OPERATIONS = frozenset(FIELDS)

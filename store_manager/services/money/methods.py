@@ -9,9 +9,11 @@ ACCOUNT = "STORE_ACCOUNT"
 
 _CARD_METHODS = {"GIFTCARD": GIFT_CARD, "STORECREDIT": STORE_CREDIT, "STOREPOINTS": POINTS}
 
+_BANK_CARD = ("CARD", "CARTE")
+
 _RESERVED = {
-    *("CASH", "CARD", "POINTS", "STOREACCOUNT", "ONACCOUNT", *_CARD_METHODS),
-    *("ESPECES", "COMPTANT", "CARTE", "CARTECADEAU", "AVOIR", "PORTEAUCOMPTE"),
+    *("CASH", *_BANK_CARD, "POINTS", "STOREACCOUNT", "ONACCOUNT", *_CARD_METHODS),
+    *("ESPECES", "COMPTANT", "CARTECADEAU", "AVOIR", "PORTEAUCOMPTE"),
 }
 """The letters of the codes and names of the methods that every till has."""
 
@@ -30,6 +32,11 @@ def is_reserved(spelling: str) -> bool:
     """Tell whether a code or name could be taken for a method that every till has, or for no method."""
     letters = "".join(filter(str.isalnum, normalization.normalize_category(spelling)))
     return not letters or letters.removeprefix(UNVERIFIED.rstrip("_")) in _RESERVED
+
+
+def is_bank_card(method: str) -> bool:
+    """Tell whether a method is the card that every till offers, in English or French."""
+    return key(method) in _BANK_CARD
 
 
 def card_method(method: str | None) -> str | None:

@@ -245,7 +245,7 @@ def _debit_card(order: Order, payment: Entry) -> Order | None:
 
 def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Order | None:
     if not payment.completes:
-        changed = order_rows.add_entries(order, [payment])
+        changed = order_rows.add_entries(order, [payment], web_shop=callers.web_shop())
         return changed and settling.ensure_settled(changed)
     order_listings.add_to_status(order, OrderStatus.PAID)
     changed = order_rows.change_status(
@@ -257,6 +257,7 @@ def _add_payment(order: Order, payment: Entry, named_method: str | None) -> Orde
         entries=[payment],
         step_key=payment.step_key,
         method=named_method,
+        web_shop=callers.web_shop(),
     )
     return changed and settling.ensure_settled(changed)
 

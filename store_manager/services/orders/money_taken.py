@@ -20,7 +20,7 @@ from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Collection, Iterable
     from decimal import Decimal
 
     from store_manager.models.orders import Order
@@ -111,10 +111,19 @@ def _sum_settled(order: Order, entries: Iterable[Entry]) -> Decimal:
     return sum((abs(one.collected) for one in entries if not (_is_on_account(one) or is_uncovered(order, one))), ZERO)
 
 
-def _find_unrefunded(order: Order) -> dict[int, Part]:
-    """Return what is left of each payment: points and the account first, which never leave as money, then newest."""
-    left, newest_first = {}, reversed(present_payments(order).items())
-    for number, payment in sorted(newest_first, key=lambda pair: [pair[1].card_kind != kind for kind in PERSONAL]):
+def _find_unrefunded(order: Order, preferred: Collection[int] = ()) -> dict[int, Part]:
+    """Return what is left of each payment, in the order in which they are refunded.
+
+    Points and the account come first, which never leave as money. The `preferred` numbers follow, and then the newest.
+    """
+
+    def rank(payment: Entry) -> list[bool]:
+        return [*(payment.card_kind != kind for kind in PERSONAL), payment.number not in preferred]
+
+    left = {}
+    newest_first = reversed(present_payments(order).values())
+    for payment in sorted(newest_first, key=rank):
+        number = payment.number
         refunds = [entry for entry in order.entries if entry.kind == EntryKind.REFUND and entry.payment == number]
         amount = money = payment.amount - sum(one.amount for one in refunds)
         if is_uncovered(order, payment):
@@ -143,10 +152,13 @@ def scale(whole: Decimal, part: Decimal, of: Decimal, currency: str) -> Decimal:
     return whole if part == of else round_amount(Fraction(whole) * Fraction(part) / Fraction(of), currency)
 
 
-def divide(order: Order, amount: Decimal, money: Decimal) -> dict[int | None, Part]:
-    """Divide a refund among the payments, points and newest first. A return without an order has only the key None."""
+def divide(order: Order, amount: Decimal, money: Decimal, preferred: Collection[int] = ()) -> dict[int | None, Part]:
+    """Divide a refund among the payments, as `_find_unrefunded` ranks them.
+
+    A return without an order has only the key None.
+    """
     parts: dict[int | None, Part] = {}
-    for number, left in _find_unrefunded(order).items():
+    for number, left in _find_unrefunded(order, preferred).items():
         parts[number] = part = Part(min(amount, left.amount), min(money, max(left.money, ZERO)))
         amount, money = amount - part.amount, money - part.money
     return parts or {None: Part(amount, money)}

@@ -344,7 +344,8 @@ def _divide_refund(
     customer = order.head.user_id or order.head.order_id
     planned: list[Entry] = []
     cash_so_far = ZERO
-    for part in _share_among_ways(money_taken.divide(order, refund.amount, money), refund_methods, money):
+    by_payment = money_taken.divide(order, refund.amount, money, preferred=web_shops.find_own_payments(order))
+    for part in _share_among_ways(by_payment, refund_methods, money):
         payment = payments.get(part.payment or 0)
         is_chosen = part.way is not None
         entry = stamp.entry(order, planned, EntryKind.REFUND, part.amount)

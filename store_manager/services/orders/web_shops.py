@@ -21,7 +21,6 @@ from store_manager.services.money import methods
 from store_manager.services.orders import money_taken
 from store_manager.services.requests.paging import Page, encode_cursor, read_page
 from store_manager.services.shop.promotions import HIDDEN_CODE
-from store_manager.services.text.normalization import normalize_code
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -92,37 +91,53 @@ def drop_events_of_others(events: Sequence[Event]) -> list[Event]:
     return [event for event in events if event.kind not in (ORDER, CUSTOMER) or (event.kind, event.id) in own]
 
 
-def is_counter_method(method: str | None) -> bool:
-    """Tell whether a method is cash, a gift card, store credit, points or an account."""
-    return methods.is_cash(method) or methods.claims_card(method)
+def is_counter_method(method: str) -> bool:
+    """Tell whether a method could be taken for cash, a gift card, store credit, points, an account or no method."""
+    return methods.is_reserved(method) and not methods.is_bank_card(method)
 
 
-def _is_own_entry(entry: Entry) -> bool:
-    """Tell whether the calling web shop has booked this payment or refund."""
-    has_own_name = normalize_code(entry.by or "") == callers.web_shop()
-    return has_own_name and entry.till is None and not is_counter_method(entry.method)
+def find_own_payments(order: Order) -> set[int]:
+    """Return the numbers of the payments that the caller took as a web shop, and that it may refund.
+
+    The staff may have corrected one to cash, or to an account.
+    """
+    taken = {number for number, name in order.head.web_shop_payments.items() if name == callers.web_shop()}
+    if not taken:
+        return taken
+    payments = money_taken.present_payments(order)
+    return {number for number in taken if not is_counter_method(payments[number].method or "")}
 
 
 def require_own_payments(order: Order, refunds: Iterable[Entry]) -> None:
     """Raise `OperationNotAllowed` if a planned refund is of a payment that the calling web shop did not take."""
-    payments = money_taken.present_payments(order)
-    if not all(_is_own_entry(payments[refund.payment or 0]) for refund in refunds):
-        raise OperationNotAllowed("This refund is for money that the shop's staff took, so only they can pay it back.")
+    if not {refund.payment for refund in refunds} <= find_own_payments(order):
+        raise OperationNotAllowed(
+            "Some or all of this refund is for money that the shop's staff took, which only they can pay back."
+        )
+
+
+def hide_exemption(user: User) -> User:
+    """Return a customer as its web shop sees it. The result must not be stored."""
+    return user.replace(tax_exemption=None, exempt_from=None)
 
 
 def hide_staff_additions(order: OrderT) -> OrderT:
     """Return an order as its web shop sees it. The result must not be stored.
 
     The staff may have named a customer, applied a promotion's code, or taken money at a till. The reference of such a
-    payment can name a gift card, a customer or another order.
+    payment can name a gift card, a customer or another order. They also write the reasons of discounts and exemptions.
     """
     head = order.head
     promotions = tuple(replace(one, code=one.code and HIDDEN_CODE) for one in order.terms.promotions)
-    terms = replace(order.terms, promotions=promotions)
+    discounts = tuple(replace(discount, reason=HIDDEN_CODE) for discount in order.terms.discounts)
+    terms = replace(order.terms, promotions=promotions, discounts=discounts, exemption=None)
     if head.customer_set_at is not None:  # a web shop names its customer when it places the order
         head = head.replace(user_id=None)
         terms = replace(terms, points_rule=None)
-    entries = [one if _is_own_entry(one) else replace(one, reference=None, till=None) for one in order.entries]
+    entries = [
+        one if one.number in head.web_shop_payments else replace(one, reference=None, till=None)
+        for one in order.entries
+    ]
     if OrderStatus.PAID in head.reached:
         head = head.replace(payment_reference=next((one.reference for one in entries if one.completes), None))
     head = head.replace(terms=terms.encode(), entries={entry.number: entry.encode() for entry in entries})

@@ -32,6 +32,9 @@ KEY_NAMESPACE = UUID("5d9a1c9e-7f0b-4c39-9a53-0f3f7a6f6f11")
 _UNIQUE = re.compile(r"[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}", re.IGNORECASE)
 """A UUID or 32 hexadecimal digits, which two callers do not choose by chance."""
 
+_OF_WEB_SHOP = "web-"
+"""Begins the owner of a web shop's key, so that a person or another role of the same name is another caller."""
+
 DELIVERY_KEY = "delivery."
 _OF_DELIVERY = re.compile(rf"{re.escape(DELIVERY_KEY)}[0-9a-f]{{40}}-\d+")
 """The key of a piece of a supplier's document. It has one batch, whether that is against a purchase order or not."""
@@ -94,6 +97,9 @@ class IdempotencyKey:
         self._require_owner(_hash_caller(by))
 
     def _require_owner(self, owner: str) -> None:
+        # A repeat returns the resource, so a web shop may not even repeat a key that has no owner.
+        if self.owner.startswith(_OF_WEB_SHOP) and owner != self.owner:
+            raise KeyReused("Another caller has used this idempotency key. That may be your former access key.")
         if self.owner and owner not in ("", self.owner):
             raise KeyReused("Another caller has used this idempotency key; use a UUID, or a prefix of your own.")
 
@@ -108,12 +114,14 @@ class IdempotencyKey:
         context.note_change()
 
 
-def owner_of(key: str, caller_name: str | None) -> str:
+def owner_of(key: str, caller_name: str | None, web_shop: str | None = None) -> str:
     """Return what identifies the only caller who may repeat a key, or "" if every caller may.
 
     The name counts, so a new access key or sign-in changes nothing. A unique key has no owner: a till may send its
-    waiting sales after a colleague has signed in.
+    waiting sales after a colleague has signed in. Each key of a `web_shop` has an owner.
     """
+    if web_shop:
+        return _OF_WEB_SHOP + _hash_name(web_shop)
     return "" if _UNIQUE.search(key) else _hash_name(caller_name)
 
 

@@ -24,6 +24,8 @@ const SYNONYMS = [
 ];
 const ARTICLES = ["a", "an", "the"];
 const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+/** Only this role can be searched. The others have most operations, and their names occur in summaries. */
+const SEARCHED_ROLE = /For the roles [^.]*\b(webshop)\b/;
 const TYPING_PAUSE_MS = 150;
 
 /** Return the words of a text or a path, without capitals, accents, articles and ids. */
@@ -34,13 +36,14 @@ function wordsOf(text) {
 
 const singularOf = (word) => (word.length > 3 ? word.replace(/ies$/, "y").replace(/s$/, "") : word);
 
-/** Tell whether each searched word begins a word of the operation's method, path or summary. */
+/** Tell whether each searched word begins a word of the operation's method, path or summary, or is a role that it has. */
 function matches(operation, searched) {
   const own = wordsOf(`${operation.get("method")} ${operation.get("path")} ${operation.getIn(["operation", "summary"])}`);
   const singulars = own.map(singularOf);
   const synonyms = SYNONYMS.filter((words) => words.some((word) => singulars.includes(word))).flat();
   const known = [...own, ...singulars, ...synonyms];
-  return searched.every((word) => known.some((one) => one.startsWith(word) || one === singularOf(word)));
+  const role = operation.getIn(["operation", "description"])?.match(SEARCHED_ROLE)?.[1];
+  return searched.every((word) => word === role || known.some((one) => one.startsWith(word) || one === singularOf(word)));
 }
 
 /** A plugin that replaces the filter by tag. The filter is the list of the searched words, or false. */

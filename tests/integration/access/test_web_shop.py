@@ -32,6 +32,11 @@ def web(app, owner):  # noqa: ARG001
     return KeyClient(app, "Web shop", "webshop")
 
 
+def pay(web, order, method="CARD", **fields):
+    due = web.get(f"/orders/{order['order_id']}")["due"]
+    return web.on(order, "payment", **{"method": method, "amount": due} | fields)
+
+
 def list_refunds(order):
     return [(entry["method"], entry["amount"]) for entry in order["entries"] if entry["kind"] == "REFUND"]
 
@@ -41,7 +46,7 @@ def test_a_backup_restores_the_orders_and_customers_of_a_web_shop(app, database,
         with closed_store(app) as owner:
             web = KeyClient(app, "Web shop", "webshop")
             web.place(*owner.items(), user_id=web.post("/users", {"name": "Ada"})["user_id"])
-            web.on(web.place(*owner.items()), verb="DELETE")
+            web.on(pay(web, web.place(*owner.items())), verb="DELETE")
         chain.save()
 
 
@@ -53,7 +58,7 @@ def test_it_changes_pays_cancels_and_refunds_its_orders(owner, web):
     order = web.place(*owner.items(), user_id=user_id)
     web.on(order, verb="PATCH", note="Ring twice")
     web.on(order, "items", "PUT", items=owner.items(3))
-    paid = web.on(order, "payment", method="CARD", reference="ch_1")
+    paid = pay(web, order, reference="ch_1")
     assert (paid["status"], paid["user_id"], paid["payment_reference"]) == ("PAID", user_id, "ch_1")
     assert [one["order_id"] for one in web.get(f"/orders?user_id={user_id}")["orders"]] == [order["order_id"]]
     web.on(order, "cancellations", items=owner.items())
@@ -63,7 +68,7 @@ def test_it_changes_pays_cancels_and_refunds_its_orders(owner, web):
 
     assert web.on(web.place(*owner.items()), verb="DELETE")["status"] == "CANCELLED"
     second = web.place(*owner.items())
-    web.on(second, "payment", method="PAYPAL")
+    pay(web, second, "PAYPAL")
     assert list_refunds(web.on(second, verb="DELETE")) == [("PAYPAL", "11.92")]
 
 
@@ -74,6 +79,7 @@ def test_it_uses_no_till_no_balance_and_no_price_of_its_own(owner, web):
     code = owner.sell_card("50.00")["code"]
     open_price = owner.post("/products", {"sku": "ANY", "name": "Any", "price": "0", "open_price": True})["product_id"]
     payments = [{"method": name} for name in ("cash", "Store credit", "STORE_POINTS", "STORE_ACCOUNT", "GIFT_CARD")]
+    payments += [{"method": name} for name in ("Espèces", "on account", "UNVERIFIED_GIFT_CARD", "?")]
     payments += [{"gift_card": code}, {"store_credit": user_id}, {"tendered": "20"}, {"till": owner.till}]
     refunds = [{"method": "CARD"}, {"gift_card": code}, {"till": owner.till}]
     for method, path, body in (
@@ -118,7 +124,7 @@ def test_it_refunds_only_the_money_that_it_took(owner, web, at_the_counter):
     order = web.place(*owner.items())
     owner.on(order, "payment", amount="5.00", **at_the_counter)
     assert web.on(order, verb="DELETE", status=403)["code"] == NOT_ALLOWED
-    web.on(order, "payment", method="PAYPAL")
+    pay(web, order, "PAYPAL")
     web.on(order, "returns", refund="6.93", status=403)
     web.on(order, "cancellations", status=403)
     assert list_refunds(web.on(order, "returns", refund="6.92")) == [("PAYPAL", "6.92")]
@@ -126,10 +132,65 @@ def test_it_refunds_only_the_money_that_it_took(owner, web, at_the_counter):
     assert list_refunds(web.on(order, verb="DELETE"))[1:] == [(at_the_counter["method"], "5.00")]
 
 
+def test_its_refund_goes_to_its_own_payment_although_the_staff_took_a_later_one(owner, web):
+    order = pay(web, web.place(*owner.items()), amount="5.00")
+    owner.on(order, "payment", method="CASH")
+    assert list_refunds(web.on(order, "returns", refund="2.00")) == [("CARD", "2.00")]
+    assert list_refunds(owner.on(order, "returns", refund="1.00"))[1:] == [("CASH", "1.00")]
+    web.on(order, "returns", refund="3.01", status=403)
+    assert list_refunds(web.on(order, "returns", refund="3.00"))[2:] == [("CARD", "3.00")]
+
+
+def test_it_cannot_refund_a_payment_that_the_staff_have_corrected_to_cash(owner, web):
+    order = pay(web, web.place(*owner.items()))
+    owner.on(order, "payment", "PATCH", method="CASH")
+    assert web.on(order, verb="DELETE", status=403)["code"] == NOT_ALLOWED
+
+
+def test_the_payment_of_a_clerk_with_its_name_is_not_its_own(app, owner, web):
+    order = web.place(*owner.items())
+    KeyClient(app, "Web shop", "clerk").on(order, "payment", method="CARD", reference="Terminal 7")
+    assert "Terminal 7" not in web.request("GET", f"/orders/{order['order_id']}").text
+    assert web.on(order, verb="DELETE", status=403)["code"] == NOT_ALLOWED
+
+
+def test_its_payment_books_what_it_has_charged_after_the_staff_have_changed_the_order(owner, web):
+    order = web.place(*owner.items())
+    owner.on(order, "items", "PUT", items=owner.items(3))
+    for param, body in (("amount", {"method": "CARD"}), ("method", {"method": None, "amount": order["total"]})):
+        assert web.on(order, "payment", status=400, **body)["errors"][0]["param"] == param
+    web.post(f"/orders/{order['order_id']}/payment", status=400)
+    paid = pay(web, order, "Carte", amount=order["total"])
+    assert (paid["status"], paid["paid"]) == ("CONFIRMED", "11.92")
+
+
+def test_it_charges_shipping_as_an_untracked_product_and_writes_off_a_return(owner, web):
+    owner.post("/products", {"sku": "SHIPPING", "name": "Shipping", "price": "8.00", "tracked": False})
+    order = pay(web, web.place(*owner.items(), {"sku": "SHIPPING", "quantity": 1}))
+    assert (order["status"], order["waiting"], order["lines"][1]["total"]) == ("PAID", False, "8.00")
+    owner.on(order, "fulfilment")
+    web.on(order, verb="DELETE", status=409)
+    returned = web.on(order, "returns", items=[{"sku": order["lines"][0]["sku"], "quantity": 1, "restock": False}])
+    assert [item["restock"] for item in returned["returns"][0]["items"]] == [False]
+
+
+def test_it_reads_no_reason_that_the_staff_have_written(owner, web):
+    user_id = web.post("/users", {"name": "Ada"})["user_id"]
+    owner.call("PATCH", f"/users/{user_id}", tax_exemption="Secret certificate", exempt_from="QST")
+    order = web.place(*owner.items(), user_id=user_id)
+    changed = owner.on(order, "items", "PUT", items=owner.items(), discounts=[{"percent": 10, "reason": "Secret"}])
+    assert changed["tax_exemption"] == "Secret certificate"
+    user = web.call("PATCH", f"/users/{user_id}", city="Laval")
+    quote = web.post("/orders/quote", {"items": owner.items(), "user_id": user_id})
+    assert "Secret" not in str([user, order, quote, web.get(f"/orders?user_id={user_id}")])
+    assert user["exempt_from"] is None
+    assert owner.get(f"/users/{user_id}")["exempt_from"] == "QST"
+
+
 def test_its_refund_goes_back_in_full_after_the_customer_has_spent_the_points(owner, web):
     user_id = owner.post("/users", {"name": "Ada"})["user_id"]
     order = web.place(*owner.items())
-    web.on(order, "payment", method="CARD")
+    pay(web, order)
     owner.on(order, "customer", "PUT", user_id=user_id)
     owner.sell(owner.items()[0] | {"unit_price": "0.10"}, payments=[{"method": "STORE_POINTS"}], user_id=user_id)
     assert list_refunds(web.on(order, verb="DELETE")) == [("CARD", "11.92")]
@@ -149,11 +210,22 @@ def test_a_taken_address_gives_it_no_id(owner, web):
 
 
 @pytest.mark.parametrize("key", ["WEB-1001", "0f8fad5b-d9cb-469f-a165-70867728950e", f"delivery.{'a' * 40}-1"])
-def test_its_idempotency_keys_are_its_own_and_pass_to_its_next_key(app, owner, web, key):
-    callers = (KeyClient(app, "Clerk", "clerk"), web, KeyClient(app, "Rival", "webshop"))
-    first = [caller.place(*owner.items(), key=key)["order_id"] for caller in callers]
-    assert len(set(first)) == 3
-    assert KeyClient(app, " WEB  Shop", "webshop").place(*owner.items(), key=key)["order_id"] == first[1]
+def test_it_cannot_repeat_the_request_of_its_former_clerk_key(app, owner, web, key):
+    clerk = KeyClient(app, "Web shop", "clerk")
+    for path, body, id_field in (
+        ("/orders", {"items": owner.items()}, "order_id"),
+        ("/users", {"name": "Bo"}, "user_id"),
+    ):
+        first = clerk.send("POST", path, key=key, **body).json[id_field]
+        repeat = web.send("POST", path, key=key, **body)
+        assert (repeat.status_code, first in f"{repeat.headers}{repeat.text}") == (422, False)
+
+
+@pytest.mark.parametrize("key", ["WEB-1002", "1f8fad5b-d9cb-469f-a165-70867728950e"])
+def test_its_idempotency_keys_pass_to_its_next_key_and_to_no_other_web_shop(app, owner, web, key):
+    order_id = web.place(*owner.items(), key=key)["order_id"]
+    KeyClient(app, "Rival", "webshop").place(*owner.items(), key=key, status=422)
+    assert KeyClient(app, " WEB  Shop", "webshop").place(*owner.items(), key=key)["order_id"] == order_id
 
 
 def test_a_person_or_another_role_with_its_name_hands_it_nothing(app, owner, web):

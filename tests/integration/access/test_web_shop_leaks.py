@@ -88,7 +88,7 @@ class Scene:
             "list_orders": orders,
             "change_order": [{"note": None}],
             "change_items": [{"items": self.items}],
-            "pay_order": [{"method": "CARD"}],
+            "pay_order": [{"method": "CARD", "amount": "1.00"}],
             "return_items": [{"refund": "1.00"}],
         }
 
