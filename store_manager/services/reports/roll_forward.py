@@ -121,6 +121,8 @@ def _read_stocks(
                 figures.add(figure, entry.value, entry.unknown_units)
             if entry.value and entry.booked_at and entry.booked_at > books.end:
                 figures.booked_late += entry.value
+        if not sum(entry.units for entry in entries if entry.is_sold_ahead):
+            figures.unknown_units[SOLD_AHEAD] = 0  # units that had no value when they were sold are settled
         is_wanted = wanted is None or any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
         return StockFigures(estimator.product, stock.place.location, figures) if is_wanted else None
 
