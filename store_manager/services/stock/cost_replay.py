@@ -342,6 +342,8 @@ class Replay:
             window.end = Lot(window.end.units + part.units, valuation.after)
             booked.moved = valuation.moved if self._may_have_value(booked, flow, now) else None
             right[flow] = _with_sign_of_units(part.units, booked.moved)
+            if booked.moved is None and flow is Flow.COST_OF_SALES:
+                right[flow] = _with_sign_of_units(part.units, self._find_excess(booked, valuation.moved, now))
             changed[flow] = right[flow].minus(Lot(0, part.value))
             if booked.movement.value_delta is None and booked.movement.created_at > self._upgraded_at:
                 changed[flow] = Lot(part.units, None)  # as in the ledger, its reversal is at the average
@@ -358,6 +360,17 @@ class Replay:
         is_of_1_4 = now <= self._upgraded_at
         estimate = self.product.estimated_cost if is_of_1_4 else self._find_cost(booked.movement.created_at)
         return estimate is None and flow is not Flow.TRANSFERS
+
+    def _find_excess(self, sale: Booked, right_value: Decimal | None, now: datetime) -> Decimal | None:
+        """Return what a sale costs beyond its estimate, if it has waited for its goods since before the upgrade.
+
+        The estimate stays in the sale's period, which may have been exported.
+        """
+        sold_at = sale.movement.created_at
+        if right_value is None or not sold_at <= self._upgraded_at < now:
+            return None
+        cost = self._find_cost(sold_at) or ZERO
+        return right_value - moving_average.at_unit_cost(self.product, -sale.standing_units, cost)
 
     def _find_product(self, stock: Lot, booked: Booked, brought: Decimal | None) -> Product | None:
         """Return the product with the cost that values what has none, when units come into this stock."""

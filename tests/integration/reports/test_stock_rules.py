@@ -70,6 +70,15 @@ def play(shop, example):
         step(*found.groups())
 
 
+def play_as_1_4(shop, example):
+    """That version reads only `cost`, and leaves units that are sold ahead without one unvalued."""
+    at_cost = moving_average.at_product_cost
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(moving_average, "at_product_cost", lambda one, units: one and one.cost and at_cost(one, units))
+        patch.setattr(value_rules, "_value_sold_ahead", lambda decision: decision.value)
+        play(shop, example)
+
+
 def audit(shop):
     return StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(shop.item["product_id"]))
 
@@ -119,6 +128,15 @@ def test_the_roll_forward_has_goods_sold_ahead_as_a_part_of_its_surpluses(shop):
     assert ",balances,sold_ahead,8.00" in table
 
 
+@pytest.mark.parametrize("ending", ["Receive 10 at 5.00", "Count 0"])
+def test_the_list_of_goods_sold_ahead_leaves_out_a_settled_shortage_that_had_no_cost(shop, ending):
+    url = f"/stocks/reports/roll-forward/stocks?{days(shop)}&figure=sold_ahead"
+    play(shop, "Sell 3")
+    assert len(shop.api.get(url)["stocks"]) == 1
+    play(shop, ending)
+    assert shop.api.get(url)["stocks"] == []
+
+
 def test_the_account_has_the_number_of_the_surpluses_and_the_page_warns_until_it_has_its_own(shop):
     play(shop, "The cost is 4.00. Sell 3.")
     names = ("payments:CARD", "sales", "inventory", "cost_of_goods_sold", "stock_surpluses")
@@ -142,11 +160,7 @@ def test_the_account_has_the_number_of_the_surpluses_and_the_page_warns_until_it
 )
 def test_a_shortage_of_version_1_4_moves_into_the_account_and_exported_periods_stay(shop, before, held_by):
     with unfinished_upgrade(upgrades.TO_1_5):
-        with pytest.MonkeyPatch.context() as as_1_4:  # that version reads only `cost`
-            at_cost = moving_average.at_product_cost
-            as_1_4.setattr(moving_average, "at_product_cost", lambda one, units: one.cost and at_cost(one, units))
-            as_1_4.setattr(value_rules, "_value_sold_ahead", lambda decision: decision.value)
-            play(shop, f"{before}. Wait until 2 January.")
+        play_as_1_4(shop, f"{before}. Wait until 2 January.")
         own = [{"account": "sold_ahead", "number": "2190"}]
         assert shop.api.call("PATCH", "/shop", accounts=own, status=409)["code"] == "UPGRADE_UNFINISHED"
         december = shop.page(last="12-31"), export(shop, "hledger", last="12-31").text
@@ -164,6 +178,35 @@ def test_a_shortage_of_version_1_4_moves_into_the_account_and_exported_periods_s
         shop.receive(10)
         assert shop.page().keys() == {"revenue", "cost_of_sales", "result", "purchases", "closing_stock"}
         assert shop.page()["result"] == page["revenue"] * Decimal("0.6")
+        assert (shop.page(last="12-31"), export(shop, "hledger", last="12-31").text) == december
+        assert audit(shop) == []
+
+
+ALL_SHORT = "The purchase cost is 4.00. Sell 3"
+PARTLY_SHORT = "The purchase cost is 2.00. Count 1. Sell 4"
+
+
+@pytest.mark.parametrize("play_before", [play_as_1_4, play])
+@pytest.mark.parametrize(
+    ("before", "after", "books"),
+    [
+        (ALL_SHORT, "Receive 10 at 5.00", {"cost_of_sales": 15, "closing_stock": 35}),
+        (ALL_SHORT, "Receive 2 at 5.00", {"cost_of_sales": 14, "sold_ahead": 4}),
+        (ALL_SHORT, "Receive 2 at 5.00. Receive 4 at 3.00", {"cost_of_sales": 11, "closing_stock": 11}),
+        (ALL_SHORT, "Count 0", {"cost_of_sales": 12, "initial_stock": 12}),
+        (PARTLY_SHORT, "Receive 10 at 2.00", {"cost_of_sales": 8, "initial_stock": 2, "closing_stock": 14}),
+        (PARTLY_SHORT, "Receive 4 at 0.75", {"cost_of_sales": 4, "initial_stock": 2, "closing_stock": 1}),
+        ("Sell 3. The cost is 4.00", "Receive 10 at 5.00", {"cost_of_sales": 15, "closing_stock": 35}),
+    ],
+)
+def test_goods_that_were_short_at_the_upgrade_cost_once_what_was_paid(shop, play_before, before, after, books):
+    with unfinished_upgrade(upgrades.TO_1_5):
+        play_before(shop, f"{before}. Wait until 2 January.")
+        december = shop.page(last="12-31"), export(shop, "hledger", last="12-31").text
+        upgrades.finish()
+        play(shop, f"Wait until 4 January. {after}")
+        page = shop.page()
+        assert {line: page[line] for line in page.keys() - {"revenue", "purchases", "result"}} == books
         assert (shop.page(last="12-31"), export(shop, "hledger", last="12-31").text) == december
         assert audit(shop) == []
 
