@@ -158,7 +158,8 @@ class InitialStock:
         """Tell whether a movement's cost adjustment names initial stock."""
         named = self._history.get(cost.version)
         if movement.created_at > self._upgraded_at:
-            if cost.flow == Flow.REVALUATIONS and named.delta and named.value_delta is None:
+            may_give_first_value = named.delta > 0 or (named.delta and named.value_delta is None)
+            if cost.flow == Flow.REVALUATIONS and may_give_first_value:
                 return self.has_the_estimate  # the amount replaces an estimate
             if cost.flow == Flow.SURPLUSES and flows.sold_ahead_of(named) != Lot():
                 return not cost.units and self._became_initial(named, movement)

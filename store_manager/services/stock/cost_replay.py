@@ -150,10 +150,12 @@ class _Changes:
     """How much a replay has changed the value of units that were lost or found. Their reversal changes as much.
 
     If 3 missing units now take 6.00 more than was booked, one of them that turns up brings 2.00 more. A *pool* has all
-    missing units, or all found ones, with the sum of these differences as its value.
+    missing units, or all found ones, with the sum of these differences as its value. As in the ledger, units that were
+    found for a sale have a pool of their own.
     """
 
-    def __init__(self, window: Window) -> None:
+    def __init__(self, window: Window, upgraded_at: datetime) -> None:
+        self._upgraded_at = upgraded_at
         now = Balance.of(window.stock)
         moved = flows.add_parts(*(booked.parts for booked in window.movements))
         missing_before = max(now.missing.units + flows.total(moved, flows.ALL_MISSING).units, 0)
@@ -161,6 +163,7 @@ class _Changes:
         if any(booked.confirms_surplus for booked in window.movements):
             found_before = 0  # the stock has forgotten how many
         self._pools = defaultdict(Lot, {Flow.MISSING: Lot(-missing_before), Flow.SURPLUSES: Lot(found_before)})
+        self._pools_for_sale = defaultdict[Flow, Lot](Lot)
         self._recounted: recounts.Recounts = ()
         self._by_undo_id: dict[UUID, Parts] = {}
 
@@ -172,23 +175,36 @@ class _Changes:
         reversals = recounts.reverse(self._recounted, flows.total(booked.standing, flows.RECOUNTED).units)
         return {flow: reversals.get(flow, Lot()) for flow in flows.RECOUNTED}
 
-    def find_share(self, flow: Flow, part: Lot) -> Lot:
+    def _pools_of(self, booked: Booked, flow: Flow) -> defaultdict[Flow, Lot]:
+        return self._pools_for_sale if self._is_for_sale(booked, flow) else self._pools
+
+    def _is_for_sale(self, booked: Booked, flow: Flow) -> bool:
+        """Tell whether a part finds units for a sale, or takes such units off again."""
+        movement = booked.movement
+        follows_shortage = flows.sold_ahead_of(movement).units * movement.delta > 0
+        return bool(flow is Flow.SURPLUSES and follows_shortage and movement.created_at > self._upgraded_at)
+
+    def find_share(self, booked: Booked, flow: Flow, part: Lot) -> Lot:
         """Return the change of a part that reverses some of all missing units, or of all found ones."""
         if not _is_reversal(flow, part):
             return Lot()
-        return self._pools[_pool_of(flow)].reversal(part.units)
+        return self._pools_of(booked, flow)[_pool_of(flow)].reversal(part.units)
 
-    def note_part(self, flow: Flow, change: Lot) -> None:
+    def note_part(self, booked: Booked, flow: Flow, change: Lot) -> None:
         """Add the change of one part to that of all missing units, or of all found ones."""
         name = _pool_of(flow)
-        pool = self._pools[name].plus(change)
+        pools = self._pools_of(booked, flow)
+        pool = pools[name].plus(change)
         is_used_up = not pool.units or _is_reversal(name, pool)
-        self._pools[name] = Lot() if is_used_up else pool
+        pools[name] = Lot() if is_used_up else pool
 
     def note_movement(self, booked: Booked, changed: Parts) -> None:
         """Remember the changes of all parts of a movement, for a recount or an undo."""
         movement = booked.movement
-        self._recounted = recounts.add(self._recounted, changed)
+        of_recounts = {flow: change for flow, change in changed.items() if not self._is_for_sale(booked, flow)}
+        self._recounted = recounts.add(self._recounted, of_recounts)
+        if movement.reason == Action.COUNT:  # it ends the shortage
+            self._pools_for_sale.clear()
         if movement.delta < 0 and not movement.order_id:
             self._by_undo_id[flows.undo_id_of(movement.movement_id)] = flows.negate(changed)
         if booked.confirms_surplus:
@@ -283,7 +299,7 @@ class Replay:
         window.end = window.start
         waiting: deque[Booked] = deque()
         returns: defaultdict[Booked, list[Booked]] = defaultdict(list)
-        changes = _Changes(window)
+        changes = _Changes(window, self._upgraded_at)
         for booked in window.movements:
             now = booked.movement.created_at
             if booked.standing_units < 0:
@@ -331,7 +347,7 @@ class Replay:
         right = Parts()
         changed = Parts()
         for flow, part in _sort_for_valuing(booked.standing):
-            change = exact_changes[flow] if flow in exact_changes else changes.find_share(flow, part)
+            change = exact_changes[flow] if flow in exact_changes else changes.find_share(booked, flow, part)
             if change.value is None:
                 change = Lot(change.units, self._find_change_to_average(window, booked, part))
             valuation = self._value_part(window, booked, flow, part.plus(Lot(0, change.value)))
@@ -347,7 +363,7 @@ class Replay:
             changed[flow] = right[flow].minus(Lot(0, part.value))
             if booked.movement.value_delta is None and booked.movement.created_at > self._upgraded_at:
                 changed[flow] = Lot(part.units, None)  # as in the ledger, its reversal is at the average
-            changes.note_part(flow, changed[flow])
+            changes.note_part(booked, flow, changed[flow])
         changes.note_movement(booked, changed)
         revalued = (window.end.value or ZERO) - value_before - (flows.total(right).value or ZERO)
         booked.right = flows.add_parts(right, {Flow.REVALUATIONS: Lot(0, revalued)})

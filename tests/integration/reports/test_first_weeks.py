@@ -15,6 +15,14 @@ def shop(app, database, travel):
     return NewShop(Stockroom(app), travel)
 
 
+def run_batch(shop, kind, **line):
+    return shop.api.call("POST", f"/batches/{kind}", status=207, lines=[shop.item | line])["batch_id"]
+
+
+def undo(shop, batch_id):
+    assert not shop.api.send("DELETE", f"/batches/{batch_id}").json["lines"][0]["problem"]
+
+
 def test_goods_that_are_sold_short_with_only_a_purchase_cost_cost_once(shop):
     shop.create_product(purchase_cost="4.00")
     shop.sell(3, allow_short=True)
@@ -110,17 +118,11 @@ def test_a_first_cost_values_the_earlier_write_offs_in_their_report_too(shop):
 
 
 def test_an_undone_count_leaves_no_loss_if_a_delivery_before_it_is_undone_too(shop):
-    def run_batch(kind, **line):
-        return shop.api.call("POST", f"/batches/{kind}", status=207, lines=[shop.item | line])["batch_id"]
-
-    def undo(batch_id):
-        assert not shop.api.send("DELETE", f"/batches/{batch_id}").json["lines"][0]["problem"]
-
     shop.create_product()
     shop.receive(5)
-    never_came = run_batch("adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
-    undo(run_batch("counts", quantity=1))
-    undo(never_came)
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    undo(shop, run_batch(shop, "counts", quantity=1))
+    undo(shop, never_came)
     assert shop.page() == {"purchases": 20, "closing_stock": 20}
 
 
@@ -153,9 +155,29 @@ def test_a_late_sale_or_count_leaves_the_old_year_its_own_average(shop, line):
     shop.receive(3, "40.00")
     in_december = f"{shop.date_of('12-30')}T15:00:00Z"
     if line == "losses":
-        shop.api.call("POST", "/batches/counts", 207, lines=[shop.item | {"quantity": 1, "counted_at": in_december}])
+        run_batch(shop, "counts", quantity=1, counted_at=in_december)
     else:
         shop.sell(2, sold_at=in_december)
     december = shop.page(last="12-31")
     assert (december[line], december["closing_stock"]) == (8, 4)
     assert shop.page()[line] == 2 * 22
+
+
+def test_a_first_value_stays_initial_stock_if_an_undone_delivery_brings_a_shortage_back(shop):
+    shop.create_product()
+    shop.count(2)
+    shop.change_product(cost="4.00")
+    shop.sell(3, allow_short=True)
+    undo(shop, run_batch(shop, "adjustments", delta=30, reason="RECEIVED", unit_cost="4.00"))
+    assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "initial_stock": 8, "sold_ahead": 4}
+
+
+def test_units_that_were_found_for_no_sale_take_no_late_cost_from_a_surplus(shop):
+    shop.create_product()
+    shop.receive(5)
+    shop.count(10)
+    never_came = run_batch(shop, "adjustments", delta=1, reason="RECEIVED", unit_cost="48.00")
+    shop.api.adjust(shop.item, 30, reason="FOUND", for_sale=True)
+    shop.api.adjust(shop.item, -30, reason="CORRECTION")
+    undo(shop, never_came)
+    assert shop.page() == {"purchases": 20, "surpluses": 20, "result": 20, "closing_stock": 40}
