@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import stocks as stock_rows
 from store_manager.models.stocks import stock_id_of
+from store_manager.money import ZERO
 from store_manager.services.shop import shop
 from store_manager.services.stock import flows
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts
@@ -60,7 +61,7 @@ def _left_at_average(one: MovementColumns, adjustments: Parts) -> Lot:
     if one.flows and one.reason not in flows.SETTLING:
         moved = flows.total(flows.add_parts(flows.split(one), adjustments), flows.MAY_TURN_UP)
     else:
-        moved = (
-            Lot(-one.delta, one.moved_value).negated().plus(flows.total(adjustments, set(Flow) - {Flow.REVALUATIONS}))
-        )
+        added = flows.total(adjustments, set(Flow) - {Flow.REVALUATIONS})
+        has_only_late_cost = one.moved_value is None and added.value
+        moved = added.minus(Lot(-one.delta, ZERO if has_only_late_cost else one.moved_value))
     return moved.negated() if moved.units < 0 else Lot()

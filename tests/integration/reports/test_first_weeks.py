@@ -181,3 +181,13 @@ def test_units_that_were_found_for_no_sale_take_no_late_cost_from_a_surplus(shop
     shop.api.adjust(shop.item, -30, reason="CORRECTION")
     undo(shop, never_came)
     assert shop.page() == {"purchases": 20, "surpluses": 20, "result": 20, "closing_stock": 40}
+
+
+def test_an_empty_stock_remembers_the_cost_that_its_short_sales_got_later(shop):
+    shop.set_up_until("12-31")
+    shop.create_product()
+    shop.sell(5, allow_short=True)
+    shop.receive(2)
+    shop.count(1)
+    income = {"revenue": 50, "cost_of_sales": 20, "result": 30}
+    assert shop.page() == income | {"purchases": 8, "initial_stock": 16, "closing_stock": 4}

@@ -271,8 +271,10 @@ class Books:
         self.was_supplied = True
 
     def book_announcement(self, event: Event) -> None:
-        self.on_hand += event.units
-        self.sold_ahead += event.units
+        """Announced units are both on hand and owed, until the store hears of a count."""
+        if not any(later.kind is Kind.COUNT for later in self.told[self.told.index(event) :]):
+            self.on_hand += event.units
+            self.sold_ahead += event.units
 
     BOOKINGS = {  # noqa: RUF012
         Kind.DELIVERY: book_delivery,
