@@ -13,6 +13,7 @@ from store_manager.dao import indexes as index_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
+from store_manager.dao import stocks as stock_rows
 from store_manager.errors import (
     BarcodeTaken,
     Conflict,
@@ -26,13 +27,18 @@ from store_manager.errors import (
 from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, VARIANT, ResourceState
 from store_manager.models.events import PRODUCT
 from store_manager.models.former_costs import FormerCost
+from store_manager.models.intents import Scope
 from store_manager.models.products import Product
+from store_manager.models.stocks import stock_id_of
 from store_manager.services.catalogue import low_stock, packs, rules, sample_products
+from store_manager.services.documents import follow_ups
+from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import indexed_resources, legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import currencies, shop
+from store_manager.services.system import upgrades
 from store_manager.services.text import barcodes, normalization, words
 from store_manager.services.unique_values import creation, lookups, row_changes, several_claims
 from store_manager.services.unique_values.columns import ClaimKey, UniqueColumn
@@ -161,10 +167,22 @@ class _Products(UniqueResource[Product]):
                 former_cost_rows.insert(
                     FormerCost(product_id=row.product_id, held_until=clocks.now(), cost=row.estimated_cost)
                 )
+            if row.estimated_cost is None and upgrades.TO_1_5.is_finished():
+                _intend_first_values(row.product_id)
         return super().prepare_update(row, values)
 
 
 PRODUCTS = _Products()
+
+
+def _intend_first_values(product_id: UUID) -> None:
+    """Have a product's first cost brought to those of its stocks from which units without a value may have left."""
+    stocks = stock_rows.find_many(stock_id_of(product_id, one.location) for one in shop.current().all_locations)
+    for stock in stocks.values():
+        if stock.value is None and stock.version > 1:
+            intent = Intent(Scope.UNDOING, stock.stock_id, clocks.now())
+            intent.write()
+            follow_ups.note(intent)
 
 
 def category_scopes(category: str | None) -> list[str]:

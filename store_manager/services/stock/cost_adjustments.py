@@ -31,7 +31,7 @@ from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import consignment_listings, periods, sales_sums
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import shop
-from store_manager.services.stock import balances, flows, replay_windows
+from store_manager.services.stock import balances, first_values, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
 from store_manager.services.stock.flows import CostAdjustment
 from store_manager.services.stock.group_commit import intend_replay
@@ -49,6 +49,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.orders import Order
+    from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
 
 T = TypeVar("T")
@@ -116,7 +117,7 @@ def recover(stock_id: UUID, since: datetime) -> bool:
     """Propagate a stock's cost adjustments since the time of an intent. A write that is still in flight will fail."""
     if stock := stock_rows.find(StockId(stock_id), serial=True):
         balances.fence(stock)
-        propagate_since(stock.place, since)
+        _finish(stock.place, since)
     return True
 
 
@@ -128,7 +129,26 @@ def propagating_first_values() -> Iterator[None]:
     with suppress(StoreError):  # recovery does the rest
         for intent in intents:
             if stock := stock_rows.find(StockId(intent.document_id), serial=True):
-                propagate_since(stock.place, intent.at)
+                _finish(stock.place, intent.at)
+            parallel.run_in_background(intent.withdraw)
+
+
+def _finish(place: StockPlace, since: datetime) -> None:
+    """Book a stock's first value if it is due, and propagate its cost adjustments since a time (naive UTC)."""
+    for _ in conditional.attempts():
+        stock = balances.find(*place, serial=True) or balances.get(*place)
+        product = product_rows.find(place.product_id, serial=True) if stock.value is None else None
+        if product is None or not first_values.is_due(stock, product) or _book_product_cost(stock, product):
+            propagate_since(place, since)
+            return
+    raise _unfinished_error()
+
+
+def _book_product_cost(stock: Stock, product: Product) -> StockMovement | None:
+    note = "The product's first cost"
+    return _book(
+        stock, Operation(Action.REVALUE, uuid4(), note=note, unit_cost=product.estimated_cost, product=product)
+    )
 
 
 def propagate_since(place: StockPlace, since: datetime) -> None:

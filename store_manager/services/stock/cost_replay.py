@@ -114,7 +114,7 @@ class Window:
 
     def keeps_revaluation(self, booked: Booked) -> bool:
         """Tell whether a movement is a revaluation that holds. One that corrects the counts replaces earlier ones."""
-        if booked.movement.reason != Action.REVALUE or not booked.before.units:
+        if booked.movement.reason != Action.REVALUE:
             return False
         later = (one.movement for one in self.movements if one.movement.sequence > booked.movement.sequence)
         return not any(movement.reason == Action.REVALUE and movement.late_costs for movement in later)
@@ -341,7 +341,7 @@ class Replay:
     def _apply(self, window: Window, booked: Booked, changes: _Changes, now: datetime) -> None:
         """Add a movement to the end of its window, part by part, and note its right parts. It may have waited."""
         value_before = window.end.value or ZERO
-        if window.keeps_revaluation(booked):
+        if booked.before.units and window.keeps_revaluation(booked):
             window.end = _revalue(window.end, booked)
         exact_changes = changes.find_exact(booked)
         right = Parts()
@@ -430,8 +430,8 @@ class Replay:
         """Return what units that came without any cost are worth at the first cost that the stock got afterwards."""
         for later in window.movements[uncosted.movement.sequence - window.movements[0].movement.sequence + 1 :]:
             movement = later.movement
-            if window.keeps_revaluation(later):
-                return _revalue(Lot(units), later).value
+            if window.keeps_revaluation(later) and (value := self._value_as_revalued(later, units)) is not None:
+                return value
             if movement.value_delta is None or later.standing_units <= 0:
                 continue
             if (cost := self._find_cost(movement.created_at)) is not None:
@@ -442,6 +442,15 @@ class Replay:
                     round_amount(came.value or ZERO, self.product.currency), units, came.units
                 )
         return None
+
+    def _value_as_revalued(self, revaluation: Booked, units: int) -> Decimal | None:
+        """Value units at a revaluation's cost. If that is the product's, it is exact even if few or none were left."""
+        movement = revaluation.movement
+        on_hand = revaluation.before.units
+        cost = self._find_cost(movement.created_at)
+        if cost is not None and movement.opening_value == moving_average.at_unit_cost(self.product, on_hand, cost):
+            return moving_average.at_unit_cost(self.product, units, cost)
+        return _revalue(Lot(units), revaluation).value if on_hand else None
 
     def _value_part(self, window: Window, booked: Booked, flow: Flow, part: Lot) -> Valuation:
         """Value one part of a movement at the end of its window."""

@@ -1,7 +1,7 @@
 """A stock's first value is a late cost of the units that came without any cost, and so of their sales.
 
 For example, 5 units are counted without a cost, and 2 are sold. Then 10 come at 4.00. A replay gives the count 20.00,
-and the sale 8.00.
+and the sale 8.00. If the product gets its first cost of 4.00 instead, a revaluation brings the first value.
 """
 
 from __future__ import annotations
@@ -13,17 +13,29 @@ import structlog
 from store_manager.dao import stocks as stock_rows
 from store_manager.money import ZERO
 from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.known_costs import FormerCosts
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from store_manager.models.stocks import Stock, StockMovement
+    from store_manager.models.products import Product
+    from store_manager.models.stocks import LedgerMovement, Stock, StockMovement
 
 MAX_MOVEMENTS = 2_000
 """How far back a first value reaches. The writer of the stock reads them, while its sales wait."""
 
 log = structlog.get_logger(__name__)
+
+
+def is_due(head: Stock, product: Product) -> bool:
+    """Tell whether the product's cost must become a stock's first value, because units have left without any cost."""
+    if head.value is not None or product.estimated_cost is None:
+        return False
+    uncosted = _read_uncosted(head)
+    former = FormerCosts([product.product_id])
+    estimates = (former.find_cost(product, movement.created_at) for movement in uncosted if movement.delta < 0)
+    return None in estimates and _find_beginning(uncosted) is not None
 
 
 def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> StockMovement | None:
@@ -32,22 +44,24 @@ def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> 
     Return that movement. Its late cost is zero, because only the replay knows the amounts.
     """
     first = next((movement for movement in new_movements if movement.value_delta is not None), None)
-    if first is None or not (first.delta > 0 or first.opening_value):
+    if first is None or (first.delta <= 0 and first.opening_value is None):
         return None
-    version = _find_first_uncosted(head, new_movements)
-    if version is None:
+    uncosted = [movement for movement in new_movements if movement.value_delta is None] + _read_uncosted(head)
+    version = _find_beginning(uncosted)
+    if version is None or not any(movement.delta < 0 for movement in uncosted):
         return None
     first.late_costs = [*first.late_costs, (version, Flow.REVALUATIONS.value, 0, ZERO)]
     return first
 
 
-def _find_first_uncosted(head: Stock, new_movements: Sequence[StockMovement]) -> int | None:
-    """Return the version with which units first came without a value, if any have left. Those of 1.4.0 stay."""
-    earlier = stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
-    uncosted = [movement for movement in (*new_movements, *earlier) if movement.value_delta is None]
-    if not any(movement.delta < 0 for movement in uncosted):
-        return None
+def _read_uncosted(head: Stock) -> list[StockMovement | LedgerMovement]:
     if head.version > MAX_MOVEMENTS:
         log.warning("late_cost_out_of_reach", product_id=str(head.place.product_id), location=head.place.location)
+    latest = stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
+    return [movement for movement in latest if movement.value_delta is None]
+
+
+def _find_beginning(uncosted: Sequence[StockMovement | LedgerMovement]) -> int | None:
+    """Return the version with which units first came. Those of version 1.4.0 stay as they are."""
     upgraded_at = upgrades.TO_1_5.find_finish_time()
     return min((one.sequence for one in uncosted if one.delta > 0 and one.created_at > upgraded_at), default=None)

@@ -7,12 +7,16 @@ from uuid import UUID
 
 import pytest
 
+from store_manager import clocks
+from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
-from store_manager.services.stock import first_values
+from store_manager.services.stock import cost_adjustments, first_values
+from store_manager.services.system import upgrades
 from tests.support.database.keyspaces import reset
 from tests.support.shop.new_shop import NewShop
 from tests.support.shop.stock_api import Stockroom
+from tests.support.upgrades import unfinished_upgrade
 
 pytestmark = pytest.mark.one_location
 
@@ -72,9 +76,69 @@ def test_a_first_value_corrects_earlier_sales_within_its_request(shop, writer):
     shop.count(5)
     shop.sell(2)
     shop.travel.by(minutes=1)
-    with patch.object(first_values, "MAX_MOVEMENTS", 1):  # so the product's cost does not reach the sale by itself
+    with patch.object(
+        first_values, "is_due", return_value=False
+    ):  # so the product's cost does not reach the sale by itself
         shop.change_product(cost="4.00")
     shop.travel.by(minutes=1)
     FIRST_VALUES[writer](shop)
     cost = 4 if writer == "return" else 8
     assert costs_of_sales(shop) == (cost, cost)
+
+
+def import_product(shop, **costs):
+    batch = shop.api.call("POST", "/batches/products", status=207, lines=[shop.item | costs])
+    assert not batch["lines"][0]["problem"]
+
+
+@pytest.mark.parametrize(
+    ("sold", "name_cost", "field", "rest"),
+    [
+        (2, import_product, "purchase_cost", {"closing_stock": 12}),
+        (5, NewShop.change_product, "cost", {}),
+        (7, NewShop.change_product, "purchase_cost", {"sold_ahead": 8}),
+    ],
+)
+def test_the_first_cost_of_a_product_corrects_its_sales_once(shop, sold, name_cost, field, rest):
+    shop.set_up_until("12-29")
+    shop.count(5)
+    shop.sell(sold, allow_short=True)
+    shop.go_to("01-04")
+    december = shop.page(last="12-31")
+    name_cost(shop, **{field: "4.00"})
+    right = {"revenue": 10 * sold, "cost_of_sales": 4 * sold, "result": 6 * sold, "initial_stock": 20}
+    assert shop.page() == right | rest
+    assert costs_of_sales(shop) == (4 * sold, 4 * sold)
+    shop.receive(10)
+    assert shop.page() == right | {"purchases": 40, "closing_stock": 60 - 4 * sold}
+    assert shop.page(last="12-31") == december
+
+
+def test_the_first_cost_of_a_product_leaves_what_a_delivery_has_corrected(shop):
+    shop.count(5)
+    shop.sell(2)
+    shop.receive(10, "6.00")
+    shop.change_product(cost="4.00")
+    assert costs_of_sales(shop) == (12, 12)
+
+
+def test_recovery_brings_a_first_cost_that_its_request_could_not(shop):
+    shop.count(5)
+    shop.sell(2)
+    shop.travel.by(minutes=1)
+    since = clocks.now()
+    with patch.object(first_values, "is_due", side_effect=DatabaseUnavailable("The request timed out")):
+        shop.change_product(cost="4.00")
+    cost_adjustments.recover(UUID(shop.item["product_id"]), since)
+    assert costs_of_sales(shop) == (8, 8)
+
+
+def test_the_first_cost_of_a_product_leaves_the_sales_of_version_1_4(shop):
+    with unfinished_upgrade(upgrades.TO_1_5):
+        shop.count(5)
+        shop.sell(2)
+        shop.go_to("01-02")
+        upgrades.finish()
+        shop.go_to("01-04")
+        shop.change_product(cost="4.00")
+        assert shop.page() == {"revenue": 20, "result": 20, "initial_stock": 12, "closing_stock": 12}

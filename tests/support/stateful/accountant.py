@@ -16,8 +16,10 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
 - With several costs, a unit counts between the lowest and the highest in whole cents, give or take a cent for each
   movement. Revenue, purchases, an empty shelf and revaluations that nobody made stay exact.
 - Units that moved before their location knew a cost count between zero and the cost. Sales and initial stock are exact
-  again with the next delivery. Losses, surpluses and transfers keep the bound, and so does their share of the first
-  value.
+  again with the next delivery, or with the product's first cost. Losses, surpluses and transfers keep the bound, and so
+  does their share of the first value.
+- The product's first cost does not reach what is told after it with an earlier date, nor goods that had their cost from
+  a delivery which is undone after it.
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
   initial stock or a difference. Their sum is exact.
 - Once a count or a correction has found a difference, only surpluses less losses are exact, not each of them.
@@ -170,10 +172,17 @@ class Books:
 
     @property
     def is_settled(self) -> bool:
-        """Whether all units have a cost: they had one when they moved, or goods with a cost have come since."""
+        """Whether all units have a cost: they had one when they moved, or goods or the product have got one since."""
         if any(self.brings_a_cost(event) for event in self.told):
             return True
-        return all(self.had_a_cost(event) for event in self.told)
+        return all(self.had_a_cost(event) or self.got_the_product_cost(event) for event in self.told)
+
+    def got_the_product_cost(self, event: Event) -> bool:
+        """Tell whether the product has got its first cost since an event was told, while no goods had brought one."""
+        since = min(self.accountant.product_costs, default=NEVER)
+        here = [other for other in self.accountant.events if other.location == self.location]
+        had_another = any(other.costs and other.told_at <= since < other.undone_at <= self.until for other in here)
+        return event.told_at <= since <= self.until and not had_another
 
     def worth(self, units: int, *, is_sure: bool) -> Between:
         """Return the value of some units. Unless their cost `is_sure`, they may have none."""
