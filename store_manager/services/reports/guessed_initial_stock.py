@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.models.stocks import Action, MovementReason
 from store_manager.services.stock import flows
-from store_manager.services.stock.flows import Flow, Parts
+from store_manager.services.stock.flows import Flow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -131,9 +131,9 @@ class Guess:
         """Whether the first units had no cost. The stock's estimate and its first value are then initial stock."""
         return self._beginning.lacks_value
 
-    def find_unbooked(self, _movement: Movement) -> Parts:
-        """Return nothing: a revaluation leaves the earlier sales as they are."""
-        return {}
+    def includes(self, _movement: Movement) -> bool:
+        """Without a day, no movement is of the set-up. So a revaluation leaves the earlier sales as they are."""
+        return False
 
     def is_initial(self, movement: Movement, flow: Flow) -> bool:
         """Tell whether a surplus, a difference of a count or a revaluation is initial stock."""

@@ -77,13 +77,6 @@ class SetUp:
         """Tell whether a movement is dated within the set-up, and was booked in time."""
         return bool(movement.dated_at < self._ends_at and movement.created_at < self._ends_at + BOOKING_PERIOD)
 
-    def find_unbooked(self, movement: Movement) -> Parts:
-        """Return what a revaluation adds to earlier sales and losses, if the day was named only after it."""
-        is_of_set_up = movement.reason == Action.REVALUE and self.includes(movement)
-        if not is_of_set_up or movement.sequence > MAX_MOVEMENTS:
-            return {}
-        return set_up_costs.find_unbooked(self._history.stock, list(self._history.walk_back_from(movement.sequence)))
-
     def _find_corrected(self, movement: Movement) -> Movement | None:
         """Return what a movement undoes, or the count that has taken off the units which it finds again."""
         earlier = islice(self._history.walk_back_from(movement.sequence - 1), MAX_MOVEMENTS)
@@ -115,6 +108,12 @@ def _list_net_parts(movements: list[Movement]) -> list[int]:
     return [part.units for part in flows.add_parts(*map(flows.split, movements)).values()]
 
 
+def _as_revaluation(parts: Parts) -> Parts:
+    """Return the same amount as a revaluation. Transfers keep their part, because another stock has booked it."""
+    transferred = flows.total(parts, {Flow.TRANSFERS})
+    return flows.add_parts({Flow.TRANSFERS: transferred, Flow.REVALUATIONS: flows.total(parts).minus(transferred)})
+
+
 class InitialStock:
     """Tells the initial stock in the movements of one stock. Plain sales and deliveries need no further read."""
 
@@ -136,6 +135,9 @@ class InitialStock:
         """
         if not parts and movement.created_at <= self._upgraded_at:  # 1.4.0 skips adjustments that cancel out
             return {}, {}
+        if self._is_taken_back(movement):
+            movement = movement.replace(late_costs=[])
+            parts = _as_revaluation(parts)
         if not movement.late_costs and movement.reason != Action.REVALUE:
             initial = self._select_initial(movement, parts)
             return initial, {flow: part for flow, part in parts.items() if flow not in initial}
@@ -145,11 +147,22 @@ class InitialStock:
             if cost.flow in _FLOWS and (cost.units or cost.value) and self._corrects_initial(movement, cost)
         )
         if movement.delta or movement.reason == Action.REVALUE:
-            unbooked = self._rule.find_unbooked(movement)
+            unbooked = self._find_unbooked(movement)
             parts = flows.add_parts(parts, unbooked, {Flow.REVALUATIONS: flows.total(unbooked).negated()})
             own = flows.add_parts(parts, flows.negate(flows.sum_cost_adjustments(movement.late_costs)))
             initial = flows.add_parts(initial, self._select_initial(movement, own))
         return initial, flows.add_parts(parts, flows.negate(initial))
+
+    def _find_unbooked(self, movement: Movement) -> Parts:
+        """Return what a revaluation adds to earlier sales and losses, if the day was named only after it."""
+        if movement.reason != Action.REVALUE or not self._rule.includes(movement):
+            return {}
+        return set_up_costs.find_unbooked(self._history.stock, self._history.walk_back_from(movement.sequence))
+
+    def _is_taken_back(self, movement: Movement) -> bool:
+        """Tell whether a movement has booked a revaluation as a late cost, and the set-up no longer includes that."""
+        revaluation = set_up_costs.find_booked(movement, self._history.get)
+        return revaluation is not None and not self._rule.includes(revaluation)
 
     def _select_initial(self, movement: Movement, parts: Parts) -> Parts:
         return {flow: part for flow, part in parts.items() if flow in _FLOWS and self._rule.is_initial(movement, flow)}

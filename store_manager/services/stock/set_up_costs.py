@@ -4,6 +4,7 @@ For example, 10 units are counted at a mistyped cost of 40.00, and 1 is sold. A 
 count. A replay then gives the sale 4.00, and leaves nothing to revalue. Deliveries keep their own cost.
 
 The owner may name the last day of set-up afterwards. The reports then find the same correction by `find_unbooked`.
+If the day is moved back or cleared, they take back what `find_booked` shows. Margins stay as booked.
 """
 
 from __future__ import annotations
@@ -12,6 +13,8 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING
+
+import structlog
 
 from store_manager import clocks
 from store_manager.dao import conditional
@@ -24,7 +27,7 @@ from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from datetime import datetime
 
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
@@ -34,6 +37,8 @@ if TYPE_CHECKING:
 
 _CORRECTED = (Flow.COST_OF_SALES, Flow.DAMAGED, Flow.LOST)
 """What the counted goods have become, apart from initial stock."""
+
+log = structlog.get_logger(__name__)
 
 
 def revalue(
@@ -64,10 +69,19 @@ def revalue(
 
 def _plan_late_costs(stock: Stock, revaluation: Revaluation) -> tuple[CostAdjustment, ...]:
     product = product_rows.find(stock.place.product_id)
-    if product is None or stock.version >= replay_windows.MAX_MOVEMENTS:
+    if product is None or not stock.on_hand:
+        return ()
+    if stock.version >= replay_windows.MAX_MOVEMENTS:
+        log.warning("late_cost_out_of_reach", product_id=str(product.product_id), location=stock.place.location)
         return ()
     value = moving_average.at_unit_cost(product, stock.on_hand, revaluation.unit_cost)
-    return _list_late_costs(stock, list(balances.read_back(stock, since=None)), Lot(stock.on_hand, value))
+    newest_first = list(balances.read_back(stock, since=None))
+    late_costs = _list_late_costs(stock, newest_first, Lot(stock.on_hand, value))
+    previous = next((movement for movement in newest_first if movement.reason == Action.REVALUE), None)
+    if not late_costs or previous is None or previous.late_costs:
+        return late_costs
+    # The reports add the previous one's correction on reading. This name tells them to take it off again.
+    return (*late_costs, CostAdjustment(previous.sequence, Flow.REVALUATIONS.value, 0, ZERO))
 
 
 def _list_late_costs(
@@ -89,11 +103,36 @@ def _list_late_costs(
     return tuple(late_costs)
 
 
-def find_unbooked(stock: Stock, newest_first: Sequence[StockMovement | LedgerMovement]) -> Parts:
+def find_booked(
+    movement: StockMovement | LedgerMovement, get: Callable[[int], StockMovement | LedgerMovement]
+) -> StockMovement | LedgerMovement | None:
+    """Return the revaluation that has corrected the counts, if a movement is that one or the result of its replay.
+
+    `get` returns the stock's movement of a version. A first value is none of these, because it needs no set-up.
+    """
+    named = _list_revalued_versions(movement) if movement.reason == Action.RECOST else []
+    revaluation = get(max(named)) if named else movement
+    if revaluation.reason != Action.REVALUE or not revaluation.late_costs or revaluation.opening_value is not None:
+        return None
+    between = map(get, range(revaluation.sequence + 1, movement.sequence))
+    has_another_cause = any(one.late_costs or flows.needs_replay(one) for one in between)
+    return None if has_another_cause else revaluation
+
+
+def _list_revalued_versions(movement: StockMovement | LedgerMovement) -> list[int]:
+    return [version for version, flow, *_ in movement.late_costs if flow == Flow.REVALUATIONS]
+
+
+def find_unbooked(stock: Stock, movements: Iterator[StockMovement | LedgerMovement]) -> Parts:
     """Return what a revaluation adds to earlier sales and losses, if that is not booked. Nothing is written.
 
-    `newest_first` has the revaluation and all movements before it.
+    `movements` yields the revaluation, and then all before it. These are read only if something may be unbooked.
     """
+    revaluation = next(movements)
+    is_booked = revaluation.late_costs and not _list_revalued_versions(revaluation)
+    if is_booked or revaluation.opening_value is not None or revaluation.sequence > replay_windows.MAX_MOVEMENTS:
+        return {}
+    newest_first = [revaluation, *movements]
     positions = [number for number, movement in enumerate(newest_first) if movement.reason == Action.REVALUE]
     corrected = _replay_revaluation(stock, newest_first)
     if len(positions) == 1:

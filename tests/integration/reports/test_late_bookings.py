@@ -6,12 +6,13 @@ from unittest.mock import patch
 from uuid import UUID
 
 import pytest
+from structlog.testing import capture_logs
 
 from store_manager import clocks
 from store_manager.errors import DatabaseUnavailable
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
-from store_manager.services.stock import cost_adjustments, first_values
+from store_manager.services.stock import cost_adjustments, first_values, replay_windows, set_up_costs
 from store_manager.services.system import upgrades
 from tests.support.database.keyspaces import reset
 from tests.support.shop.new_shop import NewShop
@@ -142,3 +143,35 @@ def test_the_first_cost_of_a_product_leaves_the_sales_of_version_1_4(shop):
         shop.go_to("01-04")
         shop.change_product(cost="4.00")
         assert shop.page() == {"revenue": 20, "result": 20, "initial_stock": 12, "closing_stock": 12}
+
+
+@pytest.mark.parametrize("last_day", ["12-31", None])
+def test_moving_the_day_back_takes_back_the_revaluations_that_were_booked_under_it(shop, last_day):
+    shop.change_product(cost="4.00")
+    shop.set_up_until("01-10")
+    shop.count(10)
+    shop.sell(1)
+    shop.api.adjust(shop.item, -1, reason="DAMAGED")
+    shop.go_to("01-05")
+    shop.api.revalue(shop.item, "2.00")
+    shop.sell(1)
+    shop.api.revalue(shop.item, "1.00")
+    same = {"revenue": 20, "closing_stock": 7}
+    with patch.object(set_up_costs, "_replay_revaluation", side_effect=AssertionError("the history is read")):
+        booked = shop.page()
+    assert booked == same | {"initial_stock": 10, "cost_of_sales": 2, "losses": 1, "result": 17}
+    shop.api.call("PATCH", "/locations/main", set_up_until=last_day and shop.date_of(last_day))
+    moved = {"initial_stock": 40, "cost_of_sales": 6, "losses": 4, "revaluations": -23, "result": -13}
+    assert shop.page() == same | moved
+
+
+def test_a_late_cost_beyond_its_limit_is_logged(shop):
+    shop.set_up_until("12-31")
+    shop.count(5)
+    shop.sell(2)
+    with capture_logs() as logged:
+        with patch.object(first_values, "MAX_MOVEMENTS", 1):
+            shop.receive(1)
+        with patch.object(replay_windows, "MAX_MOVEMENTS", 1):
+            shop.api.revalue(shop.item, "5.00")
+    assert [line["event"] for line in logged].count("late_cost_out_of_reach") == 2

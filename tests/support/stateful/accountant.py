@@ -20,6 +20,7 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
   does their share of the first value.
 - The product's first cost does not reach what is told after it with an earlier date, nor goods that had their cost from
   a delivery which is undone after it.
+- After the last day of set-up has moved, a revaluation may include the units that were sent away before it.
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
   initial stock or a difference. Their sum is exact.
 - Once a count or a correction has found a difference, only surpluses less losses are exact, not each of them.
@@ -113,7 +114,8 @@ class Accountant:
     def __init__(self) -> None:
         self.events: list[Event] = []
         self.product_costs: dict[datetime, Decimal] = {}
-        self.set_up_until: dict[str, date] = {}
+        self.set_up_until: dict[str, date | None] = {}
+        self.has_moved_a_day = False
 
     def hear(self, event: Event) -> Event:
         self.events.append(event)
@@ -256,6 +258,8 @@ class Books:
 
     def book_revaluation(self, event: Event) -> None:
         units = max(event.units, self.on_hand)
+        if self.accountant.has_moved_a_day:
+            units -= sum(other.units for other in self.told if other.kind is Kind.DISPATCH and other.at < event.at)
         change = (self.worth(units, is_sure=True) - self.worth(units, is_sure=True)).or_nothing()
         is_owned = self.is_owned(event)
         if is_owned is not False:

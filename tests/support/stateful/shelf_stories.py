@@ -84,6 +84,9 @@ def draw(seed: int) -> Story:
             position = 0 if day_is_named == "at once" else random.randrange(len(steps) // 2, len(steps))
             insert(position, shelf, partial(Staff.name_the_last_day_of_set_up, day=random.choice(DAYS[:-1])))
     steps += [Step(DAYS[-1], shelf, Staff.finish, random.random()) for shelf in range(len(LOCATIONS))]
+    if day_is_named == "at once" and seed % 2 == 0:  # the owner moves the day, or clears it
+        move = partial(Staff.name_the_last_day_of_set_up, day=random.choice([None, *DAYS[:-1]]))
+        insert(random.randrange(len(steps) * 3 // 4, len(steps)), 0, move)
     return Story(costs, steps)
 
 

@@ -138,7 +138,8 @@ class Staff:
             self.accountant.product_costs[clocks.now()] = Decimal(fields.get("cost") or fields["purchase_cost"])
 
     def name_the_last_day_of_set_up(self, day):
-        made(self.send("PATCH", f"/locations/{self.shelf.location}", set_up_until=f"{day}"))
+        made(self.send("PATCH", f"/locations/{self.shelf.location}", set_up_until=day and f"{day}"))
+        self.accountant.has_moved_a_day |= self.shelf.location in self.accountant.set_up_until
         self.accountant.set_up_until[self.shelf.location] = day
 
     # Judgements
