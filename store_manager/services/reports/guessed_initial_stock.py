@@ -147,10 +147,16 @@ class Guess:
         """Tell whether a movement values units of unknown value, or corrects such a revaluation at once."""
         first = movement
         while first.reason == Action.REVALUE and first.opening_value is None and first.sequence > 1:
-            first = self._history.get(first.sequence - 1)
+            first = self._find_previous(first)
             if first.reason != Action.REVALUE or not _is_soon(movement, first.created_at):
                 return False
         return first.opening_value is not None or _is_delivery(first)
+
+    def _find_previous(self, movement: Movement) -> Movement:
+        """Return the movement before. The replay of a revaluation belongs to that revaluation."""
+        previous = self._history.get(movement.sequence - 1)
+        cause = self._history.get(previous.sequence - 1) if previous.reason == Action.RECOST else previous
+        return cause if cause.reason == Action.REVALUE and cause.late_costs else previous
 
     @cached_property
     def _beginning(self) -> _Beginning:

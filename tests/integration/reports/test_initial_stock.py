@@ -95,7 +95,7 @@ STORIES = {
     # Units without a cost
     "count 10, cost 4": {"initial_stock": 40},
     "count 10, cost 3, sell 1, revalue 400, revalue 4": {"initial_stock": 39},
-    "count 10, sell 1, revalue 4, wait 8, revalue 3": {"initial_stock": 36, "revaluations": -9},
+    "count 10, sell 1, revalue 4, wait 8, revalue 3": {"initial_stock": 40, "revaluations": -9},
     "count 10, buy 5 4": {"initial_stock": 40},
     "count 10, deliver 5 400, deliver 5 4, undo_first": {"initial_stock": 40},
 }
