@@ -88,7 +88,8 @@ def test_a_first_value_corrects_earlier_sales_within_its_request(shop, writer):
 
 
 def import_product(shop, **costs):
-    batch = shop.api.call("POST", "/batches/products", status=207, lines=[shop.item | costs])
+    sku = shop.api.get(f"/products/{shop.item['product_id']}")["sku"]
+    batch = shop.api.call("POST", "/batches/products", status=207, lines=[{"sku": sku, **costs}])
     assert not batch["lines"][0]["problem"]
 
 
