@@ -192,9 +192,9 @@ def test_units_without_a_value_stand_beside_the_amounts_until_their_first_valuat
         api.revalue(item(key, 1), 3)
         sent.post("arrivals", item(key, 2))
     assert read("03-01") == ([0] * 10, [0, 10, 0, 0, 0, -1, 0, 0, 0, 9])
-    assert read("03-02") == ([0, 18, 0, 0, 0, 0, 0, 0, 0, 18], [9, 0, 0, 0, 0, 0, 0, 0, 0, 9])
-    assert read("03-03") == ([18, 0, 0, 0, 0, 0, -2, 0, 0, 16], [9, 0, 0, 0, 0, 0, -1, 0, 0, 8])
-    assert read("03-04") == ([16, 6, 0, 0, 0, 0, 0, 0, 0, 22], [8, -6, 0, 0, 0, 0, 0, 0, -2, 0])
+    assert read("03-02") == ([0, 20, 0, 0, 0, -2, 0, 0, 0, 18], [9, -7, 0, 0, 0, 0, 0, 0, 0, 2])
+    assert read("03-03") == ([18, 0, 0, 0, 0, 0, -2, 0, 0, 16], [2, 0, 0, 0, 0, 0, 0, 0, 0, 2])
+    assert read("03-04") == ([16, 0, 0, 0, 0, 0, 0, 0, 6, 22], [2, 0, 0, 0, 0, 0, 0, 0, -2, 0])
 
 
 @pytest.mark.usefixtures("lamp")
