@@ -326,7 +326,10 @@ def _plan(window: Window) -> Operation | None:
     is_needed = right.parts or any(not one.units for one in adjustments)  # a later replay may begin between two of them
     if not is_needed:
         return None
-    sold_ahead = Lot(0, window.sum_sold_ahead_change()) if upgrades.TO_1_5.is_finished() else Lot()
+    sold_ahead = Lot()
+    if upgrades.TO_1_5.is_finished():
+        sold_ahead = Lot(0, window.sum_sold_ahead_change())
+        right = replace(right, surplus_change=window.sum_surplus_change())
     return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments, sold_ahead=sold_ahead)
 
 

@@ -66,6 +66,11 @@ class Booked:
         return flows.add_parts(self.right, flows.negate(self.parts))
 
     @property
+    def moves_units_for_sale(self) -> bool:
+        """Whether it finds units for a sale, or takes such units off again."""
+        return bool(flows.sold_ahead_of(self.movement).units * self.movement.delta > 0)
+
+    @property
     def confirms_surplus(self) -> bool:
         """Whether it is a count that agrees."""
         return self.movement.reason == Action.COUNT and not self.movement.delta
@@ -137,6 +142,19 @@ class Window:
                 change += flows.total(adjustments[movement.sequence], flows.ALL_SURPLUSES).value or ZERO
         return change
 
+    def sum_surplus_change(self) -> Decimal:
+        """Return what the cost adjustments add to the unconfirmed surplus. A stock's first units are no part of it."""
+        change = ZERO
+        was_counted = not self.movements or self.movements[0].movement.sequence > 1
+        for booked in self.movements:
+            brings_first_units = not was_counted and not booked.before.units
+            was_counted |= booked.movement.reason == Action.COUNT
+            if booked.confirms_surplus:
+                change = ZERO
+            elif not brings_first_units and not booked.moves_units_for_sale:
+                change += flows.total(booked.adjustment, flows.ALL_SURPLUSES).value or ZERO
+        return change
+
     def list_cost_adjustments(self) -> list[CostAdjustment]:
         """Return what the movements lack of their right parts."""
         return [
@@ -179,10 +197,7 @@ class _Changes:
         return self._pools_for_sale if self._is_for_sale(booked, flow) else self._pools
 
     def _is_for_sale(self, booked: Booked, flow: Flow) -> bool:
-        """Tell whether a part finds units for a sale, or takes such units off again."""
-        movement = booked.movement
-        follows_shortage = flows.sold_ahead_of(movement).units * movement.delta > 0
-        return bool(flow is Flow.SURPLUSES and follows_shortage and movement.created_at > self._upgraded_at)
+        return flow is Flow.SURPLUSES and booked.moves_units_for_sale and booked.movement.created_at > self._upgraded_at
 
     def find_share(self, booked: Booked, flow: Flow, part: Lot) -> Lot:
         """Return the change of a part that reverses some of all missing units, or of all found ones."""

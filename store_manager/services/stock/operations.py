@@ -36,6 +36,8 @@ class Undo:
 
     parts: Parts
     value_after: Decimal | None
+    surplus_change: Decimal | None = None
+    """What it adds to the value of the unconfirmed surplus. If None, that is all that it adds to surpluses."""
 
 
 class Finds(StrEnum):

@@ -399,6 +399,8 @@ def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision
         parts = {Flow.SURPLUSES: Lot(decision.delta, decision.value)}
     if operation.action is Action.COUNT and not decision.delta:
         found = NO_UNITS
+    elif operation.undo and operation.undo.surplus_change is not None:
+        found = _add_to_surplus(before.found, {Flow.SURPLUSES: Lot(0, operation.undo.surplus_change)})
     elif _changes_surplus(before, operation, parts):
         found = _add_to_surplus(before.found, parts)
     else:
