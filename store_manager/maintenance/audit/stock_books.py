@@ -12,6 +12,7 @@ from collections import defaultdict
 from datetime import UTC, date
 from decimal import Decimal
 from functools import cached_property, partial
+from operator import attrgetter
 from threading import Lock
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
@@ -234,7 +235,7 @@ def _compare_reports(history: History, estimator: Estimator, reports: _Reports) 
     opening, entries, closing, owed = reports.books.read(stock, estimator, movements)
     if (reached := opening.value + sum(one.value or ZERO for one in entries)) != closing.value:
         yield f"is worth {closing.value}, but its roll-forward leads to {reached}"
-    sold_ahead = [one for one in entries if one.is_sold_ahead]
+    sold_ahead = list(filter(attrgetter("is_sold_ahead"), entries))
     booked = sum((one.value or ZERO for one in sold_ahead), ZERO)
     has_right_units = sum(one.units for one in sold_ahead) == stock.units_sold_ahead  # `audit.shortages` reports others
     if has_right_units and booked != owed:

@@ -364,10 +364,14 @@ def _plan(
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
     if head is not None and head.value is None and not balance.replays_as_1_4:
-        first = first_values.name_uncosted_units(head, [one for change in changes for one in change.movements])
+        first = first_values.name_uncosted_units(head, _list_movements(changes))
         if first is not None:
             completed = [_with_follow_up(one, place, first) for one in completed]
     return _Plan(operations, completed, changes, balance, at)
+
+
+def _list_movements(changes: list[stock_rows.StockChange]) -> list[StockMovement]:
+    return [movement for change in changes for movement in change.movements]
 
 
 def _with_follow_up(completed: CompletedOperation, place: StockPlace, first_value: StockMovement) -> CompletedOperation:
@@ -408,7 +412,7 @@ def _prepare(
         copied = None  # an earlier batch has deleted them
     drained = copied.last_version if copied else before.drained
     after = build_head(place, plan.completed[-1].decision.last, plan.at, drained)
-    movements = [movement for change in plan.changes for movement in change.movements]
+    movements = _list_movements(plan.changes)
     after.lost_at = head.lost_at if head else None
     if any(map(flows.may_be_loss, movements)):
         after.lost_at = plan.at
