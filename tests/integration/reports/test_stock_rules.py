@@ -137,6 +137,18 @@ def test_the_list_of_goods_sold_ahead_leaves_out_a_settled_shortage_that_had_no_
     assert shop.api.get(url)["stocks"] == []
 
 
+def test_a_count_ends_the_liability_of_an_archived_and_untracked_product_that_is_brought_back(shop):
+    url = f"/products/{shop.item['product_id']}"
+    play(shop, "The cost is 4.00. Sell 3.")
+    shop.change_product(tracked=False)
+    shop.api.send("DELETE", url)
+    assert shop.page()["sold_ahead"] == 12
+    shop.api.call("POST", f"{url}/restoration")
+    shop.change_product(tracked=True)
+    shop.count(0)
+    assert "sold_ahead" not in shop.page()
+
+
 def test_the_account_has_the_number_of_the_surpluses_and_the_page_warns_until_it_has_its_own(shop):
     play(shop, "The cost is 4.00. Sell 3.")
     names = ("payments:CARD", "sales", "inventory", "cost_of_goods_sold", "stock_surpluses")
