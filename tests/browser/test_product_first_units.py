@@ -12,11 +12,11 @@ def books_of(site, sku):
     return site.get(f"/stocks/{product['product_id']}")["quantity"], figures
 
 
-def undo(page, title):
+def undo(page, title, outcome="The edit was undone."):
     page.open("/office#/products/edits")
     page.click("Undo", row=title)
     page.click("Undo")
-    page.see("The edit was undone.")
+    page.see(outcome)
 
 
 def test_bought_units_are_one_delivery_despite_a_lost_response_and_can_become_owned(page, site):
@@ -72,6 +72,15 @@ def test_owned_variants_are_a_first_count_that_can_become_a_delivery_after_a_sal
     site.post(
         "/sales", {"items": [{"product_id": variant["product_id"], "quantity": 1}], "payments": [{"method": "CARD"}]}
     )
+    title = f"{word} : 1 nouvelle variante · Already owned"
+    undo(page, title, "Nothing was undone.")
+    page.see("receive them first and then undo again")
+    page.open("/office#/products")
+    page.click("Latest edits")
+    page.see(title)
+    assert "Undone" not in page.row(title)
+
     site.post(f"/stocks/{variant['product_id']}/adjustments", {"delta": 12, "reason": "RECEIVED"})
-    undo(page, f"{word} : 1 nouvelle variante · Already owned")
+    undo(page, title)
+    page.wait(lambda: "Undone" in page.row(title), "the mark")
     assert books_of(site, word) == (11, {"purchases": "48.00"})

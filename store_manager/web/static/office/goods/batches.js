@@ -4,7 +4,8 @@ import { call, newKey, Refused, Unanswered } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @typedef {{ note: string, title: string, batches: Schema<"BatchHead">[] }} Change */
+/** @typedef {"all" | "some" | "none"} Undone How many lines of a change are undone. */
+/** @typedef {{ note: string, title: string, batches: Schema<"BatchHead">[], undone?: Undone }} Change */
 
 const MAX_LISTED = 10;
 
@@ -28,6 +29,23 @@ export async function undoBatches(batchIds) {
     kept.push(...lines.filter((line) => line.taken_back === "refused"));
   }
   return kept;
+}
+
+/**
+ * Read what an undo has achieved. A batch's head tells only that somebody tried.
+ * @param {Change} change @returns {Promise<Undone>}
+ */
+export async function readUndone({ batches }) {
+  const lines = [];
+  for (const { batch_id } of batches) {
+    lines.push(...(await call("GET", "/batches/{batch_id}", { path: { batch_id } })).lines);
+  }
+  const changed = lines.filter((line) => line.outcome !== "unchanged" && line.outcome !== "refused");
+  const standing = changed.filter((line) => line.taken_back !== "changed" && line.taken_back !== "unchanged");
+  if (standing.length === 0) {
+    return "all";
+  }
+  return changed.some((line) => line.taken_back === "changed") ? "some" : "none";
 }
 
 /** Return the note that the batches of one change share. @param {string} title */

@@ -15,14 +15,18 @@ const t = texts("edits");
 /** @param {Change[]} rows @param {(change: Change) => Promise<void>} undo */
 export function changeTable(rows, undo, label = t("latest")) {
   /** @param {Change} change */
-  const wasUndone = ({ batches }) => batches.some((one) => one.taken_back_at);
+  const wasUndone = ({ undone }) => undone === "all" || undone === "some";
   // An undo that was cut short can be repeated, so the button stays.
   /** @param {Change} change */
   const undoCell = (change) =>
     may("take_back_batch") &&
     h(Action, { run: () => undo(change), class: "quiet" }, t(wasUndone(change) ? "undo_again" : "undo"));
   /** @param {Change} change */
-  const titleCell = (change) => [change.title, " ", wasUndone(change) && h("span", { class: "mark" }, t("was_undone"))];
+  const titleCell = (change) => [
+    change.title,
+    " ",
+    wasUndone(change) && h("span", { class: "mark" }, t(change.undone === "all" ? "was_undone" : "was_partly_undone")),
+  ];
   return table({
     label,
     rows,

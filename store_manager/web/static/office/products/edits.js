@@ -7,7 +7,7 @@ import { Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { listChanges, undoBatches } from "../goods/batches.js";
+import { listChanges, readUndone, undoBatches } from "../goods/batches.js";
 import { changeTable } from "../goods/change-table.js";
 import { FIRST_UNITS } from "./first-units.js";
 
@@ -21,10 +21,25 @@ export const REFERENCE = "Edit of several products";
 export const PRICE_CHANGES = "Prices of a category";
 
 /** Undo an edit, and return what to tell people. @param {Change} change */
-export async function undoEdit({ batches }) {
-  const kept = await undoBatches(batches.map((batch) => batch.batch_id));
-  return { text: t("undone"), warning: kept.length ? t("not_undone", { count: kept.length }) : "" };
+export async function undoEdit(change) {
+  const kept = await undoBatches(change.batches.map((batch) => batch.batch_id));
+  if (kept.length === 0) {
+    return { text: t("undone"), warning: "" };
+  }
+  const isFirstUnits = change.batches[0].reference === FIRST_UNITS;
+  return {
+    text: t((await readUndone(change)) === "none" ? "nothing_undone" : "partly_undone"),
+    warning: t(isFirstUnits ? "units_not_undone" : "not_undone", { count: kept.length }),
+  };
 }
+
+/** Return changes with what an undo has achieved, if somebody has tried one. @param {Change[]} changes */
+const withUndone = (changes) =>
+  Promise.all(
+    changes.map(async (one) =>
+      one.batches.some((batch) => batch.taken_back_at) ? { ...one, undone: await readUndone(one) } : one,
+    ),
+  );
 
 /** Each new product has its own, so many more are listed. */
 const MAX_FIRST_UNITS = 100;
@@ -38,8 +53,8 @@ async function readChanges() {
   /** @param {Change} change */
   const originOf = ({ batches }) => label(batches[0].kind === "counts" ? "origin_owned" : "origin_bought");
   return {
-    edits: [...edits, ...prices],
-    firstUnits: firstUnits.map((one) => ({ ...one, title: `${one.title} · ${originOf(one)}` })),
+    edits: await withUndone([...edits, ...prices]),
+    firstUnits: await withUndone(firstUnits.map((one) => ({ ...one, title: `${one.title} · ${originOf(one)}` }))),
   };
 }
 
@@ -63,8 +78,7 @@ export function Edits() {
 
   return [
     h(Heading, { title: label("edits"), back: [href("products"), label("title")] }),
-    outcome.text && h(Notice, { kind: "good" }, outcome.text),
-    outcome.warning && h(Notice, { kind: "warn" }, outcome.warning),
+    outcome.text && h(Notice, { kind: outcome.warning ? "warn" : "good" }, `${outcome.text} ${outcome.warning}`),
     loaded(changes, ({ edits, firstUnits }) => [
       edits.length > 0 && changeTable(edits, undo),
       firstUnits.length > 0 && [
