@@ -15,7 +15,7 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     page.see("Gross profit")
     shown = " ".join(page.driver.find_element("css selector", "main").text.split())
     assert "Gross profit $12.00 Losses -$12.00 Result before other expenses $0.00" in shown
-    assert "Stock brought in (first counts) $40.00" in shown
+    assert "Stock brought in (first counts and their corrections) $40.00" in shown
     page.check("period")
     assert "stock,closing_stock,20.00" in save_file(page, tmp_path, "Save as CSV", "*.csv").read_text()
     page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
@@ -47,3 +47,15 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     page.check("journal-late-export")
     text = save_file(page, tmp_path, "Save the file", "late-*.journal").read_text()
     assert ("expenses:stock_losses  12.00 CAD" in text, "revenues:sales" in text) == (True, False)
+
+
+def test_the_warning_about_goods_sold_ahead_leads_to_the_field_of_their_number(page, site):
+    items = [{"product_id": site.product(1, cost="4.00")["product_id"], "quantity": 3}]
+    site.post("/sales", {"items": items, "payments": [{"method": "CARD"}], "allow_short": True})
+    page.open("/office#/reports/period")
+    page.see("The account for goods sold ahead has no number.")
+    page.click("Account numbers")
+    page.fill("Goods sold ahead", "2190")
+    page.click("Save")
+    page.see_no("has no number")
+    assert {"account": "sold_ahead", "number": "2190"} in site.get("/shop")["accounts"]

@@ -21,7 +21,7 @@ def test_home_leads_an_owner_to_the_day_and_the_activity_log_shows_it(page, site
     page.see(QUESTION)
     page.check("set-up-home")
     page.click("Choose the day")
-    page.see("The reports of past periods can change.")
+    page.see("The reports of past periods can change.", "can hide a theft")
     page.fill("Last day of set-up", str(today + timedelta(days=95)))
     page.click("Save")
     page.see("Choose a day at most 90 days ahead.")

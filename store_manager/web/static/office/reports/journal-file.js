@@ -30,18 +30,29 @@ const PROGRAMS = {
 
 /** @param {{ query: Query, accounts: Accounts }} props `accounts` are those of the journal. */
 export function JournalTools({ query, accounts }) {
-  const [open, setOpen] = useState("");
-  const settings = shop();
-  const onClose = () => setOpen("");
-  /** @param {string} name */
-  const button = (name) => h("button", { type: "button", class: "quiet", onClick: () => setOpen(name) }, t(name));
+  const [isOpen, setOpen] = useState(false);
   return h(
     "div",
     { class: "buttons" },
-    may("export_journal") && button("export"),
-    may("change_shop") && button("numbers"),
-    open === "export" && h(ExportDialog, { query, onClose }),
-    open === "numbers" && settings && h(NumbersDialog, { shop: settings, accounts, onClose }),
+    may("export_journal") && h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, t("export")),
+    h(NumbersButton, { accounts }),
+    isOpen && h(ExportDialog, { query, onClose: () => setOpen(false) }),
+  );
+}
+
+/** Lets an owner enter the numbers of these accounts. @param {{ accounts: Accounts, onDone?: () => void }} props */
+export function NumbersButton({ accounts, onDone }) {
+  const [isOpen, setOpen] = useState(false);
+  const settings = shop();
+  function onClose() {
+    setOpen(false);
+    onDone?.();
+  }
+  return (
+    may("change_shop") && [
+      h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, t("numbers")),
+      isOpen && settings && h(NumbersDialog, { shop: settings, accounts, onClose }),
+    ]
   );
 }
 

@@ -10,6 +10,7 @@ import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { ALL } from "../scope.js";
+import { NumbersButton } from "./journal-file.js";
 
 /** @typedef {import("../../ui/api.js").Schema<"PeriodBooks">} Books */
 /** @typedef {[name: string, amount: string, isTotal?: boolean]} Row */
@@ -66,7 +67,10 @@ export function Period({ days }) {
       h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print")),
     ),
     !books.revenues_agree && h(Notice, { kind: "warn" }, t("revenues_differ")),
-    books.sold_ahead_lacks_number && h(Notice, { kind: "warn" }, t("sold_ahead_lacks_number")),
+    books.sold_ahead_lacks_number && [
+      h(Notice, { kind: "warn" }, t("sold_ahead_lacks_number")),
+      h(NumbersButton, { accounts: [["sold_ahead", reports("account_sold_ahead")]], onDone: load.reload }),
+    ],
     books.unknown_units !== 0 && h(Notice, { kind: "warn" }, reports("unknown_units_text")),
     h(
       "div",
