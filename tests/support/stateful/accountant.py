@@ -24,6 +24,8 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
   initial stock or a difference. Their sum is exact.
 - Once a count or a correction has found a difference, only surpluses less losses are exact, not each of them.
+- Units that an older till has announced may be in both the closing stock and the liability, until a count. The
+  difference of the two is exact.
 """
 
 from collections import defaultdict
@@ -284,10 +286,10 @@ class Books:
         self.was_supplied = True
 
     def book_announcement(self, event: Event) -> None:
-        """Announced units are both on hand and owed, until the store hears of a count."""
+        """Announced units may be both on hand and owed, until the store hears of a count."""
         if not any(later.kind is Kind.COUNT for later in self.told[self.told.index(event) :]):
-            self.on_hand += event.units
-            self.sold_ahead += event.units
+            for line in ("closing_stock", "sold_ahead"):
+                self.lines[line] += self.worth(event.units, is_sure=False)
 
     BOOKINGS = {  # noqa: RUF012
         Kind.DELIVERY: book_delivery,

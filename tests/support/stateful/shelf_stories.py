@@ -110,7 +110,7 @@ def play(story: Story, app: Flask, database: Database) -> Staff:
         _judge_months(staff)
         books.judge(staff.get, staff.key, sku=staff.sku)
         findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(staff.key))
-        assert not findings, f"Findings of the audit: {findings}"
+        assert findings == []
     return staff
 
 
