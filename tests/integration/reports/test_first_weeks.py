@@ -201,5 +201,6 @@ def test_the_first_value_of_a_first_count_does_not_leave_with_a_later_surplus(sh
     shop.change_product(cost="4.00")
     shop.count(7)
     shop.go_to("01-04")
-    shop.count(4)
-    assert shop.page()["closing_stock"] == 16
+    shop.receive(10)
+    shop.count(14)
+    assert shop.page()["closing_stock"] == 56
