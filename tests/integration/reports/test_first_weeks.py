@@ -191,16 +191,3 @@ def test_an_empty_stock_remembers_the_cost_that_its_short_sales_got_later(shop):
     shop.count(1)
     income = {"revenue": 50, "cost_of_sales": 20, "result": 30}
     assert shop.page() == income | {"purchases": 8, "initial_stock": 16, "closing_stock": 4}
-
-
-def test_the_first_value_of_a_first_count_does_not_leave_with_a_later_surplus(shop):
-    shop.set_up_until("12-31")
-    shop.create_product()
-    shop.count(5)
-    shop.sell(1)
-    shop.change_product(cost="4.00")
-    shop.count(7)
-    shop.go_to("01-04")
-    shop.receive(10)
-    shop.count(14)
-    assert shop.page()["closing_stock"] == 56

@@ -14,7 +14,7 @@ from tests.support.stateful.shelves import Staff
 @pytest.mark.quick
 def test_the_store_offers_what_is_on_the_shelf_and_keeps_the_books_of_an_accountant(app, database):
     insisted = Counter()
-    for seed in (41, 62):  # together they need the flag on each kind of request
+    for seed in (41, 57):  # together they need the flag on each kind of request
         insisted += shelf_stories.play(shelf_stories.draw(seed), app, database).insisted
     assert insisted.keys() >= {"sale", "order", "edit", "exchange", "handover", "damage", "count"}
 
