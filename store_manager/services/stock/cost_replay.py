@@ -97,12 +97,6 @@ class Booked:
         return (is_for_sale or movement.reason == Action.COUNT) and not self.before.units
 
     @property
-    def has_other_result(self) -> bool:
-        """Whether the right stock after it differs from the booked one."""
-        before = Lot(self.before.units, self.before.value or ZERO)
-        return self.after != before.plus(Lot(self.movement.delta, self.movement.value_delta))
-
-    @property
     def standing_units(self) -> int:
         """The units of its standing parts; negative if they leave."""
         return flows.total(self.standing).units
@@ -414,21 +408,22 @@ class Replay:
 
     def _find_change_to_average(self, window: Window, booked: Booked, part: Lot) -> Decimal:
         """Return what a part lacks of the average, if it reverses units that had no value."""
-        stock = window.end
-        at_average = stock.part(part.units).value if stock.units else self._find_last_average(window, booked, part)
+        at_average = self._find_average(window, booked, part)
         return ZERO if at_average is None else at_average - (part.value or ZERO)
 
-    def _follows_last_average(self, window: Window, booked: Booked, flow: Flow) -> bool:
-        """Tell whether units follow the former average at which they came, because nobody has named their cost."""
+    def _follows_average(self, window: Window, booked: Booked, flow: Flow) -> bool:
+        """Tell whether units follow the average at which they came, because nobody has named their cost."""
         if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.movement.created_at <= self._upgraded_at:
             return False
-        return booked.is_at_last_average and not window.has_named_cost(booked)
+        return (booked.is_at_average or booked.is_at_last_average) and not window.has_named_cost(booked)
 
-    def _find_last_average(self, window: Window, found: Booked, came: Lot) -> Decimal | None:
-        """Return the right value of units that came at their stock's last average, or at that of another location.
+    def _find_average(self, window: Window, found: Booked, came: Lot) -> Decimal | None:
+        """Return the right value of units at their stock's average, else at its last one, else at another location's.
 
-        It is None if all units with that average were undone.
+        It is None if that average is unknown, or if all units with it were undone.
         """
+        if window.end.units:
+            return window.end.part(came.units).value
         movement = found.movement
         earlier = [one for one in window.movements if one.movement.sequence < movement.sequence]
         is_whole_history = len(earlier) == movement.sequence - 1
@@ -436,9 +431,10 @@ class Replay:
             others = (one for other in self.windows if other is not window for one in other.movements)
             earlier = [one for one in others if one.movement.created_at <= movement.created_at]
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
-        if not sources or not sources[-1].has_other_result:
+        if all(one.movement.value_delta is None and not one.after.value for one in sources):
             return came.value
-        averages = [one.after for one in sources if one.after.units and one.after.value is not None]
+        stocks = (window.start, *(one.after for one in sources))
+        averages = [stock for stock in stocks if stock.units and stock.value is not None]
         return averages[-1].part(came.units).value if averages else None
 
     def _find_first_cost(self, window: Window, uncosted: Booked, units: int) -> Decimal | None:
@@ -476,8 +472,8 @@ class Replay:
         if part.units < 0:
             return self._value_leaving(stock, booked, flow, -part.units, abs(own_value))
         known_value = None if booked.movement.value_delta is None else abs(own_value)
-        if known_value is not None and self._follows_last_average(window, booked, flow):
-            known_value = self._find_last_average(window, booked, Lot(part.units, known_value))
+        if known_value is not None and self._follows_average(window, booked, flow):
+            known_value = self._find_average(window, booked, Lot(part.units, known_value))
         brought = self._find_brought(stock, booked, flow, known_value)
         product = self._find_product(stock, booked, brought)
         valuation = moving_average.add(stock.value, stock.units, part.units, brought, product)

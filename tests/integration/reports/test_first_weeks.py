@@ -5,6 +5,7 @@ import pytest
 from tests.support.database.keyspaces import reset
 from tests.support.shop.locations import NORTH, add_location
 from tests.support.shop.new_shop import NewShop
+from tests.support.shop.purchasing import purchase
 from tests.support.shop.stock_api import Stockroom
 
 
@@ -21,6 +22,14 @@ def run_batch(shop, kind, **line):
 
 def undo(shop, batch_id):
     assert not shop.api.send("DELETE", f"/batches/{batch_id}").json["lines"][0]["problem"]
+
+
+def buy(shop, units, unit_cost):
+    """Return a function that corrects the cost of this purchase."""
+    line = shop.item | {"quantity": units}
+    order = purchase(shop.api, line | {"unit_cost": unit_cost}).sent()
+    order.post("arrivals", line)
+    return lambda right_cost: order.post("costs", shop.item | {"unit_cost": right_cost})
 
 
 def test_goods_that_are_sold_short_with_only_a_purchase_cost_cost_once(shop):
@@ -191,3 +200,23 @@ def test_an_empty_stock_remembers_the_cost_that_its_short_sales_got_later(shop):
     shop.count(1)
     income = {"revenue": 50, "cost_of_sales": 20, "result": 30}
     assert shop.page() == income | {"purchases": 8, "initial_stock": 16, "closing_stock": 4}
+
+
+def test_units_that_came_at_the_last_average_follow_a_cost_that_is_corrected_and_put_back(shop):
+    shop.create_product()
+    correct_cost = buy(shop, 1, "4.00")
+    shop.sell(1)
+    shop.count(2)
+    right = shop.page()
+    correct_cost("40.00")
+    assert shop.page()["surpluses"] == 80
+    correct_cost("4.00")
+    assert shop.page() == right
+
+
+def test_units_that_came_at_the_average_of_an_undone_delivery_get_the_cost_of_their_product(shop):
+    shop.create_product(cost="4.00")
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    shop.api.adjust(shop.item, 2, reason="RECEIVED")
+    undo(shop, never_came)
+    assert shop.page() == {"purchases": 8, "closing_stock": 8}
