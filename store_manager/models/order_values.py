@@ -66,12 +66,15 @@ def value_goods(order: Order) -> dict[UUID, SoldGoods]:
     stored = order.head.stock_values
     if not stored:
         return {}
+    if is_return_without_sale(order):
+        return {key: _value_without_sale(order.returns[0], key, -value) for key, value in stored[FULFILMENT].items()}
+    return _value_sold_goods(order)
+
+
+def _value_sold_goods(order: Order) -> dict[UUID, SoldGoods]:
+    stored = order.head.stock_values
     remaining = dict(order.remaining)
-    goods = {  # a stock's value has the decimal places of the currency
-        key: SoldGoods(Decimal(1).scaleb(int(value.as_tuple().exponent)))
-        for by_product in stored.values()
-        for key, value in by_product.items()
-    }
+    goods = {key: SoldGoods(_step_of(value)) for by_product in stored.values() for key, value in by_product.items()}
     pricings = {line.row.product_id: line.pricing for line in order.present_lines}
 
     def add(product_id: UUID, units: int, version: int) -> None:
@@ -96,10 +99,27 @@ def value_goods(order: Order) -> dict[UUID, SoldGoods]:
 
 def value_return(order: Order, returned: Handover) -> dict[UUID, Decimal]:
     """Return by product the value that a return puts back into the stock, where it is known."""
-    if not any(order.demand.values()) and order.terms.is_sale:
-        return _value_at_line_costs(order, returned)
     found = value_goods(order).items()
-    return {key: goods.restocked[returned.number] for key, goods in found if returned.number in goods.restocked}
+    values = {key: goods.restocked[returned.number] for key, goods in found if returned.number in goods.restocked}
+    return _value_at_line_costs(order, returned) | values if is_return_without_sale(order) else values
+
+
+def is_return_without_sale(order: Order) -> bool:
+    """Tell whether an order has sold nothing, and only stands for its return."""
+    return order.terms.is_sale and not any(order.demand.values())
+
+
+def _step_of(value: Decimal) -> Decimal:
+    """Return the smallest amount of the currency, whose decimal places a stock's value has."""
+    return Decimal(1).scaleb(int(value.as_tuple().exponent))
+
+
+def _value_without_sale(returned: Handover, product_id: UUID, restocked_value: Decimal) -> SoldGoods:
+    """Return the goods of a return without a sale. Its written-off units cost as much as the restocked ones."""
+    step = _step_of(restocked_value)
+    units = _count_units(returned)[product_id]
+    value = round_to_step(Fraction(restocked_value) * units / returned.restocked[product_id], step)
+    return SoldGoods(step, -units, -value, value - restocked_value, {returned.number: restocked_value})
 
 
 def _value_at_line_costs(order: Order, returned: Handover) -> dict[UUID, Decimal]:

@@ -222,6 +222,7 @@ class OrderRow(VersionedModel):
     """What the sold goods had cost the shop, if that is known. Margins and returns use it.
 
     It has the value that left the stock, by the version of a `Handover` or `FULFILMENT`, and then by product.
+    A return without a sale has a negative one, once a late cost has changed what it brought into the stock.
     """
     indexes_payments = hidden(columns.Boolean(static=True))
     """Whether the references of its payments are in the search index. Servers before 1.4.0 do not write them there."""

@@ -33,7 +33,7 @@ from store_manager.maintenance.audit.findings import (
 )
 from store_manager.maintenance.audit.orders import find_missing_data
 from store_manager.models.locations import ALL
-from store_manager.models.order_values import value_goods
+from store_manager.models.order_values import is_return_without_sale, value_goods
 from store_manager.models.orders import OrderStatus
 from store_manager.models.products import Product
 from store_manager.models.stocks import Action, MovementReason, stock_id_of
@@ -111,7 +111,7 @@ class MarginSums:
             return set()
         known, rounding = {key for key, goods in value_goods(order).items() if goods.value is not None}, ZERO
         # Version 1.1.0 gave a return without a receipt another cost than the stock.
-        has_no_receipt = order.terms.is_sale and order.returns and not any(order.demand.values())
+        has_no_receipt = order.returns and is_return_without_sale(order)
         if has_no_receipt and not upgrades.TO_1_2.was_unfinished_at(head.created_at):
             known = {line.row.product_id for line in order.present_lines if line.pricing.tracked}
             rounding = len(order.lines) * _step_of(order) / 2  # the stock rounds each line's cost, the margins don't

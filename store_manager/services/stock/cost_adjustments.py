@@ -284,8 +284,8 @@ def _start_of(window: Window) -> datetime:
 
 
 def _find_sales(movements: list[StockMovement | LedgerMovement]) -> dict[UUID, Order]:
-    """Return the orders for which these movements took units, by id."""
-    sales = [movement for movement in movements if movement.reason in SELLING and movement.delta]
+    """Return the orders for which these movements took units or brought some back, by id."""
+    sales = [movement for movement in movements if movement.reason in (*SELLING, Action.RETURN) and movement.delta]
     order_ids = {sale.order_id for sale in sales if sale.order_id}
     orders = chain.from_iterable(map(sum_rows.find_orders, chunks.split(order_ids, sum_rows.MAX_KEYS)))
     return {order.head.order_id: order for order in orders}

@@ -18,7 +18,7 @@ from uuid import uuid5
 
 from store_manager.models.consignments import StepAction
 from store_manager.models.handovers import HandoverKind
-from store_manager.models.order_values import value_goods
+from store_manager.models.order_values import is_return_without_sale, value_goods
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
 from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO, round_amount
@@ -252,11 +252,13 @@ class Replay:
         self.transfers = transfers
         self.outflows: defaultdict[UUID, list[Booked]] = defaultdict(list)
         """By order or transfer, the movements that took its units. `run` fills it."""
+        self._returns_without_sale: dict[UUID, Booked] = {}
 
     def run(self) -> None:
         """Give every movement its right parts, and every window its end. It repeats until no value changes."""
         everything = [booked for window in self.windows for booked in window.movements]
         self._note_outflows(everything)
+        self._returns_without_sale = {one.movement.order_id: one for one in everything if self._lacks_its_sale(one)}
         for number in range(MAX_PASSES):
             self._is_first_pass = number == 0
             values_before = [booked.moved for booked in everything]
@@ -273,10 +275,17 @@ class Replay:
                 self.outflows[movement.order_id or movement.consignment_id].append(booked)
                 booked.moved = movement.moved_value
 
+    def _lacks_its_sale(self, booked: Booked) -> bool:
+        """Tell whether a movement is a return without a sale. One of version 1.4.0 keeps its value."""
+        movement = booked.movement
+        order = self.orders.get(movement.order_id)
+        return order is not None and movement.created_at > self._upgraded_at and is_return_without_sale(order)
+
     def correct_order(self, order: Order) -> Order:
         """Return an order with the right values in the place of those that it has stored.
 
         An order from a till's record is settled before it has all its values. It gets the missing ones too.
+        A return without a sale has a value only while that differs from the booked one.
         """
         product_id = self.product.product_id
         is_sold = order.head.settled and order.head.status in SALE_STATUSES
@@ -286,6 +295,10 @@ class Replay:
             was_stored = by_product.pop(product_id, None) is not None
             if sale.moved is not None and (was_stored or is_sold):
                 by_product[product_id] = sale.moved
+        if returned := self._returns_without_sale.get(order.head.order_id):
+            values.setdefault(FULFILMENT, {}).pop(product_id, None)
+            if returned.moved not in (None, returned.movement.moved_value):
+                values[FULFILMENT][product_id] = -returned.moved
         return order.replace(stock_values={version: by_product for version, by_product in values.items() if by_product})
 
     def value_steps(self, transfer: Consignment) -> Iterator[tuple[ConsignmentRow, Decimal]]:
@@ -413,6 +426,8 @@ class Replay:
 
     def _follows_average(self, window: Window, booked: Booked, flow: Flow) -> bool:
         """Tell whether units follow the average at which they came, because nobody has named their cost."""
+        if flow is Flow.COST_OF_SALES:
+            return booked.movement.order_id in self._returns_without_sale
         if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.movement.created_at <= self._upgraded_at:
             return False
         return (booked.is_at_average or booked.is_at_last_average) and not window.has_named_cost(booked)

@@ -220,3 +220,18 @@ def test_units_that_came_at_the_average_of_an_undone_delivery_get_the_cost_of_th
     shop.api.adjust(shop.item, 2, reason="RECEIVED")
     undo(shop, never_came)
     assert shop.page() == {"purchases": 8, "closing_stock": 8}
+
+
+@pytest.mark.parametrize("sold", [1, 3], ids=["into a stock", "into an empty stock"])
+def test_a_return_without_a_receipt_follows_a_corrected_cost_also_in_the_margins(shop, sold):
+    shop.create_product()
+    correct_cost = buy(shop, 3, "40.00")
+    shop.sell(sold)
+    items = [shop.item | {"quantity": 2}, shop.item | {"quantity": 1, "restock": False}]
+    shop.api.call("POST", "/returns", items=items, method="CARD")
+    for cost in (4, 40):
+        correct_cost(cost)
+        page = shop.page()
+        assert (page["cost_of_sales"], page["closing_stock"]) == ((sold - 2) * cost, (5 - sold) * cost)
+        [margin] = shop.api.get(f"/orders/reports/margins?from={shop.date_of('12-01')}")["margins"]
+        assert (margin["cost"], margin["written_off"]) == (f"{(sold - 3) * cost}.00", f"{cost}.00")
