@@ -442,6 +442,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
     if original.delta < 0:
         _require_units_for_whole_batch(stock, movements, own_ids, settled)
+    original = undoing.with_late_costs(original, movements)
     return _with_undo_value(stock, _build_opposite(batch, stock, original, settled), original)
 
 

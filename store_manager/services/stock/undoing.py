@@ -15,13 +15,13 @@ from store_manager import clocks
 from store_manager.models.order_values import value_goods
 from store_manager.money import ZERO
 from store_manager.services.stock import balances, cost_adjustments, flows, group_commit, rules
-from store_manager.services.stock.flows import Flow
+from store_manager.services.stock.flows import CostAdjustment, Flow, MovementT
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance, Decision, Operation, Undo
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from decimal import Decimal
     from uuid import UUID
 
@@ -64,6 +64,23 @@ def _sum_overstated_cost(replay: Replay, product_id: UUID) -> Decimal:
     for order in replay.orders.values():
         overstated += _cost_of(order, product_id) - _cost_of(replay.correct_order(order), product_id)
     return overstated
+
+
+def with_late_costs(original: MovementT, movements: Iterable[MovementColumns]) -> MovementT:
+    """Return a movement that took units with what later ones have added to their value, which its undo brings back.
+
+    Other movements stay as they are, because their undo is replayed.
+    """
+    if original.delta >= 0 or original.value_delta is None or not upgrades.TO_1_5.is_finished():
+        return original
+    late_costs = (CostAdjustment._make(cost) for movement in movements for cost in movement.late_costs)
+    added = flows.sum_cost_adjustments(cost for cost in late_costs if cost.version == original.sequence)
+    added.pop(Flow.REVALUATIONS, None)
+    parts = flows.add_parts(flows.split(original), added) if original.flows else {}
+    return original.replace(
+        value_delta=original.value_delta + flows.total(added).value,
+        flows={flow.value: tuple(part) for flow, part in parts.items()},
+    )
 
 
 def plan_reversal(stock: Stock, operation: Operation, original: MovementColumns) -> Operation:

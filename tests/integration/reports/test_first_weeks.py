@@ -235,3 +235,16 @@ def test_a_return_without_a_receipt_follows_a_corrected_cost_also_in_the_margins
         assert (page["cost_of_sales"], page["closing_stock"]) == ((sold - 2) * cost, (5 - sold) * cost)
         [margin] = shop.api.get(f"/orders/reports/margins?from={shop.date_of('12-01')}")["margins"]
         assert (margin["cost"], margin["written_off"]) == (f"{(sold - 3) * cost}.00", f"{cost}.00")
+
+
+@pytest.mark.parametrize("surplus", [0, 2])
+def test_the_undo_of_a_count_brings_its_units_back_at_their_corrected_cost(shop, surplus):
+    shop.create_product()
+    correct_cost = buy(shop, 3, "40.00")
+    shop.count(3 + surplus)
+    mistyped = run_batch(shop, "counts", quantity=1)
+    correct_cost("4.00")
+    undo(shop, mistyped)
+    page = shop.page()
+    assert (page.get("losses"), page.get("surpluses", 0)) == (None, 4 * surplus)
+    assert page["closing_stock"] == 4 * (3 + surplus)
