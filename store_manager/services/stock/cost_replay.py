@@ -54,6 +54,8 @@ class Booked:
     parts: Parts
     standing: Parts
     """The parts without what was reversed."""
+    adjusted_at: datetime | None = None
+    """When the latest cost adjustment that names it was booked."""
     right: Parts = field(default_factory=dict)
     moved: Decimal | None = None
     """The right value of its units; None if it is unknown."""
@@ -64,6 +66,11 @@ class Booked:
     def adjustment(self) -> Parts:
         """What it lacks of its right parts."""
         return flows.add_parts(self.right, flows.negate(self.parts))
+
+    def has_changed_since(self, at: datetime) -> bool:
+        """Tell whether an earlier replay or this one has changed it since a time. Settling alone changes nothing."""
+        changes = [flow for flow, part in self.adjustment.items() if flow is not Flow.SURPLUSES or not part.units]
+        return bool(changes) or (self.adjusted_at is not None and self.adjusted_at >= at)
 
     @property
     def moves_units_for_sale(self) -> bool:
@@ -435,7 +442,8 @@ class Replay:
     def _find_average(self, window: Window, found: Booked, came: Lot) -> Decimal | None:
         """Return the right value of units at their stock's average, else at its last one, else at another location's.
 
-        It is None if that average is unknown, or if all units with it were undone.
+        It is None if that average is unknown, or if all units with it were undone. A former average holds as it was
+        booked, unless the movements that led to it have changed since.
         """
         if window.end.units:
             return window.end.part(came.units).value
@@ -446,7 +454,7 @@ class Replay:
             others = (one for other in self.windows if other is not window for one in other.movements)
             earlier = [one for one in others if one.movement.created_at <= movement.created_at]
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
-        if all(one.movement.value_delta is None and not one.after.value for one in sources):
+        if not sources or not any(one.has_changed_since(movement.created_at) for one in earlier):
             return came.value
         stocks = (window.start, *(one.after for one in sources))
         averages = [stock for stock in stocks if stock.units and stock.value is not None]

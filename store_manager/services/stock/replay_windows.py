@@ -167,6 +167,7 @@ class _WalkBack:
         self._was_value_forgotten = False
         """Whether one of the movements has taken the stock's first value back."""
         self._adjustments_by_version: defaultdict[int, list[CostAdjustment]] = defaultdict(list)
+        self._adjusted_at: dict[int, datetime] = {}
         self._searches: list[_Search] = []
         self._newest_first: list[Booked] = []
 
@@ -184,6 +185,7 @@ class _WalkBack:
         self._as_corrected = self._as_corrected.minus(flows.total(parts))
         before = Lot(self._as_booked.units, None if self._is_value_unknown else self._as_booked.value)
         booked = Booked(movement, before, parts, standing={} if movement.late_costs and not movement.delta else parts)
+        booked.adjusted_at = self._adjusted_at.get(movement.sequence)
         self._newest_first.append(booked)
         self._continue_searches(booked)
         return booked
@@ -215,6 +217,7 @@ class _WalkBack:
         """Keep what a movement adds to earlier ones. The window must reach those of the causes and first values."""
         for adjustment in map(CostAdjustment._make, movement.late_costs):
             self._adjustments_by_version[adjustment.version].append(adjustment)
+            self._adjusted_at.setdefault(adjustment.version, movement.created_at)
             if movement.delta or (self._cause and movement.sequence >= self._cause):
                 self._oldest_needed_version = min(self._oldest_needed_version, adjustment.version)
 

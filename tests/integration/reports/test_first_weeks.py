@@ -1,7 +1,13 @@
 """The accountant's page in a shop's first weeks: short sales, costs that come late, and counts during the set-up."""
 
+from datetime import timedelta
+from uuid import UUID
+
 import pytest
 
+from store_manager import clocks
+from store_manager.models.stocks import StockPlace
+from store_manager.services.stock import cost_adjustments
 from tests.support.database.keyspaces import reset
 from tests.support.shop.locations import NORTH, add_location
 from tests.support.shop.new_shop import NewShop
@@ -248,3 +254,16 @@ def test_the_undo_of_a_count_brings_its_units_back_at_their_corrected_cost(shop,
     page = shop.page()
     assert (page.get("losses"), page.get("surpluses", 0)) == (None, 4 * surplus)
     assert page["closing_stock"] == 4 * (3 + surplus)
+
+
+def test_a_replay_changes_no_sale_that_took_its_last_average_after_the_late_cost(shop):
+    shop.create_product()
+    shop.receive(3)
+    shop.sell(3)
+    shop.sell(2, allow_short=True)
+    buy(shop, 2, "40.00")
+    shop.travel.by(seconds=1)
+    shop.sell(1, allow_short=True)
+    booked = shop.page()
+    cost_adjustments.propagate_since(StockPlace(UUID(shop.item["product_id"])), clocks.now() - timedelta(hours=1))
+    assert shop.page() == booked
