@@ -130,6 +130,12 @@ class Window:
         corrections = (one.movement for one in self.movements if one.movement.reason != Action.RECOST)
         return any(version == booked.movement.sequence for one in corrections for version, *_ in one.late_costs)
 
+    def had_no_average(self, booked: Booked) -> bool:
+        """Tell whether the stock has never had a value before a movement."""
+        first = self.movements[0].movement.sequence
+        earlier = self.movements[: booked.movement.sequence - first]
+        return first == 1 and all(one.movement.value_delta is None for one in earlier)
+
     def sum_sold_ahead_change(self) -> Decimal:
         """Return what the cost adjustments add to the value of the units that are still sold ahead."""
         units = self.stock.units_sold_ahead
@@ -449,8 +455,7 @@ class Replay:
             return window.end.part(came.units).value
         movement = found.movement
         earlier = [one for one in window.movements if one.movement.sequence < movement.sequence]
-        is_whole_history = len(earlier) == movement.sequence - 1
-        if is_whole_history and all(one.movement.value_delta is None for one in earlier):
+        if window.had_no_average(found):
             others = (one for other in self.windows if other is not window for one in other.movements)
             earlier = [one for one in others if one.movement.created_at <= movement.created_at]
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
@@ -470,7 +475,8 @@ class Replay:
                 continue
             if (cost := self._find_cost(movement.created_at)) is not None:
                 return moving_average.at_unit_cost(self.product, units, cost)
-            if not later.is_at_average and Flow.COST_OF_SALES not in later.standing:
+            is_at_own_average = later.is_at_average or (later.is_at_last_average and not window.had_no_average(later))
+            if not is_at_own_average and Flow.COST_OF_SALES not in later.standing:
                 came = flows.total(later.standing, set(Flow) - {Flow.REVALUATIONS})
                 return moving_average.share_of(
                     round_amount(came.value or ZERO, self.product.currency), units, came.units

@@ -267,3 +267,14 @@ def test_a_replay_changes_no_sale_that_took_its_last_average_after_the_late_cost
     booked = shop.page()
     cost_adjustments.propagate_since(StockPlace(UUID(shop.item["product_id"])), clocks.now() - timedelta(hours=1))
     assert shop.page() == booked
+
+
+def test_short_sales_get_the_cost_of_the_first_delivery_that_really_came(shop):
+    shop.set_up_until("12-31")
+    shop.create_product()
+    shop.sell(8, allow_short=True)
+    undo(shop, run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00"))
+    shop.count(1)
+    shop.receive(1)
+    income = {"revenue": 80, "cost_of_sales": 32, "result": 48}
+    assert shop.page() == income | {"initial_stock": 36, "purchases": 4, "closing_stock": 8}
