@@ -12,6 +12,7 @@ import structlog
 
 from store_manager.dao import stocks as stock_rows
 from store_manager.money import ZERO
+from store_manager.services.stock import flows
 from store_manager.services.stock.flows import Flow
 from store_manager.services.stock.known_costs import FormerCosts
 from store_manager.services.system import upgrades
@@ -32,10 +33,10 @@ def is_due(head: Stock, product: Product) -> bool:
     """Tell whether the product's cost must become a stock's first value, because units have left without any cost."""
     if head.value is not None or product.estimated_cost is None:
         return False
-    uncosted = _read_uncosted(head)
+    latest = _read_latest(head)
     former = FormerCosts([product.product_id])
-    estimates = (former.find_cost(product, movement.created_at) for movement in uncosted if movement.delta < 0)
-    return None in estimates and _find_beginning(uncosted) is not None
+    estimates = (former.find_cost(product, movement.created_at) for movement in _list_uncosted_outflows(latest))
+    return None in estimates and _find_beginning(latest) is not None
 
 
 def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> StockMovement | None:
@@ -46,22 +47,27 @@ def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> 
     first = next((movement for movement in new_movements if movement.value_delta is not None), None)
     if first is None or (first.delta <= 0 and first.opening_value is None):
         return None
-    uncosted = [movement for movement in new_movements if movement.value_delta is None] + _read_uncosted(head)
-    version = _find_beginning(uncosted)
-    if version is None or not any(movement.delta < 0 for movement in uncosted):
+    latest = [movement for movement in new_movements if movement.value_delta is None] + _read_latest(head)
+    version = _find_beginning(latest)
+    if version is None or not _list_uncosted_outflows(latest):
         return None
     first.late_costs = [*first.late_costs, (version, Flow.REVALUATIONS.value, 0, ZERO)]
     return first
 
 
-def _read_uncosted(head: Stock) -> list[StockMovement | LedgerMovement]:
+def _read_latest(head: Stock) -> list[StockMovement | LedgerMovement]:
     if head.version > MAX_MOVEMENTS:
         log.warning("late_cost_out_of_reach", product_id=str(head.place.product_id), location=head.place.location)
-    latest = stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
-    return [movement for movement in latest if movement.value_delta is None]
+    return stock_rows.list_movements(head, before=head.version + 1, limit=MAX_MOVEMENTS)
 
 
-def _find_beginning(uncosted: Sequence[StockMovement | LedgerMovement]) -> int | None:
-    """Return the version with which units first came. Those of version 1.4.0 stay as they are."""
+def _list_uncosted_outflows(latest: Sequence[StockMovement | LedgerMovement]) -> list[StockMovement | LedgerMovement]:
+    """Return what has left a stock of unknown value. An undo may have taken back the value with which it was booked."""
+    return [one for one in latest if one.delta < 0 and (one.value_delta is None or not flows.is_undo(one))]
+
+
+def _find_beginning(latest: Sequence[StockMovement | LedgerMovement]) -> int | None:
+    """Return the version with which units first came without a cost. Those of version 1.4.0 stay as they are."""
+    uncosted = [movement for movement in latest if movement.value_delta is None]
     upgraded_at = upgrades.TO_1_5.find_finish_time()
     return min((one.sequence for one in uncosted if one.delta > 0 and one.created_at > upgraded_at), default=None)

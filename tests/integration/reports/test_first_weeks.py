@@ -278,3 +278,16 @@ def test_short_sales_get_the_cost_of_the_first_delivery_that_really_came(shop):
     shop.receive(1)
     income = {"revenue": 80, "cost_of_sales": 32, "result": 48}
     assert shop.page() == income | {"initial_stock": 36, "purchases": 4, "closing_stock": 8}
+
+
+@pytest.mark.parametrize("name_cost", [lambda shop: shop.receive(1), lambda shop: shop.change_product(cost="4.00")])
+def test_a_first_value_corrects_the_sales_that_an_undone_delivery_has_left_without_a_cost(shop, name_cost):
+    shop.create_product()
+    shop.count(12)
+    never_came = run_batch(shop, "adjustments", delta=4, reason="RECEIVED", unit_cost="40.00")
+    shop.sell(5)
+    undo(shop, never_came)
+    shop.travel.by(minutes=1)
+    name_cost(shop)
+    page = shop.page()
+    assert (page["initial_stock"], page["cost_of_sales"], page["result"]) == (48, 20, 30)
