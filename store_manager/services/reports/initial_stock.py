@@ -175,11 +175,16 @@ class InitialStock:
             if cost.flow == Flow.REVALUATIONS and may_give_first_value:
                 return self.has_the_estimate  # the amount replaces an estimate
             if cost.flow == Flow.SURPLUSES and flows.sold_ahead_of(named) != Lot():
-                return not cost.units and self._became_initial(named, movement)
+                return self._became_initial(named, movement)
         return self._rule.is_initial(named, Flow(cost.flow))
 
     def _became_initial(self, sold_ahead: Movement, now: Movement) -> bool:
         """Tell whether a count has since turned units that were sold ahead into initial stock."""
-        later = map(self._history.get, range(sold_ahead.sequence, now.sequence))
-        count = next((one for one in later if one.reason == Action.COUNT), None)
+        versions = range(sold_ahead.sequence, now.sequence)
+        counts = (one for one in map(self._history.get, versions) if one.reason == Action.COUNT)
+        count = next((one for one in counts if not self._was_undone(one, now)), None)
         return count is not None and bool(count.sold_ahead) and self._rule.is_initial(count, Flow.SURPLUSES)
+
+    def _was_undone(self, count: Movement, now: Movement) -> bool:
+        undo_id = flows.undo_id_of(count.movement_id)
+        return any(one.movement_id == undo_id for one in map(self._history.get, range(count.sequence, now.sequence)))

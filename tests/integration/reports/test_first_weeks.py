@@ -291,3 +291,14 @@ def test_a_first_value_corrects_the_sales_that_an_undone_delivery_has_left_witho
     name_cost(shop)
     page = shop.page()
     assert (page["initial_stock"], page["cost_of_sales"], page["result"]) == (48, 20, 30)
+
+
+def test_the_first_cost_of_a_shortage_that_was_partly_returned_and_then_counted_is_initial_stock(shop):
+    shop.set_up_until("12-31")
+    shop.create_product()
+    sale = shop.sell(3, allow_short=True)
+    shop.api.on(sale, "returns", items=[shop.item | {"quantity": 1}])
+    shop.count(5)
+    shop.receive(1)
+    income = {"revenue": 20, "cost_of_sales": 8, "result": 12}
+    assert shop.page() == income | {"initial_stock": 28, "purchases": 4, "closing_stock": 24}
