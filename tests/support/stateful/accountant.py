@@ -18,6 +18,7 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
 - Units that moved before their location knew a cost count between zero and the cost. Sales and initial stock are exact
   again with the next delivery, or with the product's first cost. Losses, surpluses and transfers keep the bound, and so
   does their share of the first value.
+- If only an open purchase order names a cost, units count between zero and that cost.
 - The product's first cost does not reach what is told after it with an earlier date, nor goods that had their cost from
   a delivery which is undone after it.
 - After the last day of set-up has moved, a revaluation may include the units that were sent away before it.
@@ -98,6 +99,8 @@ class Event:
     """Each unit cost that was named for it, by the time from which it holds."""
     dispatch: "Event | None" = None
     undone_at: datetime = NEVER
+    is_ordered: bool = False
+    """Whether it is the arrival of a purchase order, which is open again once that is undone."""
 
     def cost_at(self, moment: datetime) -> Decimal | None:
         named = [cost for since, cost in self.costs.items() if since <= moment]
@@ -142,7 +145,8 @@ class Books:
         self.standing = [event for event in accountant.events if event.at <= until < event.undone_at]
         self.told = [event for event in self.standing if event.location == location]
         named = [cost for event in accountant.events for cost in event.costs_since(until)]
-        costs = [*named, *accountant.product_costs.values()] or [Decimal(0)]
+        ordered = [cost for event in accountant.events if event.is_ordered for cost in event.costs.values()]
+        costs = [*named, *accountant.product_costs.values()] or ordered or [Decimal(0)]
         self.cost = Between(min(costs).quantize(CENT, "ROUND_FLOOR"), max(costs).quantize(CENT, "ROUND_CEILING"))
         self.lines: dict[str, Between] = defaultdict(Between)
         self.on_hand = self.sold_ahead = 0

@@ -256,7 +256,7 @@ class Staff:
         path = f"/purchase-orders/{draft['purchase_order_id']}"
         self.post(f"{path}/dispatch")
         self.post(f"{path}/arrivals", items=items)
-        return path, self.tell(Kind.DELIVERY, units, cost=cost)
+        return path, self.tell(Kind.DELIVERY, units, cost=cost, is_ordered=True)
 
     def ring_up(self, item):
         sale = self.insist("sale", "POST", "/sales", fits=self.units_of(item) <= self.free, **self.basket(item))
