@@ -100,7 +100,8 @@ class SetUp:
         if movement.reason != Action.COUNT or movement.sequence > stock_history.PAGE_SIZE:
             return False
         earlier = flows.without_undone(list(self._history.walk_back_from(movement.sequence - 1)))
-        return not any(one.reason == Action.COUNT for one in earlier) and not any(_list_net_parts(earlier))
+        has_begun = any(one.reason in (Action.COUNT, Action.RETURN) for one in earlier)
+        return not has_begun and not any(_list_net_parts(earlier))
 
 
 def _list_net_parts(movements: list[Movement]) -> list[int]:

@@ -302,3 +302,13 @@ def test_the_first_cost_of_a_shortage_that_was_partly_returned_and_then_counted_
     shop.receive(1)
     income = {"revenue": 20, "cost_of_sales": 8, "result": 12}
     assert shop.page() == income | {"initial_stock": 28, "purchases": 4, "closing_stock": 24}
+
+
+def test_a_count_after_the_set_up_is_no_first_movement_if_as_many_units_were_returned_as_sold(shop):
+    shop.set_up_until("12-28")
+    shop.create_product(cost="4.00")
+    shop.api.call("POST", "/returns", items=[shop.item | {"quantity": 2}], method="CARD")
+    shop.sell(2)
+    shop.go_to("01-04")
+    shop.count(3)
+    assert shop.page() == {"surpluses": 12, "result": 12, "closing_stock": 12}
