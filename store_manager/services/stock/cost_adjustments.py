@@ -320,14 +320,15 @@ def _correct_stocks(cause: StockPlace, replay: Replay, happened_at: datetime | N
 
 def _plan(window: Window) -> Operation | None:
     adjustments = tuple(window.list_cost_adjustments())
-    right = Undo(
-        flows.sum_cost_adjustments(adjustments), window.end.value if window.stock.on_hand else window.stock.value
-    )
+    is_upgraded = upgrades.TO_1_5.is_finished()
+    loses_its_value = is_upgraded and window.end.value is None  # so that its next value is a first value
+    value = window.end.value if window.stock.on_hand or loses_its_value else window.stock.value
+    right = Undo(flows.sum_cost_adjustments(adjustments), value)
     is_needed = right.parts or any(not one.units for one in adjustments)  # a later replay may begin between two of them
     if not is_needed:
         return None
     sold_ahead = Lot()
-    if upgrades.TO_1_5.is_finished():
+    if is_upgraded:
         sold_ahead = Lot(0, window.sum_sold_ahead_change())
         right = replace(right, surplus_change=window.sum_surplus_change())
     return Operation(Action.RECOST, uuid4(), undo=right, late_costs=adjustments, sold_ahead=sold_ahead)

@@ -312,3 +312,16 @@ def test_a_count_after_the_set_up_is_no_first_movement_if_as_many_units_were_ret
     shop.go_to("01-04")
     shop.count(3)
     assert shop.page() == {"surpluses": 12, "result": 12, "closing_stock": 12}
+
+
+def test_a_delivery_gives_its_cost_to_the_sales_of_a_stock_that_an_undo_has_emptied(shop):
+    shop.create_product()
+    shop.count(2)
+    never_came = run_batch(shop, "adjustments", delta=1, reason="RECEIVED", unit_cost="9.00")
+    shop.sell(2)
+    undo(shop, never_came)
+    correct_cost = buy(shop, 6, "40.00")
+    assert shop.page()["cost_of_sales"] == 80
+    correct_cost("4.00")
+    income = {"revenue": 20, "cost_of_sales": 8, "result": 12}
+    assert shop.page() == income | {"initial_stock": 8, "purchases": 24, "closing_stock": 24}
