@@ -23,7 +23,7 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
   a delivery which is undone after it.
 - After the last day of set-up has moved, a revaluation may include the units that were sent away before it.
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
-  initial stock or a difference. Their sum is exact.
+  initial stock or a difference. Their sum is exact. This includes a first count after a corrected arrival.
 - Once a count or a correction has found a difference, only surpluses less losses are exact, not each of them.
 - Units that an older till has announced may be in both the closing stock and the liability, until a count. The
   difference of the two is exact.
@@ -252,11 +252,17 @@ class Books:
         """Tell whether an event states what the shop already owned. None means that nobody has said so."""
         earlier = self.told[: self.told.index(event)]
         is_first = not any(other.units for other in earlier)
+        last_day = self.accountant.set_up_until.get(self.location)
         if is_first and event.kind is Kind.COUNT:
-            return True
-        if last_day := self.accountant.set_up_until.get(self.location):
+            return True if last_day or not self.follows_an_arrival(event) else None
+        if last_day:
             return event.at.date() <= last_day and event.told_at.date() <= last_day + timedelta(days=7)
         return False if self.was_supplied else None
+
+    def follows_an_arrival(self, event: Event) -> bool:
+        """Tell whether a purchase order had arrived here when an event was told, even if that was corrected."""
+        earlier = self.accountant.events[: self.accountant.events.index(event)]
+        return any(other.is_ordered and other.location == self.location for other in earlier)
 
     def book_write_off(self, event: Event) -> None:
         self.book_outside_sales(GAINS, event.units, had_a_cost=self.had_a_cost(event))
