@@ -15,7 +15,7 @@ from itertools import islice
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from store_manager.models.stocks import MovementReason
+from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO
 from store_manager.services.stock import flows
 from store_manager.services.stock.cost_replay import Booked, Window
@@ -48,7 +48,7 @@ class _Search:
         """Claim what a movement has of the wanted units. `unclaimed` has its parts that no other search has claimed."""
         undo = self.undo.movement
         movement = earlier.movement
-        if undo.reason in flows.SETTLING:
+        if undo.reason in flows.SETTLING or _takes_off_unsold(undo):
             if _finds_for_sale(movement, self.upgraded_at):
                 self._claim(earlier, Flow.SURPLUSES, unclaimed)
         elif undo.consignment_id:
@@ -71,6 +71,8 @@ class _Search:
 
     def finish(self) -> None:
         """Take the units out of the movements that brought them. The undo then stands for nothing."""
+        if _takes_off_unsold(self.undo.movement):  # the replay values these, and they only must not be settled too
+            return
         self.undo.standing = {}
         for earlier, parts in self.found:
             earlier.standing = flows.add_parts(earlier.standing, flows.negate(parts))
@@ -79,6 +81,12 @@ class _Search:
 def _finds_for_sale(movement: StockMovement | LedgerMovement, upgraded_at: datetime) -> bool:
     """Tell whether a movement has brought in units that were sold ahead. Version 1.4.0 takes any found ones."""
     return movement.reason == MovementReason.FOUND and bool(movement.sold_ahead or movement.created_at <= upgraded_at)
+
+
+def _takes_off_unsold(movement: StockMovement | LedgerMovement) -> bool:
+    """Tell whether a correction removes units that were found for a sale, and then not sold."""
+    is_correction = movement.reason not in (*flows.SETTLING, Action.COUNT) and not flows.is_undo(movement)
+    return is_correction and flows.sold_ahead_of(movement).units < 0
 
 
 def reaches_its_sales(
@@ -139,7 +147,8 @@ def read(
             break
         has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
         booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
-        if _reverses_inflow(booked, is_in_reach):
+        is_upgraded = movement.created_at > upgraded_at
+        if _reverses_inflow(booked, is_in_reach) or (is_upgraded and _takes_off_unsold(movement)):
             walk.start_search(booked, upgraded_at)
     return walk.to_window()
 
@@ -194,7 +203,8 @@ class _WalkBack:
         """Look for the units that a movement reverses, from the next older one on."""
         movement = undo.movement
         value = movement.moved_value if movement.consignment_id else None
-        search = _Search(undo, Lot(-movement.delta, value), upgraded_at)
+        units = flows.sold_ahead_of(movement).units if _takes_off_unsold(movement) else movement.delta
+        search = _Search(undo, Lot(-units, value), upgraded_at)
         self._searches.insert(0, search)  # the earlier undo had the first choice
 
     def to_window(self) -> Window:

@@ -325,3 +325,12 @@ def test_a_delivery_gives_its_cost_to_the_sales_of_a_stock_that_an_undo_has_empt
     correct_cost("4.00")
     income = {"revenue": 20, "cost_of_sales": 8, "result": 12}
     assert shop.page() == income | {"initial_stock": 8, "purchases": 24, "closing_stock": 24}
+
+
+def test_a_delivery_settles_a_short_sale_and_not_the_units_that_were_found_for_no_sale(shop):
+    shop.create_product(cost="1.00")
+    shop.sell(4, allow_short=True)
+    shop.api.adjust(shop.item, 30, reason="FOUND", for_sale=True)
+    shop.api.adjust(shop.item, -30, reason="CORRECTION")
+    shop.receive(3)
+    assert shop.page() == {"revenue": 40, "cost_of_sales": 13, "result": 27, "purchases": 12, "sold_ahead": 1}
