@@ -22,7 +22,7 @@ from store_manager.models.order_values import is_return_without_sale, value_good
 from store_manager.models.orders import FULFILMENT, SALE_STATUSES
 from store_manager.models.stocks import Action, MovementReason
 from store_manager.money import ZERO, round_amount
-from store_manager.services.stock import flows, moving_average, recounts
+from store_manager.services.stock import flows, moving_average, recounts, value_rules
 from store_manager.services.stock.flows import CostAdjustment, Flow, Parts, arrival_id_of
 from store_manager.services.stock.moving_average import Lot, Valuation, at_least_zero
 from store_manager.services.stock.operations import Balance
@@ -54,6 +54,8 @@ class Booked:
     parts: Parts
     standing: Parts
     """The parts without what was reversed."""
+    is_of_1_4: bool = False
+    """Whether it was booked before the upgrade to 1.5 was finished."""
     adjusted_at: datetime | None = None
     """When the latest cost adjustment that names it was booked."""
     right: Parts = field(default_factory=dict)
@@ -79,8 +81,9 @@ class Booked:
 
     @property
     def confirms_surplus(self) -> bool:
-        """Whether it is a count that agrees."""
-        return self.movement.reason == Action.COUNT and not self.movement.delta
+        """Whether the stock has no unconfirmed surplus after it."""
+        movement = self.movement
+        return value_rules.confirms_surplus(movement.reason, self.before.units, movement.delta, as_1_4=self.is_of_1_4)
 
     @property
     def is_at_average(self) -> bool:
@@ -179,8 +182,7 @@ class _Changes:
     found for a sale have a pool of their own.
     """
 
-    def __init__(self, window: Window, upgraded_at: datetime) -> None:
-        self._upgraded_at = upgraded_at
+    def __init__(self, window: Window) -> None:
         now = Balance.of(window.stock)
         moved = flows.add_parts(*(booked.parts for booked in window.movements))
         missing_before = max(now.missing.units + flows.total(moved, flows.ALL_MISSING).units, 0)
@@ -204,7 +206,7 @@ class _Changes:
         return self._pools_for_sale if self._is_for_sale(booked, flow) else self._pools
 
     def _is_for_sale(self, booked: Booked, flow: Flow) -> bool:
-        return flow is Flow.SURPLUSES and booked.moves_units_for_sale and booked.movement.created_at > self._upgraded_at
+        return flow is Flow.SURPLUSES and booked.moves_units_for_sale and not booked.is_of_1_4
 
     def find_share(self, booked: Booked, flow: Flow, part: Lot) -> Lot:
         """Return the change of a part that reverses some of all missing units, or of all found ones."""
@@ -290,9 +292,8 @@ class Replay:
 
     def _lacks_its_sale(self, booked: Booked) -> bool:
         """Tell whether a movement is a return without a sale. One of version 1.4.0 keeps its value."""
-        movement = booked.movement
-        order = self.orders.get(movement.order_id)
-        return order is not None and movement.created_at > self._upgraded_at and is_return_without_sale(order)
+        order = self.orders.get(booked.movement.order_id)
+        return order is not None and not booked.is_of_1_4 and is_return_without_sale(order)
 
     def correct_order(self, order: Order) -> Order:
         """Return an order with the right values in the place of those that it has stored.
@@ -334,7 +335,7 @@ class Replay:
         window.end = window.start
         waiting: deque[Booked] = deque()
         returns: defaultdict[Booked, list[Booked]] = defaultdict(list)
-        changes = _Changes(window, self._upgraded_at)
+        changes = _Changes(window)
         for booked in window.movements:
             now = booked.movement.created_at
             if booked.standing_units < 0:
@@ -396,7 +397,7 @@ class Replay:
             if booked.moved is None and flow is Flow.COST_OF_SALES:
                 right[flow] = _with_sign_of_units(part.units, self._find_excess(booked, valuation.moved, now))
             changed[flow] = right[flow].minus(Lot(0, part.value))
-            if booked.movement.value_delta is None and booked.movement.created_at > self._upgraded_at:
+            if booked.movement.value_delta is None and not booked.is_of_1_4:
                 changed[flow] = Lot(part.units, None)  # as in the ledger, its reversal is at the average
             changes.note_part(booked, flow, changed[flow])
         changes.note_movement(booked, changed)
@@ -441,7 +442,7 @@ class Replay:
         """Tell whether units follow the average at which they came, because nobody has named their cost."""
         if flow is Flow.COST_OF_SALES:
             return booked.movement.order_id in self._returns_without_sale
-        if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.movement.created_at <= self._upgraded_at:
+        if flow not in (Flow.PURCHASES, Flow.SURPLUSES) or booked.is_of_1_4:
             return False
         return (booked.is_at_average or booked.is_at_last_average) and not window.has_named_cost(booked)
 
@@ -506,7 +507,7 @@ class Replay:
         brought = self._find_brought(stock, booked, flow, known_value)
         product = self._find_product(stock, booked, brought)
         valuation = moving_average.add(stock.value, stock.units, part.units, brought, product)
-        if valuation.moved is None and booked.movement.created_at > self._upgraded_at:
+        if valuation.moved is None and not booked.is_of_1_4:
             brought = self._find_first_cost(window, booked, part.units)
             return moving_average.add(stock.value, stock.units, part.units, brought, product)
         return valuation

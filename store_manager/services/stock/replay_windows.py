@@ -147,8 +147,8 @@ def read(
             break
         has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
         booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
-        is_upgraded = movement.created_at > upgraded_at
-        if _reverses_inflow(booked, is_in_reach) or (is_upgraded and _takes_off_unsold(movement)):
+        booked.is_of_1_4 = movement.created_at <= upgraded_at
+        if _reverses_inflow(booked, is_in_reach) or (_takes_off_unsold(movement) and not booked.is_of_1_4):
             walk.start_search(booked, upgraded_at)
     return walk.to_window()
 

@@ -398,7 +398,7 @@ def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision
     parts = decision.parts or {}
     if not parts and decision.delta > 0:
         parts = {Flow.SURPLUSES: Lot(decision.delta, decision.value)}
-    if operation.action is Action.COUNT and not decision.delta:
+    if confirms_surplus(operation.action, before.on_hand, decision.delta, as_1_4=before.replays_as_1_4):
         found = NO_UNITS
     elif operation.undo and operation.undo.surplus_change is not None:
         found = _add_to_surplus(before.found, {Flow.SURPLUSES: Lot(0, operation.undo.surplus_change)})
@@ -407,6 +407,17 @@ def _update_unconfirmed_surplus(before: Balance, decision: Decision) -> Decision
     else:
         found = before.found
     return replace(decision, after=replace(decision.after, found=found))
+
+
+def confirms_surplus(action: str, on_hand: int, delta: int, *, as_1_4: bool) -> bool:
+    """Tell whether a change of the units `on_hand` ends the unconfirmed surplus.
+
+    A count that agrees does. A revalued or empty stock no longer has the value that its surplus brought.
+    """
+    if action == Action.COUNT and not delta:
+        return True
+    empties_stock = on_hand > 0 and on_hand + delta == 0
+    return not as_1_4 and (action == Action.REVALUE or empties_stock)
 
 
 def _changes_surplus(before: Balance, operation: Operation, parts: Parts) -> bool:

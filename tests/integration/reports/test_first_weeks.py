@@ -334,3 +334,18 @@ def test_a_delivery_settles_a_short_sale_and_not_the_units_that_were_found_for_n
     shop.api.adjust(shop.item, -30, reason="CORRECTION")
     shop.receive(3)
     assert shop.page() == {"revenue": 40, "cost_of_sales": 13, "result": 27, "purchases": 12, "sold_ahead": 1}
+
+
+@pytest.mark.parametrize("is_revalued", [True, False], ids=["revalued", "sold out"])
+def test_a_count_takes_off_no_surplus_at_a_value_that_the_stock_no_longer_has(shop, is_revalued):
+    shop.create_product()
+    shop.receive(2, "1.00")
+    shop.count(5)
+    if is_revalued:
+        shop.api.revalue(shop.item, "4.00")
+    else:
+        shop.sell(5)
+        shop.receive(5)
+    shop.count(1)
+    page = shop.page()
+    assert (page["surpluses"], page["losses"], page["closing_stock"]) == (3, 16, 4)
