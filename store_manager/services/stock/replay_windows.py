@@ -70,10 +70,11 @@ class _Search:
         unclaimed[flow] = available.minus(claimed)
 
     def finish(self) -> None:
-        """Take the units out of the movements that brought them. The undo then stands for nothing."""
-        if _takes_off_unsold(self.undo.movement):  # the replay values these, and they only must not be settled too
-            return
-        self.undo.standing = {}
+        """Take the units out of the movements that brought them. The undo then stands for nothing but a loss."""
+        is_correction = _takes_off_unsold(self.undo.movement)
+        self.undo.standing = {
+            flow: part for flow, part in self.undo.standing.items() if is_correction and flow in flows.LOSSES
+        }
         for earlier, parts in self.found:
             earlier.standing = flows.add_parts(earlier.standing, flows.negate(parts))
 
@@ -148,7 +149,7 @@ def read(
         has_transfer = movement.consignment_id and is_transfer(movement.consignment_id)
         booked = walk.step_over(movement, transfer_ids=[movement.consignment_id] if has_transfer else [])
         booked.is_of_1_4 = movement.created_at <= upgraded_at
-        if _reverses_inflow(booked, is_in_reach) or (_takes_off_unsold(movement) and not booked.is_of_1_4):
+        if _reverses_inflow(booked, is_in_reach):
             walk.start_search(booked, upgraded_at)
     return walk.to_window()
 
@@ -159,6 +160,8 @@ def _reverses_inflow(booked: Booked, is_in_reach: Callable[[StockMovement | Ledg
         return False
     if booked.movement.reason in flows.SETTLING:
         return is_in_reach(booked.movement)
+    if _takes_off_unsold(booked.movement):
+        return not booked.is_of_1_4 and booked.parts.get(Flow.SURPLUSES, Lot()).units < 0
     return flows.is_undo_of_inflow(booked.movement)
 
 
