@@ -22,6 +22,7 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
 - The product's first cost does not reach what is told after it with an earlier date, nor goods that had their cost from
   a delivery which is undone after it.
 - After the last day of set-up has moved, a revaluation may include the units that were sent away before it.
+- Margins keep the day that was set at a revaluation. If a later day reads it otherwise, only the audit judges them.
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
   initial stock or a difference. Their sum is exact. This includes a first count after a corrected arrival.
 - Once a count or a correction has found a difference, only surpluses less losses are exact, not each of them.
@@ -121,10 +122,20 @@ class Accountant:
         self.product_costs: dict[datetime, Decimal] = {}
         self.set_up_until: dict[str, date | None] = {}
         self.has_moved_a_day = False
+        self.has_reread_a_revaluation = False
 
     def hear(self, event: Event) -> Event:
         self.events.append(event)
         return event
+
+    def hear_last_day_of_set_up(self, location: str, day: date | None) -> None:
+        former_day = self.set_up_until.get(location)
+        for event in self.events:
+            if event.kind is Kind.REVALUATION and event.location == location:
+                was_within, is_within = (event.at.date() <= (last or date.min) for last in (former_day, day))
+                self.has_reread_a_revaluation |= was_within != is_within
+        self.has_moved_a_day |= location in self.set_up_until
+        self.set_up_until[location] = day
 
     def expect(self, locations: tuple[str, ...], until: datetime) -> dict[str, Between]:
         """Return the page of these locations together, from the beginning until a moment."""

@@ -108,7 +108,7 @@ def play(story: Story, app: Flask, database: Database) -> Staff:
             _take(step, staff)
     with on(DAYS[-1]):
         _judge_months(staff)
-        books.judge(staff.get, staff.key, sku=staff.sku)
+        books.judge(staff.get, staff.key, sku=None if staff.accountant.has_reread_a_revaluation else staff.sku)
         findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(staff.key))
         assert findings == []
     return staff

@@ -139,8 +139,7 @@ class Staff:
 
     def name_the_last_day_of_set_up(self, day):
         made(self.send("PATCH", f"/locations/{self.shelf.location}", set_up_until=day and f"{day}"))
-        self.accountant.has_moved_a_day |= self.shelf.location in self.accountant.set_up_until
-        self.accountant.set_up_until[self.shelf.location] = day
+        self.accountant.hear_last_day_of_set_up(self.shelf.location, day)
 
     # Judgements
 
