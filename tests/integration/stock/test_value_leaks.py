@@ -221,9 +221,10 @@ def test_an_undo_takes_back_the_first_value_that_its_delivery_gave(api, sold):
     assert api.undo(batch) == []
     moment = note_moment()
     assert (api.worth(item), books_of(item)) == ((10 - sold, None), {})
+    assert api.margin(item) == (("0.00", "0.00") if sold else None)
     api.revalue(item, 1)
     assert api.report("inventory", item, "value", f"&at={moment}") == [(None,)]
-    assert api.margin(item) == (("0.00", "0.00") if sold else None)
+    assert api.margin(item) == (("1.00", "0.00") if sold else None)
 
 
 def test_an_undo_corrects_the_cost_of_what_has_left_since(api):
