@@ -96,11 +96,11 @@ class SetUp:
         return following.operation_id if following and following.consignment_id else None
 
     def _is_first_count(self, movement: Movement) -> bool:
-        """Tell whether a movement is a count that follows only reservations, and what was undone."""
+        """Tell whether a movement is a count that follows only reservations, counts of nothing, and what was undone."""
         if movement.reason != Action.COUNT or movement.sequence > stock_history.PAGE_SIZE:
             return False
         earlier = flows.without_undone(list(self._history.walk_back_from(movement.sequence - 1)))
-        has_begun = any(one.reason in (Action.COUNT, Action.RETURN) for one in earlier)
+        has_begun = any(one.delta and one.reason in (Action.COUNT, Action.RETURN) for one in earlier)
         return not has_begun and not any(_list_net_parts(earlier))
 
 

@@ -349,3 +349,12 @@ def test_a_count_takes_off_no_surplus_at_a_value_that_the_stock_no_longer_has(sh
     shop.count(1)
     page = shop.page()
     assert (page["surpluses"], page["losses"], page["closing_stock"]) == (3, 16, 4)
+
+
+def test_the_first_count_that_finds_units_is_no_profit_after_a_count_of_nothing(shop):
+    shop.set_up_until("12-28")
+    shop.create_product(cost="4.00")
+    shop.count(0)
+    shop.go_to("01-04")
+    shop.count(8)
+    assert shop.page() == {"initial_stock": 32, "closing_stock": 32}
