@@ -454,17 +454,20 @@ class Replay:
         """
         if window.end.units:
             return window.end.part(came.units).value
-        movement = found.movement
-        earlier = [one for one in window.movements if one.movement.sequence < movement.sequence]
-        if window.had_no_average(found):
-            others = (one for other in self.windows if other is not window for one in other.movements)
-            earlier = [one for one in others if one.movement.created_at <= movement.created_at]
+        earlier = self._list_earlier(window, found)
         sources = [one for one in earlier if one.movement.delta > 0 or one.movement.reason == Action.REVALUE]
-        if not sources or not any(one.has_changed_since(movement.created_at) for one in earlier):
+        if not sources or not any(one.has_changed_since(found.movement.created_at) for one in earlier):
             return came.value
         stocks = (window.start, *(one.after for one in sources))
         averages = [stock for stock in stocks if stock.units and stock.value is not None]
         return averages[-1].part(came.units).value if averages else None
+
+    def _list_earlier(self, window: Window, found: Booked) -> list[Booked]:
+        """Return the movements that led to an empty stock's average: its own, else those of the other locations."""
+        if not window.had_no_average(found):
+            return [one for one in window.movements if one.movement.sequence < found.movement.sequence]
+        others = (one for other in self.windows if other is not window for one in other.movements)
+        return [one for one in others if one.movement.created_at <= found.movement.created_at]
 
     def _find_first_cost(self, window: Window, uncosted: Booked, units: int) -> Decimal | None:
         """Return what units that came without any cost are worth at the first cost that the stock got afterwards."""

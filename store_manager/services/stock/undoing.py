@@ -15,7 +15,7 @@ from store_manager import clocks
 from store_manager.models.order_values import value_goods
 from store_manager.money import ZERO
 from store_manager.services.stock import balances, cost_adjustments, flows, group_commit, rules
-from store_manager.services.stock.flows import CostAdjustment, Flow, MovementT
+from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance, Decision, Operation, Undo
 from store_manager.services.system import upgrades
@@ -66,7 +66,9 @@ def _sum_overstated_cost(replay: Replay, product_id: UUID) -> Decimal:
     return overstated
 
 
-def with_late_costs(original: MovementT, movements: Iterable[MovementColumns]) -> MovementT:
+def with_late_costs(
+    original: StockMovement | LedgerMovement, movements: Iterable[MovementColumns]
+) -> StockMovement | LedgerMovement:
     """Return a movement that took units with what later ones have added to their value, which its undo brings back.
 
     Other movements stay as they are, because their undo is replayed.
@@ -78,7 +80,7 @@ def with_late_costs(original: MovementT, movements: Iterable[MovementColumns]) -
     added.pop(Flow.REVALUATIONS, None)
     parts = flows.add_parts(flows.split(original), added) if original.flows else {}
     return original.replace(
-        value_delta=original.value_delta + flows.total(added).value,
+        value_delta=original.value_delta + (flows.total(added).value or ZERO),
         flows={flow.value: tuple(part) for flow, part in parts.items()},
     )
 

@@ -176,8 +176,8 @@ def _is_trade(decision: Decision) -> bool:
 def _value_undo(before: Balance, decision: Decision, undo: Undo) -> Valuation:
     """Give the stock the value that a replay has found. If that is unknown, the opening value is taken back."""
     moved = decision.operation.value
-    had_valued_units = before.on_hand and before.value is not None
-    if had_valued_units and undo.value_after is None and decision.delta <= 0:
+    forgets_value = undo.value_after is None and decision.delta <= 0
+    if forgets_value and before.on_hand and before.value is not None:
         return Valuation(moved, after=None, opening=(moved or ZERO) - before.value)
     return Valuation(moved, after=undo.value_after)
 
