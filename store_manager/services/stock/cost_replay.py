@@ -261,7 +261,7 @@ class Replay:
         self.product = product
         self._find_cost = find_cost
         self._upgraded_at = upgraded_at
-        self._is_first_pass = True
+        self._stocks_at_guess: dict[Booked, Lot] = {}
         self.windows = windows
         self.orders = orders
         self.transfers = transfers
@@ -274,8 +274,7 @@ class Replay:
         everything = [booked for window in self.windows for booked in window.movements]
         self._note_outflows(everything)
         self._returns_without_sale = {one.movement.order_id: one for one in everything if self._lacks_its_sale(one)}
-        for number in range(MAX_PASSES):
-            self._is_first_pass = number == 0
+        for _ in range(MAX_PASSES):
             values_before = [booked.moved for booked in everything]
             for window in self.windows:
                 self._replay_window(window)
@@ -353,8 +352,9 @@ class Replay:
                 waiting and -sum(one.standing_units for one in (waiting[0], *returns[waiting[0]])) <= window.end.units
             ):
                 sale = waiting.popleft()
-                for returned in returns[sale]:
+                if returns[sale]:
                     self._guess_cost(sale, window.end)
+                for returned in returns[sale]:
                     self._apply(window, returned, changes, now)
                 self._apply(window, sale, changes, now)
 
@@ -370,8 +370,9 @@ class Replay:
         return next((outflow for outflow in named if not flows.add_parts(outflow.standing, booked.standing)), None)
 
     def _guess_cost(self, sale: Booked, stock: Lot) -> None:
-        """Begin a sale that waits with its returns at the stock's average. Further passes then only settle cents."""
-        if self._is_first_pass and stock.units and stock.value is not None:
+        """Begin a sale that waits with its returns at the stock's average. While that stays, passes settle cents."""
+        if self._stocks_at_guess.get(sale) != stock and stock.units and stock.value is not None:
+            self._stocks_at_guess[sale] = stock
             sale.moved = stock.part(-sale.standing_units).value
 
     def _apply(self, window: Window, booked: Booked, changes: _Changes, now: datetime) -> None:

@@ -11,7 +11,7 @@ from store_manager.services.stock import cost_adjustments
 from tests.support.database.keyspaces import reset
 from tests.support.shop.locations import NORTH, add_location
 from tests.support.shop.new_shop import NewShop
-from tests.support.shop.purchasing import purchase
+from tests.support.shop.purchasing import purchase, transfer
 from tests.support.shop.stock_api import Stockroom
 
 
@@ -358,3 +358,14 @@ def test_the_first_count_that_finds_units_is_no_profit_after_a_count_of_nothing(
     shop.go_to("01-04")
     shop.count(8)
     assert shop.page() == {"initial_stock": 32, "closing_stock": 32}
+
+
+def test_a_returned_short_sale_keeps_none_of_a_wrong_cost_that_has_come_back_by_a_transfer(shop):
+    shop.create_product()
+    correct_cost = buy(shop, 2, "40.00")
+    units = shop.item | {"quantity": 2}
+    for source, to in (("main", "north"), ("north", "main")):
+        transfer(shop.api, units, source=source, to=to).sent().post("arrivals", units)
+    shop.api.on(shop.sell(90, allow_short=True), "returns", items=[shop.item | {"quantity": 90}])
+    correct_cost("4.00")
+    assert shop.page() == {"purchases": 8, "closing_stock": 8}
