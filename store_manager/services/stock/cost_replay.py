@@ -206,7 +206,10 @@ class _Changes:
         return self._pools_for_sale if self._is_for_sale(booked, flow) else self._pools
 
     def _is_for_sale(self, booked: Booked, flow: Flow) -> bool:
-        return flow is Flow.SURPLUSES and booked.moves_units_for_sale and not booked.is_of_1_4
+        """Tell whether a part changes the shortage. A count's part may do so although the count finds units."""
+        if flow is not Flow.SURPLUSES or booked.is_of_1_4:
+            return False
+        return flows.sold_ahead_of(booked.movement).units * booked.standing[flow].units > 0
 
     def find_share(self, booked: Booked, flow: Flow, part: Lot) -> Lot:
         """Return the change of a part that reverses some of all missing units, or of all found ones."""

@@ -369,3 +369,13 @@ def test_a_returned_short_sale_keeps_none_of_a_wrong_cost_that_has_come_back_by_
     shop.api.on(shop.sell(90, allow_short=True), "returns", items=[shop.item | {"quantity": 90}])
     correct_cost("4.00")
     assert shop.page() == {"purchases": 8, "closing_stock": 8}
+
+
+def test_a_corrected_cost_leaves_no_revaluation_if_units_sold_ahead_were_the_lost_ones(shop):
+    shop.create_product()
+    correct_cost = buy(shop, 3, "40.00")
+    shop.api.adjust(shop.item, -2, reason="LOST")
+    shop.sell(3, allow_short=True)
+    shop.count(0)
+    correct_cost("4.00")
+    assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "purchases": 12}
