@@ -50,7 +50,8 @@ class Position(NamedTuple):
         """Return what empties the smaller side. Its surpluses change both sides, and a value that is left was sold.
 
         The late bookings have changed the position `before`, and have `taken` some units at a later day's average.
-        Units that are left keep the average of their own day. Lacking units are owed at the later one.
+        Units that are left keep the average of their own day, or after a shortage the one at which they came.
+        Lacking units are owed at the later one.
         """
         held, owed = self
         if held.units < 0 < taken.units:
@@ -61,6 +62,8 @@ class Position(NamedTuple):
         left = self.net
         has_own_average = left.units < before.net.units and before.net.value
         kept = before.net.part(left.units) if has_own_average or not left.units else left
+        if before.net.units < 0 < left.units:
+            kept = left.minus(before.net).part(left.units)
         return {Flow.SURPLUSES: owed.negated(), Flow.COST_OF_SALES: kept.minus(left)}
 
 
@@ -109,7 +112,7 @@ def list_offsets(
             taken = reduce(Lot.minus, (change.lot for change in together if change.lot.units < 0), taken)
             offset = position.find_offset(before, taken)
             if added := flows.add_parts(offset, flows.negate(so_far)):
-                largest_outflow = min(together, key=lambda change: change.lot.units)
+                largest_outflow = min(together, key=lambda change: (change.is_sold_ahead, change.lot.units))
                 yield Offset(day_end, booked_at, added, largest_outflow.figure)
             so_far = offset
 

@@ -379,3 +379,15 @@ def test_a_corrected_cost_leaves_no_revaluation_if_units_sold_ahead_were_the_los
     shop.count(0)
     correct_cost("4.00")
     assert shop.page() == {"revenue": 30, "cost_of_sales": 12, "result": 18, "purchases": 12}
+
+
+def test_a_late_count_that_ends_a_shortage_leaves_no_wrong_cost_in_the_old_years_goods(shop):
+    shop.create_product()
+    correct_cost = buy(shop, 1, "40.00")
+    shop.sell(3, allow_short=True)
+    shop.go_to("01-02")
+    correct_cost("4.00")
+    run_batch(shop, "counts", quantity=5, counted_at=f"{shop.date_of('12-30')}T15:00:00Z")
+    december = shop.page(last="12-31")
+    assert (december["closing_stock"], december.get("sold_ahead")) == (20, None)
+    assert shop.page()["surpluses"] == 28
