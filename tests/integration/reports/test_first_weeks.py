@@ -257,10 +257,10 @@ def test_the_undo_of_a_count_brings_its_units_back_at_their_corrected_cost(shop,
 
 
 def test_a_replay_changes_no_sale_that_took_its_last_average_after_the_late_cost(shop):
-    shop.create_product()
-    shop.receive(3)
-    shop.sell(3)
-    shop.sell(2, allow_short=True)
+    shop.create_product(cost="4.00")
+    shop.api.adjust(shop.item, 4, reason="FOUND", for_sale=True)
+    shop.sell(2)
+    shop.sell(2)
     buy(shop, 2, "40.00")
     shop.travel.by(seconds=1)
     shop.sell(1, allow_short=True)
