@@ -15,7 +15,12 @@ def test_the_owner_is_warned_and_downloads_a_backup(page, monkeypatch, tmp_path)
 
     made, saved = tmp_path / "made", tmp_path / "saved"
     made.write_bytes(b"\xff\0whole")
-    monkeypatch.setattr(backup_downloads, "make", lambda _: ("shop.backup.age", made.open("rb")))
+
+    def make(_settings):
+        backup_records.record_download()
+        return "shop.backup.age", made.open("rb")
+
+    monkeypatch.setattr(backup_downloads, "make", make)
     page.driver.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(saved)})
     page.click("Download a backup")
     until((saved / "shop.backup.age").exists)
