@@ -23,6 +23,7 @@ from store_manager.dao import stocks as stock_rows
 from store_manager.errors import OutcomeUnknown, StoreError, TooLateToCorrect
 from store_manager.models.consignments import ConsignmentRow, Step
 from store_manager.models.intents import Scope
+from store_manager.models.products import Product
 from store_manager.models.stocks import Action, StockId, stock_id_of
 from store_manager.money import ZERO
 from store_manager.services.access import callers
@@ -30,7 +31,7 @@ from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import consignment_listings, periods, sales_sums
 from store_manager.services.requests import outcomes
-from store_manager.services.shop import shop
+from store_manager.services.shop import currencies, shop
 from store_manager.services.stock import balances, first_values, flows, replay_windows
 from store_manager.services.stock.cost_replay import SELLING, Replay, Window
 from store_manager.services.stock.flows import CostAdjustment
@@ -49,7 +50,6 @@ if TYPE_CHECKING:
 
     from store_manager.models.consignments import Consignment
     from store_manager.models.orders import Order
-    from store_manager.models.products import Product
     from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace
 
 T = TypeVar("T")
@@ -222,7 +222,7 @@ def replay_from(
 ) -> Replay:
     """Replay a product from what a movement of this stock corrects. `read_back` yields movements, newest first.
 
-    With `follows_transfers`, the product's other stocks and its transfers are replayed too. Raises `OutcomeUnknown`.
+    With `follows_transfers`, the product's other stocks and its transfers are replayed too.
     """
     product_id = stock.place.product_id
     others = []
@@ -232,13 +232,17 @@ def replay_from(
     windows = reader.read_all(stock, others, cause)
     movements = [booked.movement for window in windows for booked in window.movements]
     transfers = _find_transfers(movements, reader.is_transfer) if follows_transfers else {}
-    product = product_rows.find(product_id)
-    if product is None:
-        raise OutcomeUnknown(f"Product {product_id} can't be read.")
+    product = _find_product(product_id)
     find_cost = partial(FormerCosts([product_id]).find_cost, product)
     replay = Replay(product, windows, _find_sales(movements), transfers, find_cost, reader.upgraded_at)
     replay.run()
     return replay
+
+
+def _find_product(product_id: UUID) -> Product:
+    """Return a stock's product. A till can bring back sales of one that the backup lacks, and that has no cost."""
+    found = product_rows.find(product_id) or product_rows.find(product_id, serial=True)
+    return found or Product(product_id=product_id, currency=currencies.current(), updated_at=clocks.now())
 
 
 class _WindowReader:
