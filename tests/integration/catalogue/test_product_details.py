@@ -267,11 +267,12 @@ def test_only_a_manager_sees_a_cost(api, monkeypatch, role):
         f"/batches/{batch['batch_id']}",
         "/orders/reports/margins",
     }
-    without = {f"{order}/receipt", f"{order}/receipt.html", f"/changes?id={product['product_id']}", "/orders?limit=5"}
+    without = {f"{order}/receipt", f"{order}/receipt.html", f"/changes?id={product['product_id']}"}
+    listed = {"/orders?limit=5"}  # whole orders, but a table with the released columns
     get = partial(copy_context().run, api.app.test_client().get)
-    for kind in ("application/json", "text/csv"):
-        shown = {path for path in with_cost | without if "917.31" in get(path, headers={"Accept": kind}).text}
-        assert shown == (with_cost if role == "manager" else set())
+    for kind, expected in (("application/json", with_cost | listed), ("text/csv", with_cost)):
+        shown = {path for path in with_cost | listed | without if "917.31" in get(path, headers={"Accept": kind}).text}
+        assert shown == (expected if role == "manager" else set())
 
 
 def test_an_order_has_up_to_1500_lines(api):
