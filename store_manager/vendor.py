@@ -93,6 +93,22 @@ PACKAGES = (
             "LICENSE.zxing-wasm": File("LICENSE", "fb506e4ade12d7a9efa67c9d76a9a28c8e15d347ca49a69e48e29b40b34ad2ab"),
         },
     ),
+    Package(
+        "@fontsource-variable/inter",
+        "6.0.1",
+        "sha512-VFakf7imBMTVCdtuReS2pq/Bg7oD+aN6iEl50LgA9Xtw8+IiI94JDRfTNhzbtSrOB5a30GddSB0xLOxqvaa8Hw==",
+        {
+            "inter.woff2": File(
+                "files/inter-latin-wght-normal.woff2",
+                "547e20084dd8c790810ed9d511253308763e1843eaf701fcb2119e6f317074fc",
+            ),
+            "inter-extended.woff2": File(
+                "files/inter-latin-ext-wght-normal.woff2",
+                "94a98d06adb9dec204fdd3e93b5f4358959297d6757c6643a48b780ee71ffe4b",
+            ),
+            "LICENSE.inter": File("LICENSE", "5b9321a4298cfeb6b34354164a1c3afc3db114569984c502b9b35d988fd58c57"),
+        },
+    ),
 )
 
 FOLDER = Path(__file__).parent / "web" / "static" / "vendor"

@@ -86,7 +86,7 @@ class AppPage(Page):
 
     def __init__(self, name: str) -> None:
         super().__init__(name, images="'self' data: blob:", scripts="'self' 'wasm-unsafe-eval'")  # for the camera
-        self._policy += "; manifest-src 'self'; frame-src 'self'"  # receipts are printed in a frame
+        self._policy += "; font-src 'self'; manifest-src 'self'; frame-src 'self'"  # receipts are printed in a frame
         self.texts = read_areas()  # type: ignore[assignment]
 
     def respond(self, **values: str) -> Response:
