@@ -38,6 +38,16 @@ const link = !document.querySelector("dialog:modal")
   && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
 return link && (link.click(), true);
 """
+FIND_ACTION_MENU = """
+const [wanted, within] = arguments;
+const plain = (text) => text.replace(/\\s+/g, " ").trim();
+const dialog = [...document.querySelectorAll("dialog:modal")].at(-1);
+const entries = ".action-menu:not(.open) > :is(a, button):not(:disabled, [aria-disabled=true])";
+return [...(within ?? dialog ?? document).querySelectorAll(entries)]
+  .filter((one) => plain(one.getAttribute("aria-label") ?? one.textContent).startsWith(plain(wanted)))
+  .map((one) => one.parentElement.previousElementSibling)
+  .find((button) => button.checkVisibility());
+"""
 # A list that loads may move a button between the driver's aim and its click. That click then presses nothing else.
 GUARD_CLICK = """
 const aimed = [arguments[0], ...(arguments[0].labels ?? [])];
@@ -103,15 +113,22 @@ class Visitor:
     def click(self, name, *, row=None):
         """Press a button, link, radio button or checkbox; with `row`, the one in the row that has this text.
 
-        It also follows an entry that the back office's menu has folded away.
+        It opens the menu of actions that holds the entry, and follows one that the back office's menu has folded away.
         """
 
         def press():
             if found := self.find(PRESSABLE, name, row):
                 return self.hit(found)
+            if menu := self._find_action_menu(name, row):
+                self.hit(menu)
+                return False
             return not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name)
 
         self.wait(press, f"the button {name!r}")
+
+    def _find_action_menu(self, name, row):
+        within = row and self.driver.execute_script(FIND_ROW, row)
+        return None if row and not within else self.driver.execute_script(FIND_ACTION_MENU, name, within)
 
     def hit(self, element):
         """Click an element, and tell whether it was still under the pointer."""
