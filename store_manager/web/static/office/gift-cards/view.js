@@ -13,11 +13,12 @@ import { loaded, useLoad } from "../../ui/loading.js";
 import { MAIN, worksAt } from "../../ui/locations.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { Lookup } from "./list.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -27,19 +28,6 @@ const t = texts("gift-cards");
 
 /** @param {Route} route */
 export const View = ({ parts: [id] }) => (id ? h(Card, { key: id, id }) : h(Lookup, null));
-
-function Lookup() {
-  const form = useForm({ code: "" });
-  /** @param {Values} values */
-  const onSubmit = async ({ code }) =>
-    go("gift-cards", (await call("POST", "/gift-cards/lookup", { body: { code } })).card_id);
-  const field = h(Field, { name: "code", label: t("code"), hint: t("code_hint"), required: true, maxLength: 64 });
-  return [
-    h(Heading, { title: t("title") }),
-    h("div", { class: "card" }, h(Form, { form, submit: t("look_up"), onSubmit }, field)),
-    h("p", { class: "soft" }, t("about")),
-  ];
-}
 
 /** @param {Pick<Schema<"GiftCard">, "kind" | "last4">} card */
 export const nameOfCard = ({ kind, last4 }) =>
