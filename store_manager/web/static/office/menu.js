@@ -9,7 +9,7 @@ import { href, useRoute } from "../ui/routes.js";
 import { may, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
-import { allowedViews, viewNamed } from "./views.js";
+import { allowedViews, linksTo, viewNamed } from "./views.js";
 
 const t = texts("menu");
 const ui = texts("ui");
@@ -25,11 +25,12 @@ async function wasRestoredLately() {
 export function Menu({ isUnfolded, onChoose }) {
   const isRestored = useLoad(wasRestoredLately, [useSession().session?.role]).data;
   useLocation();
-  const current = viewNamed(useRoute().parts[0]);
+  const { parts } = useRoute();
+  const current = viewNamed(parts[0]);
   const allowed = allowedViews().filter((view) => view.name !== "restore" || isRestored || view === current);
-  /** @param {import("./views.js").Entry} view @param {boolean} isCurrent */
-  const linkTo = (view, isCurrent) => ({
-    href: href(view.name),
+  /** @param {string} address @param {boolean} isCurrent */
+  const linkTo = (address, isCurrent) => ({
+    href: address,
     "aria-current": isCurrent ? /** @type {const} */ ("page") : undefined,
     onClick: onChoose,
   });
@@ -39,11 +40,12 @@ export function Menu({ isUnfolded, onChoose }) {
     // The group's own link leads to its first view, so a view of the same name needs no second one.
     const others = views
       .filter((view) => view.name !== group)
-      .map((view) => h("li", null, h("a", linkTo(view, view === current), texts(view.name)("title"))));
+      .flatMap((view) => linksTo(view, parts))
+      .map(({ address, title, isCurrent }) => h("li", null, h("a", linkTo(address, isCurrent), title)));
     return h(
       "li",
       { key: group, class: isOpen ? "open" : "" },
-      h("a", linkTo(views[0], current?.name === group), icon(group), t(group)),
+      h("a", linkTo(href(views[0].name), current?.name === group), icon(group), t(group)),
       others.length > 0 && h("ul", { hidden: !(isOpen || isUnfolded) }, others),
     );
   });

@@ -1,7 +1,9 @@
 // The views of the back office, in the order of the menu. The first one that a role may use is where it lands.
 
 import { isChain } from "../ui/locations.js";
+import { href } from "../ui/routes.js";
 import { may, shop } from "../ui/session.js";
+import { texts } from "../ui/texts.js";
 
 /** @import { ComponentType } from "../ui/preact.js" */
 /** @import { Route } from "../ui/routes.js" */
@@ -14,6 +16,7 @@ import { may, shop } from "../ui/session.js";
  * @property {boolean} [needsChain] A shop with one location does not have the view.
  * @property {boolean} [needsMail] A store without a mail server does not have the view.
  * @property {boolean} [needsAddress] A shop without an address for invoices does not have the view.
+ * @property {string[]} [pages] The second parts of its routes, if each has an entry in the menu. The first is the default.
  * @property {() => Promise<{ View: ComponentType<Route> }>} load
  */
 
@@ -48,7 +51,13 @@ const VIEWS = [
   { name: "customers", group: "customers", needs: "list_users", load: () => import("./customers/view.js") },
   { name: "reports", group: "reports", needs: "report_sales_by_day", load: () => import("./reports/view.js") },
   { name: "changes", group: "reports", needs: "list_changes", load: () => import("./changes/view.js") },
-  { name: "settings", group: "setup", needs: "change_shop", load: () => import("./settings/view.js") },
+  {
+    name: "settings",
+    group: "setup",
+    needs: "change_shop",
+    pages: ["shop", "taxes", "payments", "tills", "invoices", "locations"],
+    load: () => import("./settings/view.js"),
+  },
   { name: "staff", group: "setup", needs: "list_staff", load: () => import("./staff/view.js") },
   { name: "mails", group: "setup", needs: "list_mails", needsMail: true, load: () => import("./mails/view.js") },
   { name: "webhooks", group: "setup", needs: "list_webhooks", load: () => import("./webhooks/view.js") },
@@ -65,6 +74,24 @@ export const allowedViews = () =>
       (!view.needsMail || shop()?.sends_mail) &&
       (!view.needsAddress || shop()?.street),
   );
+
+/**
+ * Return the links to a view: its own, or one for each of its pages.
+ * @param {Entry} view @param {string[]} [parts] Those of the present route.
+ */
+export function linksTo(view, parts = []) {
+  const t = texts(view.name);
+  const isShown = viewNamed(parts[0]) === view;
+  if (!view.pages) {
+    return [{ address: href(view.name), title: t("title"), isCurrent: isShown }];
+  }
+  const shownPage = view.pages.includes(parts[1]) ? parts[1] : view.pages[0];
+  return view.pages.map((page) => ({
+    address: href(view.name, page),
+    title: t(`page_${page}`),
+    isCurrent: isShown && page === shownPage,
+  }));
+}
 
 /** Where the links of former views lead. @type {Record<string, string | undefined>} */
 const SUCCESSORS = { prices: "products" };
