@@ -15,7 +15,7 @@ def test_a_customer_needs_only_a_name_and_can_be_exempt_and_erased(page, site, s
     page.open("/office#/customers", width=390)
     page.click("Add a customer")
     page.type(f"<b>Zoé</b> {word}", Keys.ENTER)
-    page.see("Customer since", "No orders yet.")
+    page.see("Customer since", "No sales yet.")
     [user] = site.get(f"/users?search={word}")["users"]
     assert (user["name"], user["email"]) == (f"<b>Zoé</b> {word}", None)
 
@@ -85,7 +85,7 @@ def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, 
     ):
         page.open(address)
         page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
-        page.see(mug["name"] + "”" if typed == mug["name"] else "Orders of $43.", sold["number"])
+        page.see(mug["name"] + "”" if typed == mug["name"] else "Sales of $43.", sold["number"])
         page.see_no("Loading")
         assert other["number"] not in page.text()
         page.screenshot(f"search-{typed[-4:]}")
@@ -99,7 +99,7 @@ def test_a_number_that_could_be_an_amount_also_finds_a_size_a_code_a_reference_o
     for typed in ("1.75", "8823", "590123", "27.15", "7264"):
         page.open("/counter#/orders")
         page.fill("Receipt, customer, product or amount", typed + Keys.ENTER)
-        page.see("Orders of $", sold["number"])
+        page.see("Sales of $", sold["number"])
         page.see_no("Loading")
         assert other["number"] not in page.text()
 

@@ -50,5 +50,5 @@ def test_home_leads_an_owner_to_the_day_and_the_activity_log_shows_it(page, site
     page.check("set-up-settings-fr")
     assert [one["set_up_until"] for one in site.get("/locations")["locations"]] == [None, "2024-03-31"]
     page.open("/office#/changes", language="fr", width=375)
-    page.see("Emplacement modifié Rive Est", "→ 31 mars 2024")
+    page.see("Magasin modifié Rive Est", "→ 31 mars 2024")
     page.check("set-up-log-fr")

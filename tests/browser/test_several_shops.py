@@ -114,7 +114,7 @@ def test_a_till_follows_its_location_also_without_the_server(page, site):
     page.click("Sale")
     total_is(page, "$12.60")
     pay(page)
-    page.see("Safe on this device")
+    page.see("Sale complete, saved offline")
     site.line.mend()
     page.click("Try now")
     order = booked(site, tea)

@@ -42,7 +42,7 @@ def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(pag
     page.fill("Quantity", "3" + Keys.ENTER)
     total_is(page, "$3.00")
     pay(page)
-    page.see("Safe on this device" if is_offline else SOLD)
+    page.see("Sale complete, saved offline" if is_offline else SOLD)
     site.line.mend()
     page.see(SOLD)
     assert figures(site, tea) == (2, 2, 0)

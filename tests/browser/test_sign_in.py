@@ -272,7 +272,7 @@ def test_a_paid_sale_gets_a_new_customer_with_a_managers_approval(page, team):
     assert name in page.dialog()
     assert team.owner.get(path).json["user_id"] is None
     type_pin(page, "Marie")
-    page.see(f"The order now belongs to {name}.")
+    page.see(f"{name} is now the customer.")
     page.see_no("Add the customer")
     assert team.owner.get(f"/users/{team.owner.get(path).json['user_id']}").json["name"] == name
 

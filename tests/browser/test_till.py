@@ -113,10 +113,10 @@ def test_a_sale_is_paid_in_two_parts_and_a_double_tap_sells_nothing_more(page, s
     page.driver.execute_script("dispatchEvent(new Event('online'))")
     page.see("No connection")
     page.click("Cash")
-    page.see("Safe on this device")
+    page.see("Sale complete, saved offline")
     tile = page.driver.find_element("css selector", ".picks li button")
     page.driver.execute_script("arguments[0].dispatchEvent(new MouseEvent('click', {detail: 2, bubbles: true}))", tile)
-    assert "Safe on this device" in page.text()
+    assert "Sale complete, saved offline" in page.text()
     site.line.mend()
     page.see(SOLD)
     assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [
@@ -280,7 +280,7 @@ def test_an_unknown_barcode_beeps_stays_visible_and_is_sold_on_the_spot(page, si
     page.click("Create and add")
     total_is(page, "$9.85")
     page.click("Basket")
-    page.see("The stock count says 0")
+    page.see("Out of stock")
     page.click("Pay")
     page.click("Sell anyway")
     page.click("Card")
@@ -311,7 +311,7 @@ def test_goods_are_sold_by_weight_and_by_scale_label(page, site):
     order = booked(site, brie)
     assert [line["quantity"] for line in order["lines"]] == [333, 1, 350]
     scan(page, order["number"])
-    page.see(f"Order {order['number']}", "$32.00/kg")
+    page.see(f"Sale {order['number']}", "$32.00/kg")
 
 
 def test_a_service_and_a_variant_are_sold_from_tiles(page, site):
@@ -323,6 +323,8 @@ def test_a_service_and_a_variant_are_sold_from_tiles(page, site):
     page.click(category)
     page.click(repair["name"])
     page.click(family)
+    page.see(f"Choose a variant of {family}.")
+    assert page.driver.find_element("id", "said").get_attribute("class") == "said good"
     page.screenshot("till-variants")
     page.click("M $11.00")
     total_is(page, "$36.00")
@@ -336,7 +338,7 @@ def test_what_counts_0_is_sold_after_a_question(page, site):
     page.sign_in("clerk")
     open_counter(page)
     scan(page, tea["barcode"], cup["barcode"])
-    page.see("The stock count says 0")
+    page.see("Out of stock")
     page.click("Pay")
     page.click("Sell anyway")
     page.see("To pay")

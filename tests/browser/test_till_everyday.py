@@ -35,7 +35,7 @@ def test_an_added_method_pays_offline_and_refunds(page, site):
         page.check("own-methods")
         page.click("Lunch pass")
         page.click("Cash")
-        page.see("Safe on this device")
+        page.see("Sale complete, saved offline")
         site.line.mend()
         page.driver.execute_script("dispatchEvent(new Event('online'))")
         order = booked(site, tea)

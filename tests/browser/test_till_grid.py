@@ -82,7 +82,7 @@ def test_no_tile_moves_whatever_appears(page, site, aisle, width, columns):
     page.see("No connection", "Offline")
     assert places(page) == before
     pay(page)
-    page.see("Safe on this device", "1 sale waits")
+    page.see("Sale complete, saved offline", "1 sale waits")
     assert places(page) == before
     tap(page, before[0])
     total_is(page, "$4.35")

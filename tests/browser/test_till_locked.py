@@ -85,7 +85,7 @@ def test_a_locked_till_sells_without_the_server_and_the_next_person_only_sends_t
     assert not re.search(f"{secret}|30\\.00|Customer|Discount|Orders|Drawer|ift card|Pick-up", text_beside_tiles(page))
     page.check("locked-basket")
     pay(page, "Cash")
-    page.see("Safe on this device")
+    page.see("Sale complete, saved offline")
     number = re.search(NUMBER, text_beside_tiles(page))[0]
 
     page.driver.refresh()

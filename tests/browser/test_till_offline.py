@@ -32,7 +32,7 @@ from tests.support.browser.till_driver import (
 from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
-KEPT = "Safe on this device"
+KEPT = "Sale complete, saved offline"
 
 
 @pytest.fixture(scope="module", autouse=True)

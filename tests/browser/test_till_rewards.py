@@ -119,7 +119,7 @@ def test_an_offline_till_gives_promotions_and_points_and_follows_the_end_of_a_pr
     page.see(f"{name} has 0 points", "This sale earns 90 points.")
     site.line.is_cut = True
     pay(page)
-    page.see("Safe on this device", "Tea week -$2.00", "Points earned 90")
+    page.see("Sale complete, saved offline", "Tea week -$2.00", "Points earned 90")
     page.check("till-rewards-slip")
     site.line.mend()
     page.see("Sale complete")

@@ -39,7 +39,7 @@ def test_the_till_sells_and_opens_offline_and_the_office_shows_each_view(page, s
     page.click("Pay")
     page.see("To pay $4.60")
     page.click("Card")
-    page.see("Safe on this device")
+    page.see("Sale complete, saved offline")
     site.line.mend()
     page.see(SOLD)
     assert booked(site, cup)["total"] == "4.60"

@@ -164,7 +164,7 @@ def test_a_node_that_is_killed_costs_no_read_and_no_sale_at_the_counter(
         request.getfixturevalue("dead")
     assert failures == []
     if counter:
-        until_shown(lambda: "Sale complete" in counter.find_element(By.TAG_NAME, "main").text)
+        until_shown(lambda: "Sale complete" in counter.find_element(By.TAG_NAME, "main").text.splitlines())
         # A busy machine may not book the sale in time. The page sends it again, under the same key.
         complaints = [entry["message"] for entry in counter.get_log("browser")]
         assert [one for one in complaints if "/sales" not in one or "503" not in one] == []

@@ -123,7 +123,7 @@ def test_each_fault_reaches_the_owner_once(tmp_path):  # noqa: PLR0915 - one sto
             open_counter(page)
             scan(page, TEA["barcode"])
             pay(page, "Cash", "20")
-            page.see("Safe on this device", "1 sale waits")
+            page.see("Sale complete, saved offline", "1 sale waits")
             rival.close()
             assert eventually(lambda: shop.get(f"/stocks/{tea}").get("quantity") == 49, 400), "the sale arrives"
 

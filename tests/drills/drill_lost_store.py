@@ -272,7 +272,7 @@ def lose_and_restore(folder, storage, front, side, safari, *, starts_empty):  # 
     open_counter(front)
     scan(front, tea["barcode"])
     pay(front, "Cash", "20")
-    front.see("Safe on this device", "1 sale waits")
+    front.see("Sale complete, saved offline", "1 sale waits")
     front.driver.get("about:blank")
 
     machine = Machine(folder / "new", 21)

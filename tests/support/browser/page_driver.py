@@ -67,6 +67,9 @@ const [send, path] = [fetch, arguments[0]], released = new Promise((go) => { win
 const passes = (url) => new URL(url, location).pathname === path;
 window.fetch = async (url, options) => (passes(url) || await released, send(url, options));
 """
+SOLD = "Sale complete"
+SOLD_OFFLINE = "Sale complete, saved offline"
+"""It begins like `SOLD`, by which a test waits until the server has the sale."""
 PRESSABLE = "button, a[href], summary, input[type=radio], input[type=checkbox]"
 
 
@@ -192,7 +195,11 @@ class Visitor:
 
     def see(self, *texts):
         for text in texts:
-            self.wait(lambda text=text: " ".join(text.split()) in self.text(), repr(text))
+            self.wait(lambda text=text: self._shows(" ".join(text.split())), repr(text))
+
+    def _shows(self, wanted):
+        shown = self.text()
+        return wanted in (shown.replace(SOLD_OFFLINE, "") if wanted == SOLD else shown)
 
     def see_no(self, text):
         self.wait(lambda: " ".join(text.split()) not in self.text(), f"the end of {text!r}")

@@ -63,13 +63,21 @@ REPLACED_WORDS = {
     "fr": r"UGS|exempt\w+|bala[iy]e\w*|approuver|rabais|prix (promo|soldé)|classe (de taxe|habituelle)"
     r"|(produit|fournisseur)s? retirés?|qui a fait quoi|moyens? de paiement|magasin (ne répond|n.a pas répondu)",
 }
+REPLACED_ON_PAGES = {
+    "en": r"safe on this device|the stock count says",
+    "fr": r"emplacements?|manques|en sécurité sur cet appareil|le stock indique",
+}
+"""The API's messages and the papers keep their words."""
 IN_EXPORTED_FILES = {"booked late, on {day}"}
 
 
 @pytest.mark.parametrize("language", REPLACED_WORDS)
-def test_no_text_has_a_word_that_the_glossary_replaces(language):
-    replaced = re.compile(rf"\b({REPLACED_WORDS[language]})\b", re.IGNORECASE)
-    files = TEXTS.rglob(f"*.{language}.json")
+@pytest.mark.parametrize(
+    ("folder", "words"), [(".", REPLACED_WORDS), ("areas", REPLACED_ON_PAGES)], ids=["all", "pages"]
+)
+def test_no_text_has_a_word_that_the_glossary_replaces(language, folder, words):
+    replaced = re.compile(rf"\b({words[language]})\b", re.IGNORECASE)
+    files = (TEXTS / folder).rglob(f"*.{language}.json")
     texts = {text for file in files for text in json.loads(file.read_text("utf-8")).values()}
     found = {text for text in texts - IN_EXPORTED_FILES if replaced.search(GAP.sub("", text))}
     assert found == set(), "see docs/reference/glossary.md"

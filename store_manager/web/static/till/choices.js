@@ -27,7 +27,9 @@ export function Choice({ till, entry: { text, products, count }, settle, dismiss
   /** @param {Product[]} some */
   const choose = (some) =>
     settle(
-      some.length === 1 ? meaningOfPick({ product: some[0] }, count) : { state: "several", products: some, count },
+      some.length === 1
+        ? meaningOfPick({ product: some[0] }, count)
+        : { state: "several", products: some, count, isTapped: true },
     );
   return h(
     "li",

@@ -80,7 +80,8 @@ export function LastSale({ till, sale, isCopy }) {
   const slipNumber = order?.number ?? sale.number;
   const isPaid = sale.path === "/sales";
   const hasReceipt = order && isPaid && till.isOnline;
-  const title = order ? t(isPaid ? "sold" : "reserved") : t(sale.state === "refused" ? "not_booked" : "kept");
+  const waitingTitle = sale.state === "refused" ? t("not_booked") : t(isPaid ? "kept" : "kept_order");
+  const title = order ? t(isPaid ? "sold" : "reserved") : waitingTitle;
   const letterhead = [
     name,
     printed_address ?? address,

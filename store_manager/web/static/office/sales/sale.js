@@ -1,7 +1,7 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
 import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, locationMark, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
@@ -22,7 +22,7 @@ export function Sale({ id }) {
     h(
       Heading,
       {
-        title: texts("orders")("order_number", { number: load.data?.number }),
+        title: load.data ? orderTitle(load.data) : t("sale"),
         back: isFlagged ? [href("sales", "flagged"), t("flagged")] : [href("sales"), t("title")],
       },
       may("make_sale") &&

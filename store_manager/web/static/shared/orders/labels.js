@@ -47,6 +47,17 @@ export const isRealMethod = ({ method, paid, refunded }) => Boolean(method || Nu
 /** Return the values and labels of a choice among methods. @param {...string} methods */
 export const methodOptions = (...methods) => methods.map((method) => [method, methodName(method)]);
 
+/** Tell whether this is a completed sale. Until its goods are paid and handed over, it is an order. @param {{ status: string }} order */
+export const isSale = ({ status }) => status === "FULFILLED";
+
+/** Return "Sale 42", "Order 42" or, for a return without a receipt, "Return 42". @param {{ number: string, status: string, lines: unknown[] }} order */
+export function orderTitle(order) {
+  if (!isSale(order)) {
+    return t("order_number", { number: order.number });
+  }
+  return t(order.lines.length > 0 ? "sale_number" : "return_number", { number: order.number });
+}
+
 /** @param {{ status: string, lines: unknown[], refunded: string }} order */
 export function statusMark({ status, lines, refunded }) {
   const hasReturn = status === "FULFILLED" && Number(refunded) > 0;

@@ -86,14 +86,19 @@ export function CartLines({ till, cart, onDiscount }) {
 /** Draw a line again only when its properties change, so that a scan costs the same in a long basket. @param {LineProps} props */
 const KeptLine = (props) => useMemo(() => h(CartLine, props), Object.values(props));
 
+/** @param {Line["product"]} product @param {number} available In single units, also for a pack. */
+function describeStock({ pack_units, unit }, available) {
+  const left = Math.floor(available / (pack_units ?? 1));
+  return left > 0 ? t("only_in_stock", { quantity: quantityText(left, unit) }) : t("out_of_stock");
+}
+
 /** One row, which a tap opens. @param {LineProps} props */
 function CartLine({ till, cart, line, total, available, isNewest, isRetired, isOpen, onOpen, onDiscount }) {
   const { product, quantity } = line;
   const notes = [
     line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
     isRetired && t("retired"),
-    available !== undefined &&
-      t("only_in_stock", { quantity: quantityText(Math.floor(available / (product.pack_units ?? 1)), product.unit) }),
+    available !== undefined && describeStock(product, available),
   ];
   return h(
     "li",

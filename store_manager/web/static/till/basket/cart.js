@@ -172,7 +172,7 @@ export class Cart {
 
   /** Let the clerk choose one of these. @param {string} text @param {Picked["product"][]} products @param {number} [count] */
   offer(text, products, count) {
-    this.#push(text, () => ({ state: "several", products, count }));
+    this.#push(text, () => ({ state: "several", products, count, isTapped: true }));
   }
 
   /** @param {number} id */
@@ -194,6 +194,8 @@ export class Cart {
       this.#till.onUnknownScan(this, entry.id, entry.code);
     } else if (entry.state === "looking") {
       this.#till.changed();
+    } else if (entry.state === "several" && entry.isTapped) {
+      this.#till.say(t("choose_variant", { text: entry.products[0].family ?? entry.text }));
     } else if ("pick" in entry && !lacksNumber(entry.pick)) {
       this.#till.say(t("needs_note", { name: nameOf(entry.pick.product) }), "ask");
     } else {

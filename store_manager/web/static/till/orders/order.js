@@ -2,7 +2,7 @@
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, locationMark, places, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, locationMark, orderTitle, places, statusMark } from "../../shared/orders/labels.js";
 import { printOrder } from "../../shared/orders/printing.js";
 import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
@@ -176,7 +176,7 @@ export function OrderPage({ till, id, deposit }) {
       h(
         "div",
         { class: "order-facts" },
-        h("h2", null, t("order_number", { number: order.number })),
+        h("h2", null, orderTitle(order)),
         statusMark(order),
         locationMark(order),
         h("strong", null, h(CustomerName, { id: order.user_id, name: order.customer_name })),

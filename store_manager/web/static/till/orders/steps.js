@@ -9,6 +9,7 @@ import {
   methodOptions,
   moneyOf,
   nameUnits,
+  orderTitle,
   ownMethods,
   places,
   unitsOf,
@@ -96,7 +97,7 @@ export function usePayback(order, payback, method) {
 
 /** Return what a manager approves of a step. @param {Order} order @param {Units[]} chosen @param {string[]} sentences */
 export const summaryOf = (order, chosen, sentences) => [
-  t("order_number", { number: order.number }),
+  orderTitle(order),
   ...chosen.map(({ line, quantity }) => nameUnits(line, quantity)),
   ...sentences,
 ];

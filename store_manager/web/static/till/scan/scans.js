@@ -9,9 +9,10 @@ import { readCount } from "./codes.js";
  * @import {Catalogue, Picked, Product} from "../catalogue.js"
  *
  * @typedef {{state: "found" | "incomplete", pick: Picked}
- *   | {state: "several", products: Product[], count?: number | undefined}
+ *   | {state: "several", products: Product[], count?: number | undefined, isTapped?: boolean}
  *   | {state: "unknown" | "unreachable", code: string, count?: number | undefined}} Meaning
  *   `incomplete` lacks a weight, a price or a note. `unreachable` is unknown here, and the server could not be asked.
+ *   `isTapped` means that the clerk has picked a family, and so expects the choice.
  * @typedef {{id: number, text: string} & (Meaning | {state: "looking"})} Entry
  *
  * @typedef {object} Finder
