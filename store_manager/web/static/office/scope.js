@@ -1,5 +1,6 @@
 // What the sales and the reports cover in a chain: one location, also a closed one, or all of them.
 
+import { LocationChip } from "../ui/list/chips.js";
 import {
   allLocations,
   chooseLocation,
@@ -25,7 +26,7 @@ let chosen = ALL;
 export const named = (location) => (isChain() ? location : undefined);
 
 /**
- * Return the scope and its select. `scope` is for a report, and may be `all`. `location` is for a list, which has all
+ * Return the scope, with its select and its chip. `scope` is for a report, and may be `all`. `location` is for a list, which has all
  * locations by default. A single shop gets neither.
  */
 export function useScope() {
@@ -50,5 +51,6 @@ export function useScope() {
     location: value === ALL ? undefined : named(value),
     choose: onChange,
     select: h(LocationSelect, { value, options, onChange }),
+    chip: h(LocationChip, { value, options, onChange }),
   };
 }

@@ -239,13 +239,15 @@ export function newKey() {
  * @param {string} method @param {string} path @param {string} address @param {AnyOptions} options
  */
 async function send(method, path, address, options) {
-  const page = globalThis.location?.hash;
+  // A list keeps its search in the address, after the question mark.
+  const presentPage = () => globalThis.location?.hash.split("?")[0];
+  const page = presentPage();
   try {
     for (;;) {
       try {
         return await sendAllowed(method, path, address, options);
       } catch (error) {
-        if (!(error instanceof Unanswered) || error.progress === undefined || globalThis.location?.hash !== page) {
+        if (!(error instanceof Unanswered) || error.progress === undefined || presentPage() !== page) {
           throw error;
         }
         hooks.progress(address, error.progress);

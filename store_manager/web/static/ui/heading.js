@@ -1,3 +1,4 @@
+import { asLeft } from "./list/address.js";
 import { h, useEffect } from "./preact.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
@@ -13,7 +14,7 @@ export function Heading({ title, note, back, children }) {
   return h(
     "div",
     { class: "heading" },
-    back && h("a", { class: "back", href: back[0] }, h("span", { "aria-hidden": "true" }, "‹ "), back[1]),
+    back && h("a", { class: "back", href: asLeft(back[0]) }, h("span", { "aria-hidden": "true" }, "‹ "), back[1]),
     note ? h("div", null, h("h1", null, title), h("div", { class: "soft" }, note)) : h("h1", null, title),
     children && h("div", { class: "buttons" }, children),
   );

@@ -1,79 +1,82 @@
 // The customers: a list with a search, and each customer's page.
 
 import { CustomerForm } from "../../shared/customer-form.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
-import { SearchField } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { useDebounced, useLoad, usePages } from "../../ui/loading.js";
+import { useListState } from "../../ui/list/address.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Customer } from "./customer.js";
 import { Debts, maySeeDebts, readDebtors } from "./debts.js";
 
-/** @import { Schema } from "../../ui/api.js" */
 /** @import { Route } from "../../ui/routes.js" */
 
 const t = texts("customers");
 
 /** @param {Route} route */
 export function View({ parts: [id] }) {
-  const [search, setSearch] = useState("");
   if (id === "debts") {
     return h(Debts, null);
   }
-  return id ? h(Customer, { key: id, id }) : h(Customers, { search, setSearch });
+  return id ? h(Customer, { key: id, id }) : h(Customers, null);
 }
 
-/** @param {{ search: string, setSearch: (text: string) => void }} props */
-function Customers({ search, setSearch }) {
+function Customers() {
   const [isAdding, setAdding] = useState(false);
-  const words = useDebounced(search.trim());
+  const state = useListState({ search: "" });
   const pages = usePages(
     async (cursor) => {
-      // The store refuses a search without a letter or a digit, such as the + that begins a phone number.
-      const query = { search: /[\p{L}\p{N}]/u.test(words) ? words : null, limit: 50, cursor };
-      const { users, next } = await call("GET", "/users", { query });
+      const { users, next } = await call("GET", "/users", { query: { search: state.words, limit: 50, cursor } });
       return { rows: users, next };
     },
-    [words],
+    [state.words],
   );
   const debtors = useLoad(readDebtors, []);
   const debts = new Map(debtors.data?.map((one) => [one.user_id, money(one.debt)]));
   const accounts = texts("accounts");
-  /** @param {Schema<"User">} user */
-  const describe = (user) =>
-    h(
-      "div",
-      { class: "order-summary" },
-      h("a", { href: href("customers", user.user_id) }, user.name),
-      user.tax_exemption && h("span", null, h("span", { class: "mark" }, t("exempt"))),
-    );
   return [
     h(
       Heading,
       { title: t("title") },
-      maySeeDebts() && h("a", { class: "button quiet", href: href("customers", "debts") }, accounts("debts")),
-      h(Action, { class: "quiet", run: () => download("/users", {}, `${t("title")}.csv`) }, t("export")),
+      h(
+        ActionMenu,
+        { name: texts("list")("actions") },
+        maySeeDebts() && h("a", { href: href("customers", "debts") }, accounts("debts")),
+        h(Action, { run: () => download("/users", {}, `${t("title")}.csv`) }, t("export")),
+      ),
       may("create_user") && h("button", { type: "button", onClick: () => setAdding(true) }, t("add")),
     ),
-    h(SearchField, { label: t("search"), value: search, onInput: setSearch }),
-    pagedTable({
+    list({
       label: t("title"),
-      pages,
+      state,
+      search: t("search"),
+      rows: pages,
       keyOf: (user) => user.user_id,
-      empty: words
-        ? h(Empty, { title: t("none_found", { words }) })
-        : h(Empty, { title: t("none"), text: t("none_text") }),
+      linkTo: (user) => href("customers", user.user_id),
+      empty: h(Empty, { title: t("none"), text: t("none_text") }),
+      noMatch: { title: t("none_found", { words: state.words }) },
       columns: [
-        { title: t("name"), cell: describe },
-        { title: t("phone"), cell: (user) => user.phone },
-        { title: t("email"), isWide: true, cell: (user) => user.email },
-        debts.size > 0 && { title: accounts("debt"), isNumber: true, cell: (user) => debts.get(user.user_id) },
+        { title: t("name"), isLong: true, cell: (user) => user.name },
+        { title: t("phone"), place: "note", cell: (user) => user.phone && h("span", { class: "number" }, user.phone) },
+        { title: t("email"), place: "note", isLong: true, cell: (user) => user.email },
+        Boolean(pages.data?.some((user) => user.tax_exemption)) && {
+          title: t("taxes"),
+          place: "mark",
+          cell: (user) => user.tax_exemption && h("span", { class: "mark" }, t("exempt")),
+        },
+        debts.size > 0 && {
+          title: accounts("debt"),
+          place: "figure",
+          isNumber: true,
+          cell: (user) => debts.get(user.user_id),
+        },
       ],
     }),
     isAdding && h(CustomerForm, { onClose: () => setAdding(false), onSaved: (user) => go("customers", user.user_id) }),

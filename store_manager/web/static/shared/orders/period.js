@@ -43,23 +43,44 @@ export function periodNamed(name) {
 /** Return the days of a period in their order, also if they were typed the other way round. @param {Period} period */
 export const daysOf = ({ from, to }) => (from <= to ? { from, to } : { from: to, to: from });
 
+export const presetNames = () => Object.keys(presets());
+
+export const DAY_LIMITS = { min: "1990-01-01", max: "2999-12-31" };
+
+/** Tell whether a text is a day that exists, as 2026-11-22. @param {string} text */
+export const isDay = (text) =>
+  text >= DAY_LIMITS.min && text <= DAY_LIMITS.max && new Date(text).toJSON()?.slice(0, 10) === text;
+
+/**
+ * Read the name of a preset, or two days as 2026-11-01..2026-11-22. Anything else gives the preset `fallback`.
+ * @param {string} text @param {string} fallback With "", it gives null, for all days. @returns {Period | null}
+ */
+export function readPeriod(text, fallback) {
+  const days = text.split("..");
+  if (days.length === 2 && days.every(isDay)) {
+    return { name: "other", from: days[0], to: days[1] };
+  }
+  const name = presetNames().includes(text) ? text : fallback;
+  return name ? periodNamed(name) : null;
+}
+
+/** Return the listener of a field for a day. @param {(day: string) => void} onChange */
+export const onDayInput = (onChange) => (/** @type {Event} */ event) => {
+  const input = /** @type {HTMLInputElement} */ (event.target);
+  // While somebody types the year, the field passes through the years 2, 20 and 202.
+  if (input.value && input.validity.valid) {
+    onChange(input.value);
+  }
+};
+
 /** @param {{ label: string, value: string, onChange: (day: string) => void }} props */
 export function DayField({ label, value, onChange }) {
   const id = useId();
-  /** @param {Event} event */
-  function onInput(event) {
-    const input = /** @type {HTMLInputElement} */ (event.target);
-    // While somebody types the year, the field passes through the years 2, 20 and 202.
-    if (input.value && input.validity.valid) {
-      onChange(input.value);
-    }
-  }
-  const limits = { min: "1990-01-01", max: "2999-12-31" };
   return h(
     "div",
     { class: "field" },
     h("label", { for: id }, label),
-    h("input", { id, type: "date", value, onInput, ...limits }),
+    h("input", { id, type: "date", value, onInput: onDayInput(onChange), ...DAY_LIMITS }),
   );
 }
 
@@ -69,7 +90,7 @@ export function PeriodFields({ period, onChange }) {
     h(Select, {
       label: t("period"),
       value: period.name,
-      options: [...Object.keys(presets()), "other"].map((name) => [name, t(`period_${name}`)]),
+      options: [...presetNames(), "other"].map((name) => [name, t(`period_${name}`)]),
       onChange: (name) => onChange(name === "other" ? { ...period, name } : periodNamed(name)),
     }),
     period.name === "other" && [
