@@ -337,13 +337,9 @@ def run(plan: Plan, seed: str) -> Report:
             paths += [f"/users/{key}" for key in shop.user_ids]
             paths += [f"/orders/{key}" for key in journal.orders | journal.sales]
             gaps = followers.find_gaps(following, testbed.servers[0], paths, RECOVERY_TIMEOUT_S)
-        for gap in gaps[:MAX_SHOWN]:
-            console.print(gap)
         with console.status("Backups"):  # before the audit, whose repair would cause a full backup
             increments, differences = backups.compare()
         console.print(f"A full backup with {increments} increments differs in {len(differences)} rows")
-        for difference in differences[:MAX_SHOWN]:
-            console.print(difference, markup=False)
         with console.status("Audit"):
             audit = audit_store(testbed.processes[0].settings)
     with console.status("Checking the history"):
@@ -421,6 +417,7 @@ class Report:
             "faults": dict(self.faults),
             "recovery": asdict(self.settling),
             "breaches": [asdict(breach) for breach in self.breaches],
+            "gaps": list(self.gaps),
             "audit": self.audit,
         }
 
@@ -448,6 +445,9 @@ def show(report: Report) -> None:
     console.print(f"History: {len(report.breaches)} breaches")
     for breach in report.breaches[:MAX_SHOWN]:
         console.print(f"  {breach.rule}: {breach.subject}: {breach.detail}", markup=False)
+    console.print(f"Copies of followers and backups: {len(report.gaps)} differences")
+    for gap in report.gaps[:MAX_SHOWN]:
+        console.print(f"  {gap}", markup=False)
     console.print("[green]Every promise was kept" if report.is_clean else "[red]Promises were broken")
 
 

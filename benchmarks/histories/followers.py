@@ -35,6 +35,8 @@ PATHS = {
     "TRANSFER": "/transfers/{id}",
     "PURCHASE_ORDER": "/purchase-orders/{id}",
 }
+WITHOUT_EVENTS = ("waiting", "customer_name")
+"""An order shows these from its stocks and its customer. They change without an event of the order."""
 
 
 @contextmanager
@@ -87,9 +89,11 @@ def path_of(event: Event) -> str:
 
 
 def _read(server: Server, path: str, timeout_s: float = 60.0) -> Any:
-    """Return a resource, or None if there is none. A rejected order need not have an event."""
+    """Return the fields of a resource that have events, or None if there is none. A rejected order needs no event."""
     reply = get_until_answered(server, path, timeout_s=timeout_s)
-    return reply.body if reply.status == HTTPStatus.OK and reply.body.get("status") != "REJECTED" else None
+    if reply.status != HTTPStatus.OK or reply.body.get("status") == "REJECTED":
+        return None
+    return {name: value for name, value in reply.body.items() if name not in WITHOUT_EVENTS}
 
 
 @contextmanager
@@ -128,8 +132,14 @@ def find_gaps(followers: Sequence[Follower], server: Server, paths: Iterable[str
     stored = {path: _read(server, path) for path in {*paths, *(path for one in followers for path in list(one.copy))}}
     end_s = time.monotonic() + patience_s
     while True:
-        gaps = [(one.name, path) for one in followers for path, body in stored.items() if one.copy.get(path) != body]
+        gaps = [(one, path) for one in followers for path, body in stored.items() if one.copy.get(path) != body]
         if not gaps or time.monotonic() >= end_s:
-            return [f"The copy of the {name}'s follower differs at {path}" for name, path in sorted(gaps)]
+            return sorted(_describe_gap(follower, path, stored[path]) for follower, path in gaps)
         time.sleep(POLL_S)
         stored |= {path: _read(server, path) for _, path in gaps[:100]}  # recovery may have fenced them since
+
+
+def _describe_gap(follower: Follower, path: str, stored: dict[str, Any] | None) -> str:
+    copied, stored = follower.copy.get(path) or {}, stored or {}
+    fields = sorted(name for name in copied | stored if copied.get(name) != stored.get(name))
+    return f"The copy of the {follower.name}'s follower differs at {path}, in {', '.join(fields)}"
