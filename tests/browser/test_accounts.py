@@ -51,6 +51,8 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     finger.tap("Save the payment")
     page.see("$5.00 (Cash) is recorded.")
     assert site.get(f"/users/{user_id}/account")["debt"] == "6.50"
+    finger.tap("Done")
+    page.see_no(name)  # or the next shopper's sale would be his
 
 
 def test_a_manager_corrects_and_undoes_payments_and_write_offs(page, site):

@@ -146,6 +146,19 @@ def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(pag
     page.see("Phone 555-0199 Lead time in days 3", "Ordered")
 
 
+def test_a_supplier_that_only_a_product_names_is_added_by_the_first_order(page, site):
+    name = f"Thés {unique_word()}"
+    tea = site.product(supplier=name, purchase_cost="2.035")
+    page.open("/office#/purchases/new")
+    page.fill("Supplier", f"{name} (new)")
+    scan(page, tea)
+    added = site.post("/suppliers", {"name": name.upper()})  # by a colleague, meanwhile
+    page.click("Save the draft")
+    page.see(name.upper())
+    [order] = site.get(f"/purchase-orders?supplier_id={added['supplier_id']}")["purchase_orders"]
+    assert order["items"][0]["unit_cost"] == "2.035"
+
+
 def test_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site):
     tea, other = site.product(quantity=None), site.product(quantity=None)
     supplier = site.post("/suppliers", {"name": unique_word()})
@@ -260,7 +273,11 @@ def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page,
     url = f"/products/{tea['product_id']}"
     page.open(f"/office#{url}")
     page.click("Prices by location")
+    page.fill("Cost", "4")
+    page.fill("Price, North", "3,95")
+    page.see("At $3.95, you would sell at a loss: it costs $4.00 before taxes.")
     page.fill("Price, North", "4,95")
+    page.see_no("at a loss")
     page.fill("Supplier\u2019s price", "1,2345")
     page.fill("Case size", "6")
     page.click("Reordering")
@@ -277,10 +294,6 @@ def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page,
     page.click("What to reorder")
     page.fill("Location", "North")
     page.see(f"{tea['sku']} 0 available. Its reorder point is 0, and its target is 20.")
-    adding = f"//section[.//h2='{name}']//button"
-    page.driver.find_element("xpath", adding).click()
-    page.click("Save")
-    page.wait(lambda: page.find("button", f"Create a draft for {name}"), "the new supplier")
     page.check("suggestions")
     tap_twice(page, f"Create a draft for {name}")
     page.see("Deliver to North", "$29.63")

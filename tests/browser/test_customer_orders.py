@@ -24,10 +24,11 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.see("The order will wait for these goods.")
     page.type(zoe["name"])
     page.click(zoe["name"])
-    page.field("Pick-up time").send_keys("05")
+    page.fill("Time (optional)", "10:30")
     page.click("Save the order")
-    page.see("Enter both a valid date and a time.")
-    page.fill("Pick-up time", "2031-05-04T10:30")
+    page.see("Enter the day of the pick-up, or remove its time.")
+    page.fill("Time (optional)", "")
+    page.fill("Pick-up day", "2031-05-04")
     page.fill("Note", "Call first")
     page.fill("Deposit", " 30,00")
     page.check("till-customer-order")
@@ -37,6 +38,7 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.see("Still to pay: $84.98", "Give $20.00 in change.", "Waiting for: 1")
     page.click("Print the receipt")
     paper = printed(page)
+    assert "Pick-up: 2031-05-04 Call first" in " ".join(paper.split())
     assert [
         text for text in (bike["name"], zoe["name"], "Call first", "50.00", "20.00", "84.98") if text not in paper
     ] == []
@@ -58,10 +60,10 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     assert seller.read(booked(site, bike))["due"] == "96.47"
 
     page.click("Note and pick-up")
-    page.fill("Pick-up", "")
-    page.field("Pick-up").send_keys("05")
+    page.fill("Pick-up day", "")
+    page.field("Pick-up day").send_keys("05")
     page.click("Save")
-    page.see("Enter both a valid date and a time.")
+    page.see("Enter a complete, valid date.")
     page.click("Cancel")
     page.click("Orders")
     page.see("$96.47 to pay")

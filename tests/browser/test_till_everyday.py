@@ -66,6 +66,15 @@ def test_a_manager_sees_alarms_and_corrects_a_closing_but_a_clerk_does_not(page,
         page.open("/office#/state")
         page.see("on the same disk as your data")
 
+        site.post(f"/tills/{till}/shifts/2/closing", {"counted": "1800.50"})
+        page.open("/counter#/shift/2")
+        page.click("Correct the count")
+        page.fill("Cash counted", "180,05")
+        page.click("Save")
+        page.see("Its first count was $1,800.50")
+        page.open("/counter#/shift")
+        page.see("The last shift left $180.05")
+
         page.sign_in("clerk", "Ada")
         page.open("/counter#/shift/1")
         page.see("Ada", "No difference")

@@ -41,10 +41,10 @@ export const describeAccount = ({ debt, available }) =>
 
 /**
  * Takes a payment towards the debt, and then offers its receipt. Without `till`, it asks for one.
- * `unpaid` also has what was written off.
- * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, till?: string | null | undefined, onClose: () => unknown }} props
+ * `unpaid` also has what was written off. After a payment, `onDone` replaces `onClose`.
+ * @param {{ account: Pick<Account, "user_id" | "debt">, unpaid?: string, till?: string | null | undefined, onClose: () => unknown, onDone?: () => unknown }} props
  */
-export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, onClose }) {
+export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, onClose, onDone = onClose }) {
   const { user_id } = account;
   const debt = Number(account.debt) > 0 ? account.debt : unpaid;
   const tills = ownTill === undefined ? (shop()?.tills ?? []).map(({ till, name }) => [till, name || till]) : [];
@@ -77,7 +77,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
     const { payment, change } = done;
     return h(
       Dialog,
-      { key: "done", title: t("take_payment"), onClose },
+      { key: "done", title: t("take_payment"), onClose: onDone },
       h(
         "div",
         { class: "stack" },
@@ -90,7 +90,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
         h(
           "div",
           { class: "buttons" },
-          h(Action, { run: async () => onClose() }, t("done")),
+          h(Action, { run: async () => onDone() }, t("done")),
           h(Action, { class: "quiet", run: () => printAccountPayment(user_id, payment.payment_id) }, t("receipt")),
         ),
       ),

@@ -4,6 +4,7 @@ import { describeAccount, findAccount, PaymentDialog } from "../shared/accounts.
 import { useLoad } from "../ui/loading.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { isEmpty } from "./basket/basket.js";
 
 /** Load a customer's account. The offline till has none. @param {import("./till.js").Till} till @param {string | null | undefined} userId */
 export function useAccount(till, userId) {
@@ -11,13 +12,23 @@ export function useAccount(till, userId) {
   return { account: till.isOnline && data?.user_id === userId ? data : null, reload };
 }
 
-/** Draws nothing for a customer without an account. @param {{ till: import("./till.js").Till, userId: string }} props */
-export function AccountLine({ till, userId }) {
+/**
+ * Draws nothing for a customer without an account. One who has only come to pay is then served, and leaves the basket.
+ * @param {{ till: import("./till.js").Till, userId: string, onServed: () => void }} props
+ */
+export function AccountLine({ till, userId, onServed }) {
   const { account, reload } = useAccount(till, userId);
   const [isPaying, setPaying] = useState(false);
   async function onClose() {
     await reload();
     setPaying(false);
+  }
+  async function onDone() {
+    if (!isEmpty(till.cart.basket) || till.cart.basket.order) {
+      return onClose();
+    }
+    till.cart.setCustomer(null);
+    onServed();
   }
   return (
     account && [
@@ -29,7 +40,7 @@ export function AccountLine({ till, userId }) {
           { type: "button", class: "quiet", onClick: () => setPaying(true) },
           texts("accounts")("take_payment"),
         ),
-      isPaying && h(PaymentDialog, { account, till: till.code ?? null, onClose }),
+      isPaying && h(PaymentDialog, { account, till: till.code ?? null, onClose, onDone }),
     ]
   );
 }

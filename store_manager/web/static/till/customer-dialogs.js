@@ -1,11 +1,12 @@
 // The customer of a basket, and the one step that makes a basket a customer order.
 
 import { CustomerForm } from "../shared/customer-form.js";
+import { joinPickup, splitPickup } from "../shared/orders/pickup.js";
 import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
 import { incompleteDates, readField, SearchField } from "../ui/form.js";
-import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../ui/formats.js";
+import { money, parseMoney } from "../ui/formats.js";
 import { loaded, useDebounced, useLoad } from "../ui/loading.js";
 import { isChain, locationName } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
@@ -25,6 +26,7 @@ import { describeShortages } from "./shortages.js";
  */
 
 const t = texts("counter");
+const orders = texts("orders");
 
 /** Return the field of a customer that a search text belongs in. @param {string} text */
 const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
@@ -114,7 +116,7 @@ export function CustomerDialog({ till, onClose }) {
         "div",
         { class: "stack" },
         choice.chooser,
-        customer && h(AccountLine, { till, userId: customer.user_id }),
+        customer && h(AccountLine, { till, userId: customer.user_id, onServed: onClose }),
         noteField(cart),
         h("div", { class: "buttons" }, h(Action, { key: choice.text, run: finish }, t("done"))),
       ),
@@ -145,15 +147,24 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
   const [typedDeposit, setDeposit] = useState("");
   const fields = useRef(/** @type {HTMLDivElement | null} */ (null));
   const location = elsewhere ?? till.location;
-  const timezone = timezoneOf(location);
+  const [pickup, setPickup] = useState(splitPickup(pickupAt, location));
   const { total } = basketAt(till, location);
   const shortages = elsewhere || !till.mayAsk("adjust_stock") ? [] : cart.shortages;
+
+  /** @param {Partial<typeof pickup>} part */
+  function changePickup(part) {
+    setPickup({ ...pickup, ...part });
+    cart.set({ ...cart.basket, pickupAt: joinPickup({ ...pickup, ...part }, location) });
+  }
 
   async function save() {
     choice.requireChoice();
     const [dateError] = Object.values(incompleteDates(fields.current));
     if (dateError) {
       throw new Mistake(dateError);
+    }
+    if (pickup.time && !pickup.day) {
+      throw new Mistake(orders("pickup_needs_day"));
     }
     const deposit = readDeposit(till, typedDeposit, total);
     cart.agreedShortages = shortages;
@@ -180,10 +191,11 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
         shortages.length > 0 &&
           h(Notice, { kind: "warn" }, [...describeShortages(till, shortages), t("order_anyway_text")].join(" ")),
         choice.chooser,
-        field(
-          t("pickup_time"),
-          { type: "datetime-local", defaultValue: pickupAt && shopClock(pickupAt, timezone) },
-          (clock) => cart.set({ ...cart.basket, pickupAt: clock && fromShopClock(clock, timezone) }),
+        h(
+          "div",
+          { class: "pickup-fields" },
+          field(orders("pickup_day"), { type: "date", defaultValue: pickup.day }, (day) => changePickup({ day })),
+          field(orders("pickup_time"), { type: "time", defaultValue: pickup.time }, (time) => changePickup({ time })),
         ),
         noteField(cart),
         till.may("pay_order") &&
@@ -193,7 +205,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
       h(
         "div",
         { class: "buttons" },
-        h(Action, { key: `${choice.text} ${pickupAt} ${typedDeposit}`, run: save }, action),
+        h(Action, { key: `${choice.text} ${pickup.day} ${pickup.time} ${typedDeposit}`, run: save }, action),
         h("button", { type: "button", class: "quiet", onClick: onClose }, t("back")),
       ),
     )

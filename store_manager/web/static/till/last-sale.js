@@ -4,8 +4,9 @@ import { openPrintDialog, printDocument } from "../shared/equipment/printer.js";
 import { InvoiceButton } from "../shared/invoices.js";
 import { priceText } from "../shared/measures.js";
 import { methodName } from "../shared/orders/labels.js";
+import { showPickup } from "../shared/orders/pickup.js";
 import { GiftReceipt, printMarked, printOrder, printReceipt } from "../shared/orders/printing.js";
-import { dateTime, dateTimeAt, money, number, quantity as quantityText } from "../ui/formats.js";
+import { dateTime, money, number, quantity as quantityText } from "../ui/formats.js";
 import { locationName } from "../ui/locations.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h, render, useRef } from "../ui/preact.js";
@@ -145,7 +146,7 @@ export function LastSale({ till, sale, isCopy }) {
       [
         pickup.customer,
         pickup.at &&
-          texts("orders")("pickup_at", { time: dateTimeAt(pickup.at, slip.pickupLocation ?? till.location) }),
+          texts("orders")("pickup_at", { time: showPickup(pickup.at, slip.pickupLocation ?? till.location) }),
         pickup.note,
       ].map((text) => text && h("p", null, text)),
     h(SlipLines, { till, sale }),

@@ -17,7 +17,7 @@ import { texts } from "./texts.js";
  * @property {string} label
  * @property {string} [hint]
  * @property {boolean} [required]
- * @property {"text" | "money" | "whole" | "decimal" | "percent" | "select" | "radio" | "checkbox" | "textarea" | "date" | "datetime-local" | "email" | "tel" | "password" | "search"} [kind]
+ * @property {"text" | "money" | "whole" | "decimal" | "percent" | "select" | "radio" | "checkbox" | "textarea" | "date" | "time" | "datetime-local" | "email" | "tel" | "password" | "search"} [kind]
  * @property {string[][]} [options] The values and labels of a select or of radio buttons.
  * @property {number} [places] The decimal places of a decimal or a percentage.
  * @property {number | string} [min] The least number; by default 0.
@@ -37,6 +37,9 @@ const NUMBER_PARSERS = {
   decimal: parseDecimal,
   percent: parsePercent,
 };
+
+/** What a half-typed field of each type says. @type {Record<string, string>} */
+const INCOMPLETE = { date: "not_date", time: "not_time", "datetime-local": "not_date_and_time" };
 
 const Context = createContext(/** @type {(FormState & { hasKeypad: boolean }) | null} */ (null));
 
@@ -87,12 +90,12 @@ export function readField({ kind, required, places = 2, min = 0, max }, typed) {
   return Number(value) > Number(max) ? { error: t("too_large", { max: decimalInput(max) }) } : { value };
 }
 
-/** Return an error for each date that is half typed, by its name. Browsers give it as empty. @param {Element | null} parent */
+/** Return an error for each date or time that is half typed, by its name. Browsers give it as empty. @param {Element | null} parent */
 export const incompleteDates = (parent) =>
   Object.fromEntries(
     [...(parent?.querySelectorAll("input") ?? [])]
-      .filter(({ type, validity }) => type.startsWith("date") && validity.badInput)
-      .map(({ name, type }) => [name, t(type === "date" ? "not_date" : "not_date_and_time")]),
+      .filter(({ type, validity }) => type in INCOMPLETE && validity.badInput)
+      .map(({ name, type }) => [name, t(INCOMPLETE[type])]),
   );
 
 /**

@@ -1,9 +1,10 @@
 // What is low, due or flagged, by name. Each entry leads to where one acts on it.
 
 import { CustomerName } from "../../shared/orders/labels.js";
+import { splitPickup } from "../../shared/orders/pickup.js";
 import { needsUpgrade } from "../../shared/upgrades.js";
 import { call, Refused } from "../../ui/api.js";
-import { dayAndMonth, money, shopClock, timeOfDay, timezoneOf } from "../../ui/formats.js";
+import { dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
@@ -162,7 +163,7 @@ export function Due(props) {
         note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(location)]
           .filter(Boolean)
           .join(" · "),
-        when: pickup_at && shopClock(pickup_at, timezoneOf(location)),
+        when: pickup_at && Object.values(splitPickup(pickup_at, location)).join("T"),
       })),
       ...purchase_orders.map((order) => ({
         name: partiesOf(order),

@@ -23,6 +23,7 @@ import { MAX_LABELS } from "../labels/view.js";
 import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
 import { taxClassOptions } from "./fields.js";
+import { lossTestAt } from "./losses.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Outcomes, Row } from "../import/batches.js" */
@@ -218,10 +219,11 @@ function EditFields({ form }) {
 }
 
 /** @param {{ plan: Plan, selected: number, onApply: () => Promise<void>, onBack: () => void }} props */
-function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
+function Preview({ plan: { edit, sheet, preview }, selected, onApply, onBack }) {
   const { changed: count = 0, refused = 0 } = preview.counts;
   const isRetiring = edit.field === "retired";
   const kept = selected - count - refused;
+  const losing = findLosing(edit, sheet.lines);
   /** @param {Row} row @param {Values | null} values */
   function show(row, values) {
     const product = { ...productOf(row), ...values };
@@ -231,10 +233,18 @@ function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
         : /** @type {Values} */ (product)[edit.field];
     return showValue(edit.field, value, product);
   }
+  /** @param {Row} row */
+  function after(row) {
+    const cost = row.to?.cost ?? productOf(row).cost;
+    const mark = losing.has(productOf(row)) && h("span", { class: "mark bad" }, t("cost_is", { cost: money(cost) }));
+    return [h("strong", null, show(row, row.to)), " ", mark];
+  }
   return h(
     "div",
     { class: "stack edit-preview" },
     preview.lostPromotions?.map((name) => h(Notice, { kind: "warn" }, label("promotion_lost", { name }))),
+    losing.size > 0 &&
+      h(Notice, { kind: "warn" }, t("below_cost", { count: losing.size, names: nameSome([...losing]) })),
     kept > 0 && h(Notice, null, t("kept", { count: kept })),
     refused > 0 && h(Notice, { kind: "warn" }, describeRefused(refused, preview.refused)),
     count > 0 &&
@@ -244,7 +254,7 @@ function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
         columns: [
           { title: t("product"), cell: (row) => nameOf(productOf(row)) },
           !isRetiring && { title: t("before"), cell: (row) => h("span", { class: "soft" }, show(row, row.from)) },
-          !isRetiring && { title: t("after"), cell: (row) => h("strong", null, show(row, row.to)) },
+          !isRetiring && { title: t("after"), cell: after },
         ],
       }),
     count > preview.changed.length &&
@@ -257,6 +267,19 @@ function Preview({ plan: { edit, preview }, selected, onApply, onBack }) {
         h(Action, { run: onApply, class: isRetiring ? "danger" : "" }, t(isRetiring ? "retire" : "apply", { count })),
     ),
   );
+}
+
+/** Return the products that would sell below their cost after an edit of an amount. @param {Edit} edit @param {{ product: Product, values: Values }[]} lines */
+function findLosing({ field, location }, lines) {
+  const isLoss = lossTestAt(location);
+  const losing = lines.filter(({ product, values }) => AMOUNTS.includes(field) && isLoss({ ...product, ...values }));
+  return new Set(losing.map((line) => line.product));
+}
+
+/** @param {Product[]} products @param {number} [count] How many there are in all. */
+function nameSome(products, count = products.length) {
+  const names = products.slice(0, MAX_NAMED).map(nameOf);
+  return names.join("; ") + (count > names.length ? "…" : "");
 }
 
 /** The button that had the focus has gone with the form. @param {HTMLElement | null} button */
@@ -298,7 +321,6 @@ function titleOf({ field, how, value, location }, count) {
 
 /** @param {number} count @param {Row[]} rows */
 function describeRefused(count, rows) {
-  const names = rows.slice(0, MAX_NAMED).map((row) => nameOf(productOf(row)));
   const reasons = [...new Set(rows.map((row) => explainProblem(row.problem)))].slice(0, 3);
-  return [t("refused", { count, names: names.join("; ") + (count > names.length ? "…" : "") }), ...reasons].join(" ");
+  return [t("refused", { count, names: nameSome(rows.map(productOf), count) }), ...reasons].join(" ");
 }

@@ -25,6 +25,7 @@ import { REFERENCE } from "./edits.js";
 import { ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
 import { bookFirstUnits, originField } from "./first-units.js";
 import { showFamily } from "./list.js";
+import { LossWarning } from "./losses.js";
 import { KindTabs } from "./new.js";
 import { byOptions } from "./rows.js";
 
@@ -210,6 +211,7 @@ function FamilyForm({ name, variants }) {
       categories.map((value) => h("option", { value })),
     ),
     may("report_margins") && h("div", { class: "columns" }, amount("cost"), shared("supplier", { maxLength: 200 })),
+    h(LossWarning, { values }),
     shared("tracked", { kind: "checkbox" }),
     values.tracked && h("div", { class: "columns" }, minimumField(like)),
   ];

@@ -11,6 +11,7 @@ import { useCategories } from "../goods/catalogue-copy.js";
 import { COST_PLACES, parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { listSuppliers } from "../suppliers/form.js";
 import { originField } from "./first-units.js";
+import { LossWarning } from "./losses.js";
 import { parseOptions } from "./values.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
@@ -57,6 +58,7 @@ export function ProductFields({ values, measured, isNew }) {
       !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint") }),
       field("category", { maxLength: 64, list: categoriesId }),
     ),
+    h(LossWarning, { values }),
     h(
       "datalist",
       { id: categoriesId },

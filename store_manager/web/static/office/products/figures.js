@@ -44,9 +44,15 @@ function includedTaxes(location) {
   return percents.set("", percents.get(plain(settings.default_tax_class)) ?? 0);
 }
 
+/** Return the percent of tax that a product's price includes. @param {string} location @returns {(product: Product) => number} */
+export function includedTaxAt(location) {
+  const taxes = includedTaxes(location);
+  return (product) => taxes.get(plain(product.tax_class)) ?? 0;
+}
+
 /** A figure is null where a product has none. @param {string} location @param {Stocks} stocks */
 export function figuresAt(location, stocks) {
-  const taxes = includedTaxes(location);
+  const includedTax = includedTaxAt(location);
   /** @type {Figure} */
   function price(product) {
     const local = pricedAt(product, location);
@@ -55,7 +61,7 @@ export function figuresAt(location, stocks) {
   return {
     price,
     /** @type {Figure} */
-    margin: (product) => marginOf(price(product) ?? 0, product.cost, taxes.get(plain(product.tax_class)) ?? 0),
+    margin: (product) => marginOf(price(product) ?? 0, product.cost, includedTax(product)),
     /** @type {Figure} */
     stock: (product) => stocks.get(product.product_id)?.available ?? null,
     /** @param {Product} product */

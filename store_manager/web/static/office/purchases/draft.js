@@ -1,21 +1,23 @@
 // The draft of a purchase order, with packs and costs.
 
 import { sum, toDecimal } from "../../shared/amounts.js";
+import { plain } from "../../shared/plain-text.js";
 import { call, callOnce } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { decimalInput, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationOptions } from "../../ui/locations.js";
-import { h, useState } from "../../ui/preact.js";
+import { h, useMemo, useState } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { may, shop } from "../../ui/session.js";
-import { texts } from "../../ui/texts.js";
+import { language, texts } from "../../ui/texts.js";
 import { DraftEditor, numberInput, quantityInput, withUnit } from "../consignments/draft.js";
 import { amountOf, itemOf, lastPrices, parseQuantity, quantityOfPacks, withTerms } from "../consignments/lines.js";
 import { nameOf } from "../goods/catalogue.js";
+import { useCatalogue } from "../goods/catalogue-copy.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
 import { opener } from "../section.js";
-import { listSuppliers, SupplierForm } from "../suppliers/form.js";
+import { findOrAddSupplier, listSuppliers, SupplierForm } from "../suppliers/form.js";
 import { partiesOf } from "./list.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -47,6 +49,18 @@ async function readTerms(supplier_id) {
   return { supplier_id, names: [name, ...(former_names ?? [])], paid: lastPrices(purchase_orders) };
 }
 
+/** Return the suppliers that only products name so far. An order adds one. @param {Schema<"Supplier">[]} suppliers */
+function useTypedNames(suppliers) {
+  const products = useCatalogue().data;
+  return useMemo(() => {
+    const known = suppliers.flatMap((one) => [one.name, ...(one.former_names ?? [])]).map(plain);
+    const names = [...new Set(products.flatMap((product) => product.supplier || []))];
+    const byPlainName = new Map(names.map((name) => [plain(name), name]));
+    const typed = [...byPlainName.values()].filter((name) => !known.includes(plain(name)));
+    return may("create_supplier") ? typed.sort((one, other) => one.localeCompare(other, language)) : [];
+  }, [products, suppliers]);
+}
+
 /** @param {{ draft?: Schema<"PurchaseOrder">, known?: Schema<"Supplier">[], supplierId?: string | null }} props */
 export function OrderDraft({ draft, known = [], supplierId }) {
   const [suppliers, setSuppliers] = useState(known);
@@ -55,10 +69,12 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   const [location, setLocation] = useState(currentLocation);
   const [lines, setLines] = useState(draft?.items.map(toDraftLine) ?? []);
   const supplier = suppliers.find((one) => one.supplier_id === chosenId);
+  const typedNames = useTypedNames(suppliers);
+  const typedName = typedNames.find((name) => name === chosenId);
   const supplier_id = draft?.supplier_id ?? supplier?.supplier_id;
   const terms = useLoad(() => readTerms(supplier_id), [supplier_id]).data;
   const isRead = terms?.supplier_id === supplier_id;
-  const names = (isRead && terms?.names) || [draft?.supplier_name ?? supplier?.name ?? ""];
+  const names = (isRead && terms?.names) || [draft?.supplier_name ?? supplier?.name ?? typedName ?? ""];
   /** @param {DraftLine} line */
   const complete = (line) => withTerms(line, names, isRead ? terms?.paid.get(line.product.product_id) : undefined);
   const places = shop()?.decimal_places ?? 2;
@@ -84,16 +100,17 @@ export function OrderDraft({ draft, known = [], supplierId }) {
   }
 
   /** @param {Details} details @param {number | null} [version] */
-  function save(details, version) {
+  async function save(details, version) {
     const body = { ...details, items: lines.map(toItem) };
     if (draft) {
       const path = { purchase_order_id: draft.purchase_order_id };
       return call("PATCH", "/purchase-orders/{purchase_order_id}", { path, version, body });
     }
-    if (!supplier) {
+    const orderedFrom = typedName ? await findOrAddSupplier(typedName) : supplier_id;
+    if (!orderedFrom) {
       throw new Mistake(t("needs_supplier"));
     }
-    return callOnce("POST", "/purchase-orders", { body: { ...body, supplier_id: supplier.supplier_id, location } });
+    return callOnce("POST", "/purchase-orders", { body: { ...body, supplier_id: orderedFrom, location } });
   }
 
   /** @param {DraftLine} typed @param {(changes: Partial<DraftLine>) => void} change */
@@ -140,7 +157,11 @@ export function OrderDraft({ draft, known = [], supplierId }) {
 
   const amount = money(toDecimal(sum(lines.map((line) => amountOf(complete(line), places) ?? 0n)), places));
   const total = seesCosts && lines.length > 0 && h("p", { class: "lines-total" }, t("total_is", { amount }));
-  const options = [["", t("choose")], ...suppliers.map((one) => [one.supplier_id, one.name])];
+  const options = [
+    ["", t("choose")],
+    ...suppliers.map((one) => [one.supplier_id, one.name]),
+    ...typedNames.map((name) => [name, t("typed_supplier", { name })]),
+  ];
   return h(
     DraftEditor,
     { area: "purchases", draft, lines, setLines, save, fieldsOf, unitsOfScan, total },
@@ -149,7 +170,7 @@ export function OrderDraft({ draft, known = [], supplierId }) {
       : h(
           "div",
           { class: "toolbar" },
-          h(Select, { label: t("supplier"), value: supplier?.supplier_id ?? "", options, onChange: setChosenId }),
+          h(Select, { label: t("supplier"), value: supplier_id ?? typedName ?? "", options, onChange: setChosenId }),
           may("create_supplier") && opener(texts("suppliers")("new"), () => setAdding(true)),
           isChain() &&
             h(Select, { label: t("deliver_to"), value: location, options: locationOptions(), onChange: setLocation }),

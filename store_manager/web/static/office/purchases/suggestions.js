@@ -13,8 +13,8 @@ import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
-import { opener, Section } from "../section.js";
-import { SupplierForm } from "../suppliers/form.js";
+import { Section } from "../section.js";
+import { findOrAddSupplier } from "../suppliers/form.js";
 import { packsCell, showCost } from "./one.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -111,13 +111,12 @@ function Group({ rows, basis, drafts, reload }) {
   const { supplier, supplier_id } = rows[0];
   /** What the person has ticked or unticked. */
   const [ticks, setTicks] = useState(/** @type {Record<string, boolean>} */ ({}));
-  const [isAdding, setAdding] = useState(false);
   const seesCosts = may("report_margins");
   const lacksCost = (/** @type {Suggestion} */ row) => seesCosts && row.unit_cost === null;
   const drafted = new Set(drafts.flatMap((draft) => draft.items.map((line) => line.product_id)));
   const isChosen = (/** @type {Suggestion} */ row) =>
     !lacksCost(row) && (ticks[row.product_id] ?? !drafted.has(row.product_id));
-  const mayDraft = Boolean(supplier_id) && may("draft_reorder");
+  const mayDraft = may("draft_reorder") && Boolean(supplier_id || (supplier && may("create_supplier")));
 
   async function createDraft() {
     const product_ids = rows.filter(isChosen).map((row) => row.product_id);
@@ -127,7 +126,8 @@ function Group({ rows, basis, drafts, reload }) {
       );
     }
     try {
-      const body = { ...basis, supplier_id: String(supplier_id), product_ids };
+      const orderedFrom = supplier_id ?? (await findOrAddSupplier(String(supplier)));
+      const body = { ...basis, supplier_id: orderedFrom, product_ids };
       go("purchases", (await callOnce("POST", "/reorder-suggestions/draft", { body })).purchase_order_id);
     } catch (error) {
       if (error instanceof Refused && ["CONFLICT", "REFERENCE_INVALID"].includes(error.code) && seesCosts) {
@@ -154,9 +154,8 @@ function Group({ rows, basis, drafts, reload }) {
     lacksCost(row) && h("span", { class: "failure" }, t("lacks_cost")),
     drafted.has(row.product_id) && h("strong", { class: "small" }, t("is_drafted")),
   ];
-  const buttons = supplier_id
-    ? mayDraft && h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"))
-    : supplier && may("create_supplier") && opener(t("add_supplier"), () => setAdding(true));
+  const buttons =
+    mayDraft && h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
   return h(
     Section,
     { title: supplier ?? t("no_supplier"), buttons },
@@ -180,6 +179,5 @@ function Group({ rows, basis, drafts, reload }) {
         },
       ],
     }),
-    isAdding && h(SupplierForm, { name: supplier ?? "", onSaved: reload, onClose: () => setAdding(false) }),
   );
 }

@@ -30,11 +30,23 @@ export async function listSuppliers() {
   return suppliers;
 }
 
-/** `name` is that of a new supplier. @param {{ supplier?: Supplier, name?: string, onSaved: (saved: Supplier) => unknown, onClose: () => void }} props */
-export function SupplierForm({ supplier, name = "", onSaved, onClose }) {
+/** Return the id of the supplier that a product names, and add it to the suppliers if it is new. @param {string} name */
+export async function findOrAddSupplier(name) {
+  try {
+    return (await callOnce("POST", "/suppliers", { body: { name } })).supplier_id;
+  } catch (error) {
+    if (error instanceof Refused && error.code === "SUPPLIER_EXISTS") {
+      return String(error.problem.supplier_id);
+    }
+    throw error;
+  }
+}
+
+/** @param {{ supplier?: Supplier, onSaved: (saved: Supplier) => unknown, onClose: () => void }} props */
+export function SupplierForm({ supplier, onSaved, onClose }) {
   /** @type {Record<string, unknown>} */
   const stored = supplier ?? {};
-  const form = useForm({ ...BLANK, ...USUAL_DAYS, name, ...supplier });
+  const form = useForm({ ...BLANK, ...USUAL_DAYS, ...supplier });
 
   /** @param {Record<string, any>} values */
   async function onSubmit(values) {

@@ -1,6 +1,6 @@
 // An order with its lines, its money and its history, at the till and in the back office.
 
-import { dateTime, dateTimeAt, money, number, quantity } from "../../ui/formats.js";
+import { dateTime, money, number, quantity } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
@@ -11,6 +11,7 @@ import { InvoiceButton } from "../invoices.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
+import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, Readiness } from "./readiness.js";
 
@@ -37,7 +38,7 @@ export function OrderDetails({ order }) {
       h(
         Notice,
         null,
-        order.pickup_at && h("p", null, t("pickup_at", { time: dateTimeAt(order.pickup_at, order.location) })),
+        order.pickup_at && h("p", null, t("pickup_at", { time: showPickup(order.pickup_at, order.location) })),
         order.note && h("p", null, order.note),
       ),
     order.lines.length > 0 && h("div", { class: "card stack" }, drawLines(order), drawTotals(order)),

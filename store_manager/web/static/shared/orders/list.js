@@ -1,12 +1,13 @@
 // A list of orders, at the till and in the back office.
 
 import { call } from "../../ui/api.js";
-import { dateTime, dateTimeAt, money } from "../../ui/formats.js";
+import { dateTime, money } from "../../ui/formats.js";
 import { usePages } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { CustomerName, locationMark, nameUnits, statusMark } from "./labels.js";
+import { showPickup } from "./pickup.js";
 import { isOpen, readinessMark } from "./readiness.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -85,6 +86,6 @@ function describe(order, href, showsLocation) {
     h("span", { class: "soft small narrow-only" }, dateTime(created_at)),
     isOpen({ status }) &&
       pickup_at &&
-      h("span", { class: "small" }, t("pickup_at", { time: dateTimeAt(pickup_at, location) })),
+      h("span", { class: "small" }, t("pickup_at", { time: showPickup(pickup_at, location) })),
   );
 }

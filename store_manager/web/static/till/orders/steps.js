@@ -14,6 +14,7 @@ import {
   places,
   unitsOf,
 } from "../../shared/orders/labels.js";
+import { joinPickup, splitPickup } from "../../shared/orders/pickup.js";
 import {
   correctedEntries,
   redirect,
@@ -27,7 +28,7 @@ import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { fromShopClock, money, parseMoney, shopClock, timezoneOf } from "../../ui/formats.js";
+import { money, parseMoney } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -284,17 +285,24 @@ export function Correction({ order, finish, onCancel }) {
 
 /** Changes the note and the pick-up time. @param {StepProps} props */
 export function Notes({ order, finish, onCancel }) {
-  const timezone = timezoneOf(order.location);
-  const form = useForm({ note: order.note, pickup_at: order.pickup_at && shopClock(order.pickup_at, timezone) });
+  const form = useForm({ note: order.note, ...splitPickup(order.pickup_at, order.location) });
   /** @param {Values} values */
-  function onSubmit({ note, pickup_at }) {
-    const body = { note, pickup_at: pickup_at && fromShopClock(pickup_at, timezone) };
+  function onSubmit({ note, day, time }) {
+    if (time && !day) {
+      return form.fail("day", t("pickup_needs_day"));
+    }
+    const body = { note, pickup_at: joinPickup({ day, time }, order.location) || null };
     return finish(call("PATCH", "/orders/{order_id}", { ...targetOf(order), body }), t("saved"));
   }
   return h(
     Form,
     { form, submit: texts("ui")("save"), onSubmit, onCancel },
-    h(Field, { name: "pickup_at", label: t("pickup"), kind: "datetime-local" }),
+    h(
+      "div",
+      { class: "pickup-fields" },
+      h(Field, { name: "day", label: t("pickup_day"), kind: "date" }),
+      h(Field, { name: "time", label: t("pickup_time"), kind: "time" }),
+    ),
     h(Field, { name: "note", label: t("note"), kind: "textarea", maxLength: 500 }),
   );
 }

@@ -91,6 +91,7 @@ function OpenShift({ code, waitingSales }) {
   /** @param {Shift} shift */
   function draw(shift) {
     const isNew = !shift.receipts && !Number(shift.float_added);
+    const leftBefore = Number(shift.opening_cash) + Number(shift.opening_corrected ?? 0);
     /** @param {"FLOAT" | "IN" | "OUT"} kind */
     const cashButton = (kind, look = "quiet") =>
       may("move_cash") &&
@@ -112,14 +113,7 @@ function OpenShift({ code, waitingSales }) {
         h("h2", null, `${tillName(code)} · ${t("shift_number", { shift: shift.shift })}`),
         h("span", { class: "soft" }, t("opened_at", { time: dateTime(shift.opened_at) })),
       ),
-      isNew &&
-        h(
-          Notice,
-          null,
-          Number(shift.opening_cash)
-            ? t("new_with_cash", { amount: money(shift.opening_cash) })
-            : t("new_without_cash"),
-        ),
+      isNew && h(Notice, null, leftBefore ? t("new_with_cash", { amount: money(leftBefore) }) : t("new_without_cash")),
       h(
         "div",
         { class: "buttons" },
