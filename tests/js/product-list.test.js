@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { combine, makeSkus, parseValues } from "../../store_manager/web/static/office/products/combinations.js";
 import { linesOf } from "../../store_manager/web/static/office/products/edit-lines.js";
-import { foldVariants, marginOf, matcherOf, sortRows } from "../../store_manager/web/static/office/products/rows.js";
+import { foldVariants, marginOf, matcherOf } from "../../store_manager/web/static/office/products/rows.js";
+import { sortRows } from "../../store_manager/web/static/ui/list/sorting.js";
 
 const product = (name, more) => ({ product_id: name, sku: name, name, price: "4.35", ...more });
 const shirt = (Size, family = "Shirt") => product(`Shirt ${Size}`, { family, options: { Size } });

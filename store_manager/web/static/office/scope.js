@@ -28,15 +28,17 @@ export const named = (location) => (isChain() ? location : undefined);
 /**
  * Return the scope, with its select and its chip. `scope` is for a report, and may be `all`. `location` is for a list, which has all
  * locations by default. A single shop gets neither.
+ * @param {import("../ui/list/address.js").ListState} [state] A list with the field `location` keeps the choice in its address.
  */
-export function useScope() {
+export function useScope(state) {
   useLocation();
   const [, redraw] = useState({});
   const options = [
     ...(worksAt(ALL) ? [[ALL, t("whole_chain")]] : []),
     ...locationOptions(allLocations().filter((one) => worksAt(one.location))),
   ];
-  const value = options.find(([code]) => code === chosen)?.[0] ?? currentLocation();
+  const isOffered = (/** @type {unknown} */ wanted) => options.some(([code]) => code === wanted);
+  const value = [state?.values.location, chosen].find(isOffered) ?? currentLocation();
   /** @param {string} code */
   function onChange(code) {
     const isOpen = ownLocations().some((one) => one.location === code);
@@ -44,6 +46,7 @@ export function useScope() {
     if (isOpen) {
       chooseLocation(code);
     }
+    state?.change({ location: code });
     redraw({});
   }
   return {

@@ -7,7 +7,7 @@ import { Field, Form, useForm } from "../ui/form.js";
 import { money } from "../ui/formats.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Action, Notice } from "../ui/notice.js";
-import { h, useState } from "../ui/preact.js";
+import { Fragment, h, useState } from "../ui/preact.js";
 import { Select } from "../ui/select.js";
 import { may, shop } from "../ui/session.js";
 import { language as pageLanguage, texts } from "../ui/texts.js";
@@ -73,7 +73,7 @@ export const titleOf = ({ kind, number }) => t(kind, { number });
 /** Return what a document cancels, if it is a cancellation. @param {Invoice} invoice */
 export const noteOf = ({ is_cancellation, corrects }) => is_cancellation && t("cancels", { number: corrects });
 
-/** What can be done with an issued invoice. @param {{ invoice: Invoice, lang?: string, cancel?: (() => unknown) | false }} props */
+/** What can be done with an issued invoice, for a row of buttons or a menu. @param {{ invoice: Invoice, lang?: string, cancel?: (() => unknown) | false }} props */
 export function InvoiceButtons({ invoice, lang, cancel }) {
   const { number, order_id } = invoice;
   const findAddress = async () =>
@@ -81,8 +81,8 @@ export function InvoiceButtons({ invoice, lang, cancel }) {
   /** @param {string} name */
   const look = (name) => ({ class: "quiet", "aria-label": `${t(name)} ${number}` });
   return h(
-    "div",
-    { class: "buttons" },
+    Fragment,
+    null,
     h(Action, { ...look("print"), run: () => printInvoice(number, lang) }, t("print")),
     mayMail("mail_invoice") &&
       h(MailButton, {
@@ -189,7 +189,11 @@ function InvoiceDialog({ order_id, onClose }) {
         return [
           h("p", null, h("strong", null, titleOf(invoice)), ` · ${invoice.buyer.name} · ${money(invoice.total)}`),
           note && h("p", { class: "soft small" }, note),
-          h(InvoiceButtons, { invoice, lang, cancel: mayCancel && (() => cancel(invoice)) }),
+          h(
+            "div",
+            { class: "buttons" },
+            h(InvoiceButtons, { invoice, lang, cancel: mayCancel && (() => cancel(invoice)) }),
+          ),
         ];
       });
       if (standing.length === 0) {

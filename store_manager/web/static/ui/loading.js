@@ -3,7 +3,7 @@
 import { Unanswered } from "./api.js";
 import { explain } from "./errors.js";
 import { Notice } from "./notice.js";
-import { h, useEffect, useLayoutEffect, useRef, useState } from "./preact.js";
+import { h, useEffect, useLayoutEffect, useMemo, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
@@ -62,10 +62,13 @@ export function useLoad(load, dependencies) {
  * @returns {Pages<Row>}
  */
 export function usePages(loadPage, dependencies) {
+  // A search that somebody has left does not read on through the empty pages.
+  const listing = useMemo(() => ({ isLeft: false }), dependencies);
+  useLayoutEffect(() => () => void Object.assign(listing, { isLeft: true }), [listing]);
   /** @param {Row[]} before @param {string} [cursor] @returns {Promise<{ rows: Row[], next?: string | null }>} */
   async function extend(before, cursor) {
     const { rows, next } = await loadPage(cursor);
-    return rows.length === 0 && next ? extend(before, next) : { rows: [...before, ...rows], next };
+    return rows.length === 0 && next && !listing.isLeft ? extend(before, next) : { rows: [...before, ...rows], next };
   }
   const { data, run, ...state } = useLoad(() => extend([]), dependencies);
   const loadMore = () => run(() => extend(data?.rows ?? [], data?.next ?? undefined));

@@ -1,51 +1,100 @@
 // All invoices and credit notes, newest first. They are issued and cancelled from their sale.
 
 import { InvoiceButtons, noteOf, titleOf } from "../../shared/invoices.js";
-import { call } from "../../ui/api.js";
-import { money } from "../../ui/formats.js";
+import { plain } from "../../shared/plain-text.js";
+import { ActionMenu } from "../../ui/action-menu.js";
+import { call, Refused } from "../../ui/api.js";
+import { date, money, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { useListState } from "../../ui/list/address.js";
+import { Chip } from "../../ui/list/chips.js";
+import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { pagedTable } from "../../ui/table.js";
-import { texts } from "../../ui/texts.js";
+import { language, texts } from "../../ui/texts.js";
 
 /** @import { Invoice } from "../../shared/invoices.js" */
 
 const t = texts("invoices");
 
+const OFFERED_MONTHS = 24;
+const MONTH = /^\d{4}-(0[1-9]|1[0-2])$/;
+const WHOLE_NUMBER = /^\d{4}-\d\d\S*-\d{4,}$/;
+
 export function View() {
-  const pages = usePages(async (cursor) => {
-    const page = await call("GET", "/invoices", { query: { cursor } });
-    return { rows: page.invoices, next: page.next };
-  }, []);
+  const state = useListState({ search: "", month: "" });
+  const month = MONTH.test(state.values.month) ? state.values.month : "";
+  const pages = usePages((cursor) => findPage(state.words, month, cursor), [state.words, month]);
   return [
     h(Heading, { title: t("title") }),
-    pagedTable({
+    list({
       label: t("title"),
-      pages,
+      state,
+      search: t("search"),
+      chips: h(Chip, { label: t("month"), options: monthOptions(month), ...state.bind("month"), value: month }),
+      rows: pages,
       keyOf: (invoice) => invoice.number,
+      linkTo: (invoice) => href("sales", invoice.order_id),
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       columns: [
-        { title: t("invoice"), cell: describe },
+        { title: t("invoice"), cell: (invoice) => h("span", { class: "number" }, titleOf(invoice)), note: noteOf },
+        { title: t("issued_on"), place: "note", cell: (invoice) => dayCell(invoice.issued_on) },
+        { title: t("customer"), place: "note", isLong: true, cell: (invoice) => invoice.buyer.name },
+        Boolean(pages.data?.some((invoice) => invoice.due_on)) && {
+          title: t("due_on"),
+          cell: (invoice) => invoice.due_on && dayCell(invoice.due_on),
+        },
         {
           title: t("total"),
           isNumber: true,
+          place: "figure",
           cell: ({ kind, total, currency }) => money(kind === "INVOICE" ? total : `-${total}`, currency),
+        },
+        {
+          title: texts("list")("actions"),
+          place: "action",
+          cell: (invoice) =>
+            h(ActionMenu, { name: t("actions_for", { number: invoice.number }) }, h(InvoiceButtons, { invoice })),
         },
       ],
     }),
   ];
 }
 
-/** @param {Invoice} invoice */
-const describe = (invoice) => [
-  h("a", { href: href("sales", invoice.order_id) }, titleOf(invoice)),
-  h(
-    "div",
-    { class: "soft small" },
-    [invoice.buyer.name, invoice.issued_on, noteOf(invoice)].filter(Boolean).join(" · "),
-  ),
-  h(InvoiceButtons, { invoice }),
-];
+/** @param {string} day */
+const dayCell = (day) => h("span", { class: "number" }, date(day));
+
+/** The API finds only a whole number. For other words, the pages are read and filtered here. @param {string} search @param {string} month @param {string} [cursor] */
+async function findPage(search, month, cursor) {
+  const numbered = !month && !cursor && WHOLE_NUMBER.test(search) && (await findNumber(search));
+  if (numbered) {
+    return { rows: [numbered] };
+  }
+  const { invoices, next } = await call("GET", "/invoices", { query: { month, cursor, limit: search ? 100 : 25 } });
+  const words = plain(search).split(" ");
+  /** @param {Invoice} invoice */
+  function matches({ number, order_number, buyer, buyer_order_number }) {
+    const text = plain([number, order_number, buyer.name, buyer_order_number].join(" "));
+    return words.every((word) => text.includes(word));
+  }
+  return { rows: invoices.filter(matches), next };
+}
+
+/** @param {string} number */
+const findNumber = (number) =>
+  call("GET", "/invoices/{number}", { path: { number }, quiet: true }).catch((error) =>
+    error instanceof Refused ? null : Promise.reject(error),
+  );
+
+/** Return the last months, and the chosen one if it is older. @param {string} chosen */
+function monthOptions(chosen) {
+  const [year, month] = today().split("-").map(Number);
+  const names = new Intl.DateTimeFormat(language, { month: "long", year: "numeric", timeZone: "UTC" });
+  const recent = Array.from({ length: OFFERED_MONTHS }, (_, back) =>
+    new Date(Date.UTC(year, month - 1 - back)).toISOString().slice(0, 7),
+  );
+  const months = [...new Set([...recent, chosen])].filter(Boolean);
+  return [["", t("all_months")], ...months.map((one) => [one, names.format(new Date(one))])];
+}

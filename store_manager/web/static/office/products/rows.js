@@ -1,4 +1,4 @@
-// The rows of the product list: which products match, how variants fold into one row, and the order of the rows.
+// The rows of the product list: which products match, and how variants fold into one row.
 
 import { groupKeyOf } from "../../shared/families.js";
 import { plain } from "../../shared/plain-text.js";
@@ -6,8 +6,7 @@ import { compare, compareValues } from "../../shared/sizes.js";
 import { nameOf } from "../goods/catalogue.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
-/** @typedef {{ key: string, name: string, products: Product[] }} Row One product, or several variants of a family. */
-/** @typedef {(row: Row) => string | number | null | undefined} SortValue */
+/** @typedef {{ key: string, name: string, products: Product[], options?: string }} Row One product, or several variants of a family. */
 
 /** @type {WeakMap<Product, string>} */
 const searchTexts = new WeakMap();
@@ -50,20 +49,13 @@ export function foldVariants(products) {
 }
 
 /** @param {Product} product @returns {Row} */
-export const rowOf = (product) => ({ key: product.product_id, name: nameOf(product), products: [product] });
+const rowOf = (product) => ({ key: product.product_id, name: nameOf(product), products: [product] });
 
-/** Rows without a value come last in both directions, and equal rows keep their order. @param {Row[]} rows @param {SortValue} sortValue @param {boolean} isDescending */
-export function sortRows(rows, sortValue, isDescending) {
-  const valued = rows.map((row) => ({ row, value: sortValue(row) ?? null }));
-  valued.sort(({ value: one }, { value: other }) => {
-    if (one === null || other === null) {
-      return Number(one === null) - Number(other === null);
-    }
-    const order = typeof one === "number" ? one - Number(other) : compare(one, String(other));
-    return isDescending ? -order : order;
-  });
-  return valued.map(({ row }) => row);
-}
+/** Return the rows to which a family opens. Each shows only its `options`. @param {Row} row @returns {Row[]} */
+export const variantsOf = ({ products }) =>
+  products.length > 1
+    ? products.map((product) => ({ ...rowOf(product), options: Object.values(product.options ?? {}).join(", ") }))
+    : [];
 
 /**
  * Return the share of a price that the shop keeps, in percent, or null if it is unknown.

@@ -1,91 +1,124 @@
-// A list of orders, at the till and in the back office.
+// A list of sales and orders, at the till and in the back office.
 
 import { call } from "../../ui/api.js";
-import { dateTime, money } from "../../ui/formats.js";
+import { date, dayAndMonth, money, shopClock, time, today } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
+import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { CustomerName, locationMark, nameUnits, statusMark } from "./labels.js";
+import { CustomerName, isSale, nameUnits, statusMark } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { isOpen, readinessMark } from "./readiness.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @import { Pages } from "../../ui/loading.js" */
 /** @import { Options } from "../../ui/schema.js" */
+/** @typedef {Schema<"OrderSummary">} Order */
 /** @typedef {NonNullable<Options<"GET", "/orders">["query"]>} OrderQuery */
+/** @typedef {Omit<import("../../ui/list/list.js").Options<Order>, "rows" | "columns" | "linkTo">} ListOptions */
 
 const t = texts("orders");
 
 const MAX_NAMED_LINES = 3;
+const PAGE_SIZE = 25;
+
+/** @param {OrderQuery | null} query Without one, nothing is read. */
+export const useOrders = (query) =>
+  usePages(
+    async (cursor) => {
+      const page = query && (await call("GET", "/orders", { query: { limit: PAGE_SIZE, ...query, cursor } }));
+      return { rows: page?.orders ?? [], next: page?.next };
+    },
+    [JSON.stringify(query)],
+  );
 
 /**
- * @param {object} props
- * @param {string} props.label
- * @param {OrderQuery} props.query
- * @param {(order: Schema<"OrderSummary">) => boolean} [props.keep] What `label` names. It reads every order, so set a period.
- * @param {boolean} [props.isByPickup] Whether the orders with a pick-up time come first, the earliest on top.
- * @param {(orderId: string) => string} props.linkTo
- * @param {ComponentChildren} props.empty
+ * With `isByPickup`, the orders with a pick-up time come first, the earliest on top.
+ * @param {ListOptions & { query: OrderQuery, isByPickup?: boolean, linkTo: (orderId: string) => string }} props
  */
-export function OrderList({ label, query, keep, isByPickup, linkTo, empty }) {
-  const pages = usePages(
-    async (cursor) => {
-      const { orders, next } = await call("GET", "/orders", {
-        query: { limit: keep || isByPickup ? 100 : 25, ...query, cursor },
-      });
-      return { rows: keep ? orders.filter(keep) : orders, next };
-    },
-    [JSON.stringify([query, label])],
-  );
-  return pagedTable({
-    label,
-    pages: isByPickup ? { ...pages, data: pages.data?.slice().sort(byPickup) } : pages,
-    empty,
+export function OrderList({ query, isByPickup, ...options }) {
+  const pages = useOrders(isByPickup ? { limit: 100, ...query } : query);
+  const rows = isByPickup ? { ...pages, data: pages.data?.slice().sort(byPickup) } : pages;
+  return orderList({ ...options, rows, query, wraps: isByPickup });
+}
+
+/**
+ * A column is left out if the `query` gives all rows the same value there.
+ * @param {ListOptions & { rows: Pages<Order>, query: OrderQuery, linkTo: (orderId: string) => string }} options
+ */
+export function orderList({ query, linkTo, ...options }) {
+  /** @param {Order} order */
+  const customerOf = (order) => !query.user_id && h(CustomerName, { id: order.user_id, name: order.customer_name });
+  return list({
+    ...options,
     keyOf: (order) => order.order_id,
+    linkTo: (order) => linkTo(order.order_id),
     columns: [
-      { title: t("order"), cell: (order) => describe(order, linkTo(order.order_id), !query.location) },
-      { title: t("placed"), isWide: true, cell: (order) => h("span", { class: "number" }, dateTime(order.created_at)) },
-      { title: t("total"), isNumber: true, cell: (order) => [h("div", null, totalOf(order)), markOf(order)] },
+      {
+        title: t("list_number"),
+        cell: (order) => h("span", { class: "number" }, order.number),
+        brief: (order) => [order.number, " ", h("span", { class: "order-customer" }, customerOf(order))],
+      },
+      {
+        title: t("list_time"),
+        sort: query.sort && options.state ? "time" : undefined,
+        place: "note",
+        cell: (order) => h("span", { class: "number soft" }, whenOf(order)),
+        brief: (order) => pickupOf(order) || whenOf(order),
+      },
+      isChain() && !query.location && { title: texts("ui")("location"), place: "note", cell: placeOf },
+      !query.user_id && { title: t("customer"), isLong: true, cell: customerOf },
+      { title: t("list_goods"), isLong: true, place: "note", cell: goodsOf, note: pickupOf },
+      {
+        title: t("list_status"),
+        place: "mark",
+        cell: marksOf,
+        brief: (order) => !(isSale(order) && Number(order.refunded) === 0) && marksOf(order),
+      },
+      { title: t("total"), isNumber: true, place: "figure", cell: totalOf },
     ],
   });
 }
 
-/** @param {Schema<"OrderSummary">} one @param {Schema<"OrderSummary">} other */
+/** @param {Order} one @param {Order} other */
 const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
 
-/** After a deposit, less than the total is to be paid. @param {Schema<"OrderSummary">} order */
+/** After a deposit, less than the total is to be paid. @param {Order} order */
 const markOf = (order) =>
   order.status === "CONFIRMED" && Number(order.paid) > 0 && order.due
     ? h("span", { class: "mark warn" }, t("rest_due", { due: money(order.due, order.currency) }))
     : statusMark(order);
 
-/** A return without an order has only a refund. @param {Schema<"OrderSummary">} order */
+/** A return without an order has only a refund. @param {Order} order */
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
 
-/** @param {Schema<"OrderSummary">} order @param {string} href @param {boolean} showsLocation */
-function describe(order, href, showsLocation) {
-  const { number, pickup_at, status, created_at, location, waiting } = order;
-  const customer = h(CustomerName, { id: order.user_id, name: order.customer_name });
+/** @param {Order} order */
+const marksOf = (order) =>
+  h("span", { class: "order-marks" }, markOf(order), " ", isOpen(order) && readinessMark(order.waiting));
+
+/** @param {Order} order */
+const placeOf = ({ location }) => h("span", { class: "order-place" }, locationName(location));
+
+/** Today's orders need no day, and this year's no year. @param {Order} order */
+function whenOf({ created_at }) {
+  const day = shopClock(created_at).slice(0, 10);
+  const now = today();
+  if (day === now) {
+    return time(created_at);
+  }
+  return `${day.slice(0, 4) === now.slice(0, 4) ? dayAndMonth(day) : date(day)}, ${time(created_at)}`;
+}
+
+/** @param {Order} order */
+const pickupOf = ({ status, pickup_at, location }) =>
+  isOpen({ status }) && pickup_at && t("pickup_at", { time: showPickup(pickup_at, location) });
+
+/** @param {Order} order */
+function goodsOf(order) {
   const lines = order.lines.filter((line) => !line.given_up || line.given_up < line.quantity);
   const named = lines
     .slice(0, MAX_NAMED_LINES)
     .map((line) => nameUnits(line, line.quantity - (line.given_up ?? 0)) + (line.note ? ` (${line.note})` : ""));
-  return h(
-    "div",
-    { class: "order-summary" },
-    h(
-      "span",
-      null,
-      h("a", { href, class: "order-link" }, h("strong", null, number), " ", customer),
-      " ",
-      showsLocation && locationMark({ location }),
-      isOpen({ status }) && [" ", readinessMark(waiting)],
-    ),
-    h("span", { class: "soft small" }, named.join(", "), lines.length > named.length && ", …"),
-    h("span", { class: "soft small narrow-only" }, dateTime(created_at)),
-    isOpen({ status }) &&
-      pickup_at &&
-      h("span", { class: "small" }, t("pickup_at", { time: showPickup(pickup_at, location) })),
-  );
+  return named.join(", ") + (lines.length > named.length ? ", …" : "");
 }

@@ -1,7 +1,8 @@
 // The till's orders: what waits to be handed over or paid, and a search for any other order.
 
 import { OrderList } from "../../shared/orders/list.js";
-import { daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
+import { daysOf, periodNamed, readPeriod } from "../../shared/orders/period.js";
+import { PeriodChip } from "../../shared/orders/period-chip.js";
 import { OrderSearch } from "../../shared/orders/search.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -23,7 +24,7 @@ const linkTo = (orderId) => href("orders", orderId);
 
 /** Routes: an order's id and perhaps a deposit to take, `past`, `return`, or a text to search for. @param {{ till: Till, path: string[] }} props */
 export function OrdersView({ till, path: [first = "", deposit = ""] }) {
-  const [period, setPeriod] = useState(periodNamed("today"));
+  const [period, setPeriod] = useState("today");
   if (ORDER_ID.test(first)) {
     return h(
       "div",
@@ -38,7 +39,7 @@ export function OrdersView({ till, path: [first = "", deposit = ""] }) {
   );
 }
 
-/** @param {{ till: Till, text: string, period: import("../../shared/orders/period.js").Period, setPeriod: (period: import("../../shared/orders/period.js").Period) => void }} props */
+/** @param {{ till: Till, text: string, period: string, setPeriod: (period: string) => void }} props */
 function Lists({ till, text, period, setPeriod }) {
   useScanField(till, { label: t("find"), onText: (typed) => go("orders", typed) });
   /** @param {string} name @param {...string} parts */
@@ -55,15 +56,14 @@ function Lists({ till, text, period, setPeriod }) {
       empty: h("p", { class: "soft" }, t(`none_${status}`)),
     }),
   ];
-  const past = () => [
-    h("div", { class: "toolbar" }, h(PeriodFields, { period, onChange: setPeriod })),
+  const past = () =>
     h(OrderList, {
       label: t("past"),
-      query: { ...daysOf(period), location: till.namedLocation },
+      query: { ...daysOf(readPeriod(period, "") ?? periodNamed("today")), location: till.namedLocation },
+      chips: h(PeriodChip, { value: period, initial: "today", onChange: setPeriod }),
       linkTo,
       empty: h(Empty, { title: t("none_in_period") }),
-    }),
-  ];
+    });
   return [
     h(
       "nav",
@@ -76,6 +76,6 @@ function Lists({ till, text, period, setPeriod }) {
       ? [openOrders("PAID"), openOrders("CONFIRMED")]
       : text === "past"
         ? past()
-        : h(OrderSearch, { key: text, text, linkTo, opensReceipt: true }),
+        : h(OrderSearch, { key: text, text, linkTo }),
   ];
 }

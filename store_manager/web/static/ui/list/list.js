@@ -1,7 +1,7 @@
 // The list of the pages: one card with a search, filter chips, and rows that are links. office/customers/view.js is
 // a short example. A table of figures, which nobody searches or opens, is a `table` instead.
 
-import { loaded } from "../loading.js";
+import { loaded, useDebounced } from "../loading.js";
 import { Empty } from "../notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../preact.js";
 import { texts } from "../texts.js";
@@ -66,6 +66,7 @@ import { readSort, sortRows } from "./sorting.js";
  * @property {(row: Row) => ComponentChildren} [pictureOf]
  * @property {Selection<Row> | false} [selection]
  * @property {Folding<Row>} [folding]
+ * @property {(count: number) => void} [onDrawn] Told how many rows are drawn at most, to load their details.
  * @property {boolean} [wraps] Long texts take further lines, and are not cut off.
  */
 
@@ -73,6 +74,7 @@ const t = texts("list");
 
 const FIRST_ROWS = 50;
 const FURTHER_ROWS = 200;
+const MAX_STALE_MS = 1000;
 const SKELETON_ROWS = 6;
 const MIN_WIDTH_FOR_COLUMNS_PX = 600;
 
@@ -90,7 +92,7 @@ function List(options) {
   const isNarrow = useNarrowness(card);
   const { load, columns, rows, isStale, hasMore, showMore } = useRows(options);
   const place = usePlace(card, label, { isLoading: load.isLoading, hasMore: hasMore && !load.error, showMore });
-  const isAwaited = load.isLoading && !isStale && !rows?.length;
+  const isAwaited = load.isLoading && !isStale && !rows.length;
   const more = {
     class: "quiet",
     "aria-disabled": load.isLoading,
@@ -110,11 +112,11 @@ function List(options) {
     h(
       "div",
       { class: "list-rows", "aria-busy": isStale, onClick: place.noteOpening },
-      rows?.length
+      rows.length
         ? drawTable({ ...options, rows, columns, isNarrow })
         : !load.error && (isAwaited ? skeleton() : state?.isFiltered ? noMatch(options, state) : options.empty),
     ),
-    Boolean(rows?.length && (summary || hasMore)) &&
+    Boolean(rows.length && (summary || hasMore)) &&
       h(
         "div",
         { class: "list-foot" },
@@ -124,33 +126,38 @@ function List(options) {
   );
 }
 
-/** Return the rows to draw. Those of the last search stay until the next ones are there. @param {Options<unknown>} options */
-function useRows({ rows: source, columns: given, state }) {
+/** Return the rows to draw. Those of the last search stay for a moment, until the next ones are there. @param {Options<unknown>} options */
+function useRows({ rows: source, columns: given, state, onDrawn }) {
   const load = Array.isArray(source) ? { data: source, error: null, isLoading: false, reload: async () => {} } : source;
   const pages = "loadMore" in load ? load : undefined;
-  const last = useRef(load.data);
-  const isStale = load.data === undefined && load.isLoading && last.current !== undefined;
-  last.current = isStale ? last.current : load.data;
+  const isPending = load.data === undefined && load.isLoading;
+  const isSlow = useDebounced(isPending, MAX_STALE_MS);
+  const last = useRef({ data: load.data, isPartial: false });
+  const isStale = isPending && !isSlow && last.current.data !== undefined;
+  if (!isStale) {
+    last.current = { data: load.data, isPartial: Boolean(pages?.hasMore) };
+  }
+  const { data, isPartial } = last.current;
 
   // The first rows in another order would pass for the first of all rows.
   const columns = given
     .filter((column) => column !== false)
-    .map((column) => (column.sortValue && pages?.hasMore ? { ...column, sort: undefined } : column));
+    .map((column) => (column.sortValue && isPartial ? { ...column, sort: undefined } : column));
   const { name, isDescending } = readSort(state?.values.sort ?? "");
   const sortValue = columns.find((column) => column.sort === name)?.sortValue;
-  const all = last.current && sortValue ? sortRows(last.current, sortValue, isDescending) : last.current;
+  const all = (data && sortValue ? sortRows(data, sortValue, isDescending) : data) ?? [];
 
   const listing = JSON.stringify({ ...state?.values, open: undefined });
   const [drawn, setDrawn] = useState({ listing, count: FIRST_ROWS });
   const count = drawn.listing === listing ? drawn.count : FIRST_ROWS;
-  return {
-    load,
-    columns,
-    isStale,
-    rows: pages ? all : all?.slice(0, count),
-    hasMore: pages ? pages.hasMore : Number(all?.length) > count,
-    showMore: pages ? pages.loadMore : () => setDrawn({ listing, count: count + FURTHER_ROWS }),
-  };
+  useLayoutEffect(() => onDrawn?.(count), [count]);
+  function showMore() {
+    setDrawn({ listing, count: count + FURTHER_ROWS });
+    if (all.length <= count) {
+      pages?.loadMore();
+    }
+  }
+  return { load, columns, isStale, rows: all.slice(0, count), hasMore: isPartial || all.length > count, showMore };
 }
 
 /** Tell whether a list has no room for columns, as on a phone or beside a form. @param {RefObject<HTMLElement>} card */

@@ -93,7 +93,7 @@ export function usePlace(list, label, { isLoading, hasMore, showMore }) {
     // Somebody who has begun to type keeps the focus, and so does the till's field for scans.
     if (row && !document.activeElement?.matches("input, select, textarea")) {
       scrollBy(0, place.top === undefined ? 0 : row.getBoundingClientRect().top - place.top);
-      handleOf(row)?.focus({ preventScroll: true });
+      handleOf(row)?.focus();
     }
   });
   return {

@@ -70,8 +70,10 @@ function drawHead({ columns, selection, state, isNarrow }) {
 /** @template Row @param {Table<Row>} table @param {Row} row @param {string} key @param {boolean} isChild */
 function drawRow(table, row, key, isChild) {
   const { selection, isNarrow } = table;
-  const handle = drawHandle(table, row, key);
-  const name = handle ?? h("span", { class: "list-name" }, table.columns[0].cell(row));
+  const [first] = table.columns;
+  const title = ((isNarrow && first.brief) || first.cell)(row);
+  const handle = drawHandle(table, row, key, title);
+  const name = handle ?? h("span", { class: "list-name" }, title);
   return h(
     "tr",
     {
@@ -91,9 +93,8 @@ function drawRow(table, row, key, isChild) {
   );
 }
 
-/** Return the link or the button that opens a row, if anything does. @template Row @param {Table<Row>} table @param {Row} row @param {string} key */
-function drawHandle({ columns, folding, linkTo, onOpen }, row, key) {
-  const name = columns[0].cell(row);
+/** Return the link or the button that opens a row, if anything does. @template Row @param {Table<Row>} table @param {Row} row @param {string} key @param {ComponentChildren} name */
+function drawHandle({ folding, linkTo, onOpen }, row, key, name) {
   const look = { class: "list-name row-link" };
   if (folding?.childrenOf(row).length) {
     const { opened, setOpened } = folding;

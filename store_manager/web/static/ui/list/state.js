@@ -9,8 +9,8 @@
 
 export const MAX_SEARCH_LENGTH = 100;
 
-/** These fields arrange the rows, and leave none out. */
-const ARRANGING = ["sort", "open"];
+/** "Clear the filters" keeps the order, the open rows, and the location, which all views share. */
+const KEPT_FIELDS = ["sort", "open", "location"];
 
 /** @param {Fields[string]} field */
 export const defaultOf = (field) => (typeof field === "string" ? field : field[0]);
@@ -43,7 +43,7 @@ export function writeValues(fields, query, changes) {
 /** Return the defaults of the filters that are set, which is the change that clears them. @param {Fields} fields @param {Values} values @returns {Values} */
 export function clearingOf(fields, values) {
   const defaults = Object.entries(fields).map(([name, field]) => [name, defaultOf(field)]);
-  return Object.fromEntries(defaults.filter(([name, value]) => !ARRANGING.includes(name) && values[name] !== value));
+  return Object.fromEntries(defaults.filter(([name, value]) => !KEPT_FIELDS.includes(name) && values[name] !== value));
 }
 
 /** Return a search for the API, which refuses one without a letter or a digit, such as the + of a phone number. @param {string} search */
