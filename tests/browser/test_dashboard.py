@@ -125,7 +125,7 @@ def test_a_debtor_is_named_on_home_among_the_customers_and_in_who_did_what(page,
         page.see("Customers owe $11.50", f"{name} $11.50")
         page.check("home-debts")
         page.click("Customers")
-        page.see(f"{name} roy@example.ca $11.50", "Debts by age")
+        page.wait(lambda: page.row(f"{name} roy@example.ca").endswith("$11.50"), "the debt in the list")
         page.check("customers-debts")
         page.click("Activity log")
         page.see(f"Debt imported {name}", "Start: Nov 30, 2099, 1:58 PM", "From: none → Dec 1, 2099, 9:30 AM")

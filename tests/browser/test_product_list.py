@@ -1,10 +1,17 @@
 """The product list, its edits of several products, and the form for sizes and colours, in a real browser."""
 
 import pytest
+from selenium.webdriver import Keys
 
 from tests.support.browser.sites import unique_barcode, unique_word
 
-NAMES = "return [...document.querySelectorAll('tbody .named > :is(a, button)')].map((one) => one.innerText)"
+NAMES = "return [...document.querySelectorAll('tbody .row-link')].map((one) => one.innerText)"
+ROWS_IN_VIEW = """
+return [...document.querySelectorAll("tbody tr")].filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length
+"""
+FOCUSED_ROW = (
+    "return [document.activeElement.innerText, Math.round(document.activeElement.getBoundingClientRect().top)]"
+)
 SKIP_PAUSES = "const wait = setTimeout; window.setTimeout = (run, ms) => wait(run, ms <= 2000 ? 0 : ms)"
 
 
@@ -38,7 +45,7 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
         page.click(column, row="Name Category")
         see_names(page, "Zester", "Pen 1")
     assert page.row("Zester").endswith("Low 3 $4.00 25%")
-    page.click("Reverse the order")
+    page.click("Price", row="Name Category")
     page.click(f"Shirt {word}")
     see_names(page, f"Shirt {word}", "S", "L", "Pen 1")
     assert page.row("2 variants").endswith("60 from $28.00")
@@ -47,6 +54,41 @@ def test_the_list_sorts_more_than_it_shows_and_folds_variants(page, site):
     page.resize(390, dark=True)
     page.see("60 in stock")
     page.check("product-list-phone")
+
+
+def test_a_list_works_by_keys_and_is_found_again_as_it_was_left(page, site):
+    word, run = unique_word(), page.driver.execute_script
+    lines = [{"name": f"Ink {number} {word}", "sku": f"{word}-{number}", "price": number} for number in range(1, 61)]
+    site.post("/batches/products", {"lines": lines})
+    page.open("/office#/products?sort=colour")
+    page.resize(375, 647)
+    entries = run("return history.length")
+    page.fill("Name, SKU or barcode", word)
+    page.see("60 products")
+    page.fill("Sort", "Price ↓")
+    see_names(page, f"Ink 60 {word}")
+    assert run("return [location.hash, history.length]") == [f"#/products?search={word}&sort=-price", entries]
+    assert run(ROWS_IN_VIEW) >= 5
+
+    page.driver.refresh()
+    page.see("60 products")
+    page.field("Name, SKU or barcode").send_keys(Keys.DOWN, Keys.DOWN, Keys.SPACE)
+    assert page.find("input", f"Select Ink 59 {word}").is_selected()
+    page.type(Keys.SPACE)
+    page.click("Show more")
+    page.wait(lambda: run(FOCUSED_ROW)[0] == f"Ink 10 {word}", "the focus on the first further row")
+    page.type(Keys.END, Keys.UP)
+    left = run(FOCUSED_ROW)
+    assert left[0] == f"Ink 2 {word}"
+    for go_back in (page.driver.back, lambda: page.hit(page.driver.find_element("css selector", "main a.back"))):
+        page.type(Keys.ENTER)
+        page.wait(lambda: page.driver.find_element("css selector", "h1").text == left[0], "the product")
+        go_back()
+        page.wait(lambda: run(FOCUSED_ROW) == left, "the same row at the same place")
+
+    page.fill("Name, SKU or barcode", f"{word} nothing")
+    page.click("Clear the filters")
+    assert run("return location.hash") == "#/products?sort=-price"
 
 
 def test_an_interrupted_edit_offers_its_undo_instead_of_raising_the_prices_again(page, site):
@@ -137,7 +179,7 @@ def test_stock_margin_and_a_new_price_are_those_of_the_chosen_location(page, sit
     site.put(f"/stocks/{product['product_id']}?location=north", {"quantity": 35})
     page.open("/office#/products", width=1024)
     page.fill("Name, SKU or barcode", product["barcode"])
-    page.see("1 product Latest", "20 $10.00 60%")
+    page.see("1 product", "20 $10.00 60%")
     page.fill("Location", "North")
     page.see("35 $10.00 60%")
     page.click(f"Select {product['name']}")

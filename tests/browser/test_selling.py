@@ -70,6 +70,11 @@ def test_yesterdays_orders_are_listed(page, site, seller, today):
     page.see(yesterday["number"])
     assert not any(order["number"] in page.text() for order in (before, latest))
     page.check("sales")
+    page.open(f"/office#/sales?day={today - timedelta(days=2)}")
+    page.see(before["number"])
+    assert yesterday["number"] not in page.text()
+    page.fill("To", str(today - timedelta(days=1)))
+    page.see(before["number"], yesterday["number"])
 
 
 def test_the_office_and_the_till_find_a_sale_by_its_product_or_its_amount(page, site, seller):
@@ -119,7 +124,7 @@ def test_a_flagged_sale_says_what_differs_until_a_manager_reviews_it(page, site,
     items = [items_of(tea, 2)[0] | {"unit_price": "10.00"}]
     order = seller.sell(tea, items=items, sold_at=clocks.system_time().isoformat())
     page.open("/office#/sales", width=390)
-    page.click("Review them")
+    page.wait(lambda: page.hit(page.driver.find_element("partial link text", "to check")), "the sales to check")
     page.see("Check each difference.")
     page.see(order["number"])
     page.check("flagged")

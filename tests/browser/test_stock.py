@@ -18,7 +18,7 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     sold_out, enough = site.product(quantity=0), site.product(quantity=4, low_stock_at=4)
     site.product(quantity=None)
     page.open("/office#/stock")
-    page.see("the most urgent first", "never counted")
+    page.see("products are running low", "never counted")
     page.check("stock-low")
     text = page.text()
     assert text.index(sold_out["name"]) < text.index(tenth["name"]) < text.index(half["name"])
@@ -26,6 +26,9 @@ def test_what_is_low_is_listed_with_the_most_urgent_first(page, site):
     assert enough["name"] not in text
     rows = text.partition("Reserved Minimum")[2]
     assert f"{rows.count('Sold out') + rows.count(' Low ')} products are running low" in text
+    page.fill("Scan a barcode", enough["name"])
+    page.see_no(half["name"])
+    assert f"{enough['sku']} 4 0 4" in page.row(enough["name"])
 
 
 def test_a_scanned_pack_adds_the_units_of_its_base_product(page, site):

@@ -3,7 +3,7 @@
 import { CustomerForm } from "../../shared/customer-form.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
-import { money } from "../../ui/formats.js";
+import { date, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
 import { list } from "../../ui/list/list.js";
@@ -60,12 +60,15 @@ function Customers() {
       rows: pages,
       keyOf: (user) => user.user_id,
       linkTo: (user) => href("customers", user.user_id),
+      pictureOf: ({ name }) =>
+        h("span", { class: "thumbnail initial person", "data-initial": [...(name ?? "")][0], "aria-hidden": "true" }),
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("none_found", { words: state.words }) },
       columns: [
         { title: t("name"), isLong: true, cell: (user) => user.name },
         { title: t("phone"), place: "note", cell: (user) => user.phone && h("span", { class: "number" }, user.phone) },
         { title: t("email"), place: "note", isLong: true, cell: (user) => user.email },
+        { title: t("since"), cell: (user) => h("span", { class: "number soft" }, date(String(user.created_at))) },
         Boolean(pages.data?.some((user) => user.tax_exemption)) && {
           title: t("taxes"),
           place: "mark",

@@ -75,20 +75,21 @@ const columns = () => [
     cell: (line) => line.name,
     note: (line) => line.sku,
   },
+  { title: t("state"), place: "mark", cell: stateMark },
   {
     title: t("available"),
     isNumber: true,
     place: "figure",
     sort: "available",
     // A kilogram counts like a piece, as the list shows it.
-    sortValue: (line) => (line.counted || line.available > 0 ? line.available / (line.unit ? 1000 : 1) : null),
-    cell: availableCell,
+    sortValue: (line) => (hasUnits(line) ? line.available / (line.unit ? 1000 : 1) : null),
+    cell: (line) => hasUnits(line) && showUnits(line.available, line),
   },
-  { title: t("reserved"), isNumber: true, cell: (line) => line.reserved > 0 && showUnits(line.reserved, line) },
+  { title: t("reserved"), isNumber: true, cell: (line) => hasUnits(line) && showUnits(line.reserved, line) },
   {
     title: t("minimum"),
     isNumber: true,
-    place: "mark",
+    place: "note",
     cell: (line) => line.tracked !== false && showUnits(minimumOf(line), line),
     brief: (line) => line.tracked !== false && t("minimum_of", { units: showUnits(minimumOf(line), line) }),
   },
@@ -101,18 +102,17 @@ const columns = () => [
   },
 ];
 
+/** A pack is never counted, but its base product is. @param {Line} line */
+const hasUnits = (line) => line.counted || line.available > 0;
+
 /** @param {Line} line */
-function availableCell(line) {
+function stateMark(line) {
+  if (line.short > 0) {
+    return h("span", { class: "mark bad" }, t("units_short", { units: showUnits(line.short, line) }));
+  }
   const isPack = !line.counted && line.available > 0;
-  const state = isPack ? null : stateOf(line);
-  return h(
-    "span",
-    { class: "available" },
-    line.short > 0
-      ? h("span", { class: "mark bad" }, t("units_short", { units: showUnits(line.short, line) }))
-      : state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
-    (line.counted || isPack) && showUnits(line.available, line),
-  );
+  const state = !isPack && stateOf(line);
+  return state && h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`));
 }
 
 /** The API lists low stock in no useful order, so the whole list is read and sorted here. @param {string} location */

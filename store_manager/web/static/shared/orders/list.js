@@ -49,7 +49,9 @@ export function OrderList({ query, isByPickup, ...options }) {
  */
 export function orderList({ query, linkTo, ...options }) {
   /** @param {Order} order */
-  const customerOf = (order) => !query.user_id && h(CustomerName, { id: order.user_id, name: order.customer_name });
+  const customerOf = (order) =>
+    !query.user_id &&
+    h("span", { class: "order-customer" }, h(CustomerName, { id: order.user_id, name: order.customer_name }));
   return list({
     ...options,
     keyOf: (order) => order.order_id,
@@ -58,7 +60,7 @@ export function orderList({ query, linkTo, ...options }) {
       {
         title: t("list_number"),
         cell: (order) => h("span", { class: "number" }, order.number),
-        brief: (order) => [order.number, " ", h("span", { class: "order-customer" }, customerOf(order))],
+        brief: (order) => [order.number, " ", customerOf(order)],
       },
       {
         title: t("list_time"),
@@ -68,7 +70,7 @@ export function orderList({ query, linkTo, ...options }) {
         brief: (order) => pickupOf(order) || whenOf(order),
       },
       isChain() && !query.location && { title: texts("ui")("location"), place: "note", cell: placeOf },
-      !query.user_id && { title: t("customer"), isLong: true, cell: customerOf },
+      !query.user_id && { title: t("customer"), cell: customerOf },
       { title: t("list_goods"), isLong: true, place: "note", cell: goodsOf, note: pickupOf },
       {
         title: t("list_status"),

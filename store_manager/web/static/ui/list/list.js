@@ -129,7 +129,7 @@ function List(options) {
 /** Return the rows to draw. Those of the last search stay for a moment, until the next ones are there. @param {Options<unknown>} options */
 function useRows({ rows: source, columns: given, state, onDrawn }) {
   const load = Array.isArray(source) ? { data: source, error: null, isLoading: false, reload: async () => {} } : source;
-  const pages = "loadMore" in load ? load : undefined;
+  const pages = "loadMore" in load ? /** @type {Pages<unknown>} */ (load) : undefined;
   const isPending = load.data === undefined && load.isLoading;
   const isSlow = useDebounced(isPending, MAX_STALE_MS);
   const last = useRef({ data: load.data, isPartial: false });
@@ -160,7 +160,7 @@ function useRows({ rows: source, columns: given, state, onDrawn }) {
   return { load, columns, isStale, rows: all.slice(0, count), hasMore: isPartial || all.length > count, showMore };
 }
 
-/** Tell whether a list has no room for columns, as on a phone or beside a form. @param {RefObject<HTMLElement>} card */
+/** Tell whether a list has no room for columns, as on a phone or beside a form. @param {RefObject<HTMLElement | null>} card */
 function useNarrowness(card) {
   const [isNarrow, setNarrow] = useState(innerWidth < MIN_WIDTH_FOR_COLUMNS_PX);
   useLayoutEffect(() => {

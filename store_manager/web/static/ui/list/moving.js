@@ -70,7 +70,7 @@ export function onRowClick(event) {
 
 /**
  * Return to the row that was opened last, as soon as it is drawn. It may lie on a further page.
- * @param {RefObject<HTMLElement>} list @param {string} label
+ * @param {RefObject<HTMLElement | null>} list @param {string} label
  * @param {{ isLoading: boolean, hasMore: boolean, showMore: () => void }} rows
  */
 export function usePlace(list, label, { isLoading, hasMore, showMore }) {

@@ -40,7 +40,13 @@ export function drawTable(table) {
         ),
     ];
   });
-  return h("table", { "aria-label": label }, drawHead(table), h("tbody", null, body));
+  const hasOneLong = !table.isNarrow && columns.filter((column) => column.isLong).length === 1;
+  return h(
+    "table",
+    { "aria-label": label, class: hasOneLong ? "list-one-long" : "" },
+    drawHead(table),
+    h("tbody", null, body),
+  );
 }
 
 /** @template Row @param {Table<Row>} table */
