@@ -76,7 +76,6 @@ def test_a_manager_corrects_and_undoes_payments_and_write_offs(page, site):
     page.see("Customers owe", name)
     page.check("account-debts")
     page.fill("At the end of", "2020-01-31")
-    page.click("Show")
     page.see("No customer owes anything.")
     page.open(f"/office#customers/{user_id}")
     page.click("Write off")

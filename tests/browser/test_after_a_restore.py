@@ -48,7 +48,7 @@ def test_an_owner_waives_a_till_and_applies_the_records_of_the_other(page, site,
         page.click("Do not wait")
         page.click("Apply the records")
         page.see("No record is waiting", "Came back: 0. Already on the server: 4.", "still be missing from: Cellar")
-        page.click("Shop settings")
+        page.click("Settings")
         page.see("Shop and receipts", "After a restore")
 
 

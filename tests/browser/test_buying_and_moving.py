@@ -293,7 +293,7 @@ def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page,
     page.click("Purchase orders")
     page.click("What to reorder")
     page.fill("Location", "North")
-    page.see(f"{tea['sku']} 0 available. Its reorder point is 0, and its target is 20.")
+    page.see(f"{tea['sku']} Reorder point 0, target 20 0 — 24", "Product In stock Sold Order")
     page.check("suggestions")
     tap_twice(page, f"Create a draft for {name}")
     page.see("Deliver to North", "$29.63")

@@ -33,6 +33,7 @@ def test_a_catalogue_comes_in_once_with_its_stock_and_is_undone(page, site, tmp_
     page.click("Undo the import")
     page.see("2 rows are undone.")
     assert (find(site, new), find(site, known["sku"])["name"]) == (None, "Cup")
+    page.wait(lambda: "Undone" in page.row(file.name), "the mark")
 
 
 def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_preview(page, site, tmp_path):
@@ -48,6 +49,11 @@ def test_an_import_keeps_what_a_colleague_has_changed_or_retired_since_its_previ
     page.see("except for 2 refused rows", f"{same['sku']} · Somebody has changed this since the preview")
     assert [find(site, one["sku"])["price"] for one in (tea, same)] == ["7.00", "11.11"]
     assert find(site, retired["sku"]) is None
+
+    site.post("/batches/prices", {"lines": [{"sku": tea["sku"], "price": "8.00"}]})
+    page.click("Undo", row=file.name)
+    page.click("Undo the import")
+    page.wait(lambda: "Not undone" in page.row(file.name), "the mark of a refused undo")
 
 
 def test_a_french_preview_writes_prices_with_a_comma(page, site, tmp_path):

@@ -15,7 +15,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
     site.post("/batches/adjustments", {"reference": "DN-7", "lines": [line]})
     invoices = [SupplierInvoice([Billed("Mug", 10, "25.00", sku=mug["sku"])], unique_word()) for _ in range(2)]
     page.open("/office#/delivery", width=390)
-    page.click("Receive from the supplier\u2019s file")
+    page.click("From a file")
 
     file.write_bytes(invoices[0].pdf())
     send(page, file)
@@ -30,7 +30,7 @@ def test_an_invoice_for_goods_that_have_arrived_corrects_their_costs_and_the_nex
 
     page.open("/office#/delivery", width=390)
     page.see(f"in the stock already: Acme & Co № {invoices[0].number}")
-    page.click("Receive from the supplier\u2019s file")
+    page.click("From a file")
     file.write_bytes(invoices[1].ubl())
     send(page, file)
     page.click("These goods are not recorded yet: add them to the stock")
@@ -44,7 +44,7 @@ def test_an_invoice_that_a_colleague_has_booked_since_its_preview_is_not_booked_
     invoice = SupplierInvoice([Billed("Mug", 10, "25.00", sku=mug["sku"])], unique_word())
     file.write_bytes(invoice.ubl())
     page.open("/office#/delivery", width=390)
-    page.click("Receive from the supplier\u2019s file")
+    page.click("From a file")
     send(page, file)
     page.see("Import the invoice")
     line = {"sku": mug["sku"], "delta": 10, "reason": "RECEIVED"}  # a clerk's has no cost

@@ -93,7 +93,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         order_id = site.post("/sales", {"items": items, "payments": [{}], "user_id": user_id})["order_id"]
         wrong = site.post(f"/orders/{order_id}/invoices", {})["number"]
         page.open("/office#/settings/invoices")
-        page.click("Enter the details for invoices")
+        page.click("Edit Invoices")
         page.fill("IBAN", "FR76 1234")
         page.click("Save")
         page.see("This IBAN has a mistake")

@@ -35,9 +35,13 @@ def test_an_owner_sees_the_drawer_and_finds_discounts_and_refunds(page, site, se
     page.see_no("Product created")
     page.see("Till closed")
     assert "$100.00" in page.row("Float added Front")
-    assert "Note: Window cleaner -$15.00" in page.row("Cash out")
-    assert "Expected: $85.00 · Counted: $80.00 · Left in the drawer: $80.00 $5.00 short" in page.row("Till closed")
-    assert "Discount: $2.00 $18.00" in page.row(reduced["number"])
+    for row, details, amount in (
+        ("Cash out", "Note: Window cleaner", "-$15.00"),
+        ("Till closed", "Expected: $85.00 · Counted: $80.00 · Left in the drawer: $80.00", "$5.00 short"),
+        (reduced["number"], "Discount: $2.00", "$18.00"),
+    ):
+        assert f"{details} {name}" in page.row(row)
+        assert page.row(row).endswith(amount)
     page.check("changes-money")
     page.fill("What", "Discounts")
     page.see_no("Till closed")

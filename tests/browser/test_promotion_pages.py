@@ -43,7 +43,7 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.see("Must be fewer than the items taken")
     page.fill("Items paid", "2")
     page.see(f"3 for the price of 2 on {family}.")
-    page.fill("Exclusion group", "Teas")
+    page.fill("Can\u2019t be combined with", "Teas")
     page.check("promotion-exclusion")
     page.click("Create the promotion")
     assert "Running" in page.row("Tea time")
@@ -67,11 +67,16 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.click("Half")
     page.click("Delete")
     page.click("Delete")
-    page.see("Running and planned")
+    page.see("New promotion")
     page.click("Tea time")
     page.click("End now")
     page.click("End now")
     page.see("1 promotion has ended")
+    page.fill("Status", "Ended")
+    page.fill("Name or code", " TIME téa")
+    page.wait(lambda: "search=" in page.driver.current_url, "the search in the address")
+    page.driver.refresh()
+    page.see("Tea time 3 for the price of 2")
     assert sell(site, tea, 3, apply_promotions=True)["discount"] == "0.00"
 
 

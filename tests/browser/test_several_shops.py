@@ -56,8 +56,8 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
             page.driver.execute_script(f"location.hash = '/{view}'")
             page.wait(lambda view=view: page.driver.find_element("css selector", f"[aria-current][href$={view}]"), view)
             page.see_no("Loading")
-            assert "location" not in page.text().lower()
-        page.click("Shop settings")
+            assert "location" not in page.driver.find_element("id", "main").text.lower()
+        page.click("Settings")
         page.click("Locations")
         page.see("A second shop")
         page.click("Add a location")
@@ -88,7 +88,7 @@ def test_an_owner_opens_a_second_shop_and_stocks_it(page, site):
         page.check("stock-in-chain")
         assert on_hand(site, tea) == [10, 4]
 
-        page.click("Shop settings")
+        page.click("Settings")
         page.click("Locations")
         page.click("Edit Rive Nord")
         page.click("Close this location")

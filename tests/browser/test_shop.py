@@ -136,7 +136,7 @@ def test_receipts_take_the_address_of_invoices_once_their_own_is_emptied(page, s
     page.fill("Address on receipts", "")
     page.check("shop-details")
     page.click("Save")
-    page.see("Address 1 Main St Laval", "Invoices")
+    page.see("Address 1 Main St Laval", "with an example of a sale. Mine 1 Main St Laval")
     page.screenshot("settings-shop")
 
 

@@ -93,7 +93,7 @@ def test_the_first_owner_restricts_a_colleague_without_a_terminal(page, site):
     page.click("Marie")
     type_pin(page, "Ada", OTHER_PIN)
     page.see("your role may not use it", "Products")
-    assert not re.search("Shop settings|Activity log|Staff and devices", page.text())
+    assert not re.search("Invoicing|Activity log|Staff and devices", page.text())
 
 
 def test_clerks_sign_in_unaided_and_switch_by_keyboard(page, team):
@@ -327,7 +327,7 @@ def test_an_owner_sees_who_did_what_and_who_approved_it(page, team):
     page.check("changes")
     page.fill("Person", clerk.upper())
     page.see_no("Person added")
-    assert f"{clerk} approved by Marie Stock counted {sku} Quantity: 9 → 3" in page.row(sku)
+    assert f"Stock counted {sku} Quantity: 9 → 3 {clerk} approved by Marie" in page.row(sku)
     page.fill("What", "Customers")
     page.see("Nothing matches")
     page.check("changes-empty")

@@ -62,7 +62,7 @@ def test_three_unknown_lines_are_answered_once_and_the_next_document_needs_one_c
 
     def receive(width):
         page.open("/office#/delivery", width=width)
-        page.click("Receive from the supplier\u2019s file")
+        page.click("From a file")
 
     receive(1280)
     preview(page, file)

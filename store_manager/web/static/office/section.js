@@ -1,17 +1,35 @@
 import { h, useId } from "../ui/preact.js";
+import { icon } from "./icons.js";
 
 /** @import { ComponentChildren } from "../ui/preact.js" */
 
-/** A part of a view, with its title and buttons. @param {{ title: ComponentChildren, buttons?: ComponentChildren, children?: ComponentChildren }} props */
-export function Section({ title, buttons, children }) {
+/**
+ * A part of a view, with its title and buttons. `note` stands below the title.
+ * @param {{ title: ComponentChildren, note?: ComponentChildren, buttons?: ComponentChildren, children?: ComponentChildren }} props
+ */
+export function Section({ title, note, buttons, children }) {
   const id = useId();
   return h(
     "section",
     { class: "card stack", "aria-labelledby": id },
-    h("div", { class: "heading" }, h("h2", { id }, title), buttons && h("div", { class: "buttons" }, buttons)),
+    h(
+      "div",
+      { class: "heading section-heading" },
+      h("div", null, h("h2", { id }, title), note && h("p", { class: "soft" }, note)),
+      buttons && h("div", { class: "buttons" }, buttons),
+    ),
     children,
   );
 }
+
+/** A sentence with the sign of its state, where a coloured box would shout. @param {{ kind: "good" | "warn" | "bad", children?: ComponentChildren }} props */
+export const Finding = ({ kind, children }) =>
+  h(
+    "div",
+    { class: `finding ${kind}`, role: kind === "bad" ? "alert" : "status" },
+    icon(kind === "good" ? "check" : "warning"),
+    h("div", null, children),
+  );
 
 /** A button that opens a dialog. `label` is its full name for screen readers. @param {string} text @param {() => void} onClick @param {string} [label] */
 export const opener = (text, onClick, label) =>
@@ -25,6 +43,6 @@ export const Entry = ({ name, note, children }) =>
   h(
     "li",
     null,
-    h("div", null, h("strong", null, name), h("div", { class: "soft small" }, note)),
+    h("div", null, h("div", { class: "entry-name" }, name), h("div", { class: "soft small" }, note)),
     h("div", { class: "buttons" }, children),
   );

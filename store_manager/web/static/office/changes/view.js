@@ -4,22 +4,21 @@ import { roleName } from "../../session/pins.js";
 import { CustomerName, methodName } from "../../shared/orders/labels.js";
 import { differenceMark } from "../../shared/shift-report.js";
 import { call, download } from "../../ui/api.js";
-import { SearchField } from "../../ui/form.js";
 import { date, dateTime, money, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { useDebounced, usePages } from "../../ui/loading.js";
+import { useListState } from "../../ui/list/address.js";
+import { Chip } from "../../ui/list/chips.js";
+import { list } from "../../ui/list/list.js";
+import { usePages } from "../../ui/loading.js";
 import { locationName } from "../../ui/locations.js";
 import { Action, Empty } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { readSignature, tillName } from "../../ui/shop-names.js";
-import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { Route } from "../../ui/routes.js" */
 /** @typedef {Schema<"Change">} Change */
 
 const t = texts("changes");
@@ -54,17 +53,19 @@ const NAME_OF_CODE = { TILL: tillName, LOCATION: locationName };
 /** Return a text if there is one, or else the API's own word. @param {string} name @param {string} word */
 const translate = (name, word) => (hasText("changes", name) ? t(name) : word);
 
-/** @param {Route} route `?id=` limits the list to one thing. */
-export function View({ query: route }) {
-  const [by, setBy] = useState("");
-  const [kind, setKind] = useState("");
-  const [days, setDays] = useState("");
+const DAYS = ["1", "7", "30"];
+
+/** `?id=` limits the list to one thing. */
+export function View() {
+  const state = useListState({ search: "", kind: ["", ...SELECTIONS, ...KINDS], days: ["", ...DAYS], id: "" });
+  const { kind, days, id } = state.values;
+  const maySearch = may("list_users");
   const query = {
-    by: useDebounced(by).trim().slice(0, 60),
+    by: maySearch ? state.words.slice(0, 60) : "",
     kind: KINDS.find((one) => one === kind),
     only: SELECTIONS.find((one) => one === kind),
     since: days && today(1 - Number(days)),
-    id: route.get("id"),
+    id,
   };
   const pages = usePages(
     async (cursor) => {
@@ -73,68 +74,83 @@ export function View({ query: route }) {
     },
     [JSON.stringify(query)],
   );
-  const isFiltered = Object.values(query).some(Boolean);
+  const kinds = [["", t("any")], ...[...SELECTIONS, ...KINDS].map((one) => [one, t(`kind_${one}`)])];
+  const periods = [["", t("any")], ...DAYS.map((one) => [one, t(`days_${one}`)])];
+  const things = [
+    ["", t("all")],
+    [id, t("one_record")],
+  ];
   return [
     h(
       Heading,
-      { title: t("title"), back: query.id ? [href("changes"), t("all")] : undefined },
+      { title: t("title") },
       h(Action, { run: () => download("/changes", query, `changes-${today()}.csv`), class: "quiet" }, t("download")),
     ),
-    h(
-      "div",
-      { class: "toolbar" },
-      may("list_users") && h(SearchField, { label: t("person"), value: by, onInput: setBy }),
-      h(Select, {
-        label: t("what"),
-        value: kind,
-        options: [["", t("any")], ...[...SELECTIONS, ...KINDS].map((one) => [one, t(`kind_${one}`)])],
-        onChange: setKind,
-      }),
-      h(Select, {
-        label: t("when"),
-        value: days,
-        options: [["", t("any")], ...["1", "7", "30"].map((one) => [one, t(`days_${one}`)])],
-        onChange: setDays,
-      }),
-    ),
-    pagedTable({
+    list({
       label: t("title"),
-      pages,
-      empty: h(Empty, { title: t(isFiltered ? "no_match" : "none"), text: t(query.by ? "whole_name" : "none_text") }),
+      state,
+      search: maySearch && t("person"),
+      chips: [
+        id && h(Chip, { label: t("one_record"), options: things, ...state.bind("id") }),
+        h(Chip, { label: t("what"), options: kinds, ...state.bind("kind") }),
+        h(Chip, { label: t("when"), options: periods, ...state.bind("days") }),
+      ],
+      rows: pages,
+      wraps: true,
+      linkTo: addressOf,
+      empty: h(Empty, { title: t("none"), text: t("none_text") }),
+      noMatch: { title: t("no_match"), text: t(query.by ? "whole_name" : "none_text") },
       columns: [
+        { title: t("what"), cell: nameChange, note: describeDetails },
         {
           title: t("who"),
-          cell: (change) => [h("div", { class: "soft small" }, dateTime(change.at)), describePerson(change)],
+          place: "note",
+          cell: (change) => h("span", { class: "number" }, namePerson(change)),
+          note: nameOther,
+          brief: (change) => [namePerson(change), nameOther(change)].filter(Boolean).join(", "),
         },
-        { title: t("what"), cell: describeChange },
-        { title: t("amount"), isNumber: true, cell: describeAmount },
+        { title: t("when"), place: "note", cell: (change) => h("span", { class: "number" }, dateTime(change.at)) },
+        { title: t("amount"), place: "figure", isNumber: true, cell: describeAmount },
       ],
     }),
   ];
 }
 
 /** @param {Change} change */
-function describePerson({ by }) {
-  const { name, other, relation } = readSignature(by);
+function namePerson({ by }) {
+  const { name, other } = readSignature(by);
   if (other) {
-    return [name, h("div", { class: "soft small" }, t(relation, { name: other }))];
+    return name;
   }
-  return by && by !== "store-manager" ? by : h("span", { class: "soft" }, t(by ? "the_store" : "nobody"));
+  return by && by !== "store-manager" ? by : t(by ? "the_store" : "nobody");
+}
+
+/** Return who approved a change, or sent it later. @param {Change} change */
+function nameOther({ by }) {
+  const { other, relation } = readSignature(by);
+  return other && t(relation, { name: other });
 }
 
 /** @param {Change} change */
-function describeChange({ kind, action, id, label, details, discount }) {
-  const view = action === "DELETED" ? undefined : VIEW_OF_KIND[kind ?? ""];
+function addressOf({ kind, action, id }) {
+  const view = action !== "DELETED" && VIEW_OF_KIND[kind ?? ""];
+  return view && href(view, id);
+}
+
+/** @param {Change} change */
+function nameChange(change) {
+  const { kind, action, id, label } = change;
   // The list keeps no name of a customer, so that erasing the customer leaves none.
-  const customer = kind === "USER" && view && may("get_user") && h(CustomerName, { id });
-  const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label || (view && t("open")));
+  const customer = kind === "USER" && addressOf(change) && may("get_user") && h(CustomerName, { id });
+  const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label);
+  const what = translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
+  return [what, " ", h("span", { class: "soft details" }, name)];
+}
+
+/** @param {Change} change */
+function describeDetails({ details, discount }) {
   const fields = [...(details?.split("; ") ?? []), ...(discount ? [`discount: ${discount}`] : [])];
-  return [
-    translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`),
-    " ",
-    view ? h("a", { href: href(view, id) }, name) : name && h("strong", null, name),
-    fields.length > 0 && h("div", { class: "soft small details" }, fields.map(describeField).join(" · ")),
-  ];
+  return fields.length > 0 && h("span", { class: "details" }, fields.map(describeField).join(" · "));
 }
 
 /** @param {Change} change */

@@ -1,77 +1,82 @@
 // The list of transfers or of purchase orders.
 
-import { SearchField } from "../../ui/form.js";
 import { date } from "../../ui/formats.js";
-import { useDebounced, usePages } from "../../ui/loading.js";
-import { allLocations, LocationSelect, locationOptions, worksAt } from "../../ui/locations.js";
+import { useListState } from "../../ui/list/address.js";
+import { Chip, LocationChip } from "../../ui/list/chips.js";
+import { list } from "../../ui/list/list.js";
+import { usePages } from "../../ui/loading.js";
+import { allLocations, locationOptions, worksAt } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
-import { Select } from "../../ui/select.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { stageMark } from "./parts.js";
 
-/** @import { Column } from "../../ui/table.js" */
+/** @import { Column } from "../../ui/list/list.js" */
 /** @import { Consignment } from "./lines.js" */
 /** @import { Area } from "./parts.js" */
 /** @typedef {{ status?: "OPEN" | "CLOSED", location?: string, number?: string, cursor?: string }} Query */
 
 const t = texts("consignments");
 const NUMBER_LENGTH = 8;
+const STATUSES = ["OPEN", "CLOSED", ""];
 
 /** @param {Consignment} consignment */
 export const idOf = (consignment) =>
   "transfer_id" in consignment ? consignment.transfer_id : consignment.purchase_order_id;
 
 /**
- * Return the filters and the table. `describe` gives the line below a document's number.
+ * Return the list. `parties` is the column that says between whom the goods move.
  * @template {Consignment} Row
- * @param {{ area: Area, load: (query: Query) => Promise<{ rows: Row[], next?: string | null }>, describe: (row: Row) => string, columns?: (Column<Row> | false)[], status?: string }} options
+ * @param {{ area: Area, load: (query: Query) => Promise<{ rows: Row[], next?: string | null }>, parties: Column<Row>, columns?: (Column<Row> | false)[], status?: string }} options
  */
-export function useList({ area, load, describe, columns = [], status: firstStatus = "OPEN" }) {
+export function useList({ area, load, parties, columns = [], status: firstStatus = "OPEN" }) {
   const own = texts(area);
-  const [status, setStatus] = useState(firstStatus);
-  const [location, setLocation] = useState("");
-  const [typed, setTyped] = useState("");
-  const number = useDebounced(typed.replace(/[^a-z0-9]/gi, ""));
+  const places = locationOptions(allLocations().filter((one) => worksAt(one.location)));
+  const state = useListState({
+    search: "",
+    status: [firstStatus, ...STATUSES],
+    location: ["", ...places.map(([code]) => code)],
+  });
+  const { status, location } = state.values;
+  const number = state.words.replace(/[^a-z0-9]/gi, "");
   const pages = usePages(
     async (cursor) => {
-      if (number) {
+      if (state.words) {
         return number.length === NUMBER_LENGTH ? load({ number, cursor }) : { rows: [] };
       }
       return load({ status: /** @type {Query["status"]} */ (status), location, cursor });
     },
-    [status, location, number],
+    [status, location, state.words],
   );
-  const places = locationOptions(allLocations().filter((one) => worksAt(one.location)));
-  const statuses = ["OPEN", "CLOSED", ""].map((one) => [one, t(`status_${one || "ALL"}`)]);
-  return [
-    h(
-      "div",
-      { class: "toolbar" },
-      h(Select, { label: t("show"), value: status, options: statuses, onChange: setStatus }),
-      h(LocationSelect, { value: location, options: [["", t("all_locations")], ...places], onChange: setLocation }),
-      h(SearchField, { label: t("search"), value: typed, onInput: setTyped }),
-    ),
-    pagedTable({
-      label: own("title"),
-      pages,
-      keyOf: idOf,
-      empty: number
-        ? h(Empty, { title: own("no_number"), text: t("number_hint") })
-        : h(Empty, { title: own(status === "OPEN" ? "none_open" : "none"), text: own("explanation") }),
-      columns: [
-        {
-          title: t("number"),
-          cell: (row) =>
-            h("div", { class: "named" }, h("a", { href: href(area, idOf(row)) }, row.number), describe(row)),
-        },
-        { title: t("created"), isWide: true, cell: (row) => date(String(row.created_at)) },
-        { title: t("expected_on"), isWide: true, cell: (row) => row.expected_on && date(row.expected_on) },
-        { title: t("status"), cell: (row) => stageMark(area, row) },
-        ...columns,
-      ],
-    }),
-  ];
+  const statuses = STATUSES.map((one) => [one, t(`status_${one || "ALL"}`)]);
+  return list({
+    label: own("title"),
+    state,
+    search: t("search"),
+    // A number finds its document whatever the filters say.
+    chips: !state.words && [
+      h(Chip, { label: t("status"), options: statuses, ...state.bind("status") }),
+      h(LocationChip, { options: [["", t("all_locations")], ...places], ...state.bind("location") }),
+    ],
+    rows: pages,
+    keyOf: idOf,
+    linkTo: (row) => href(area, idOf(row)),
+    empty: h(Empty, { title: own(status === "OPEN" ? "none_open" : "none"), text: own("explanation") }),
+    noMatch: state.words ? { title: own("no_number"), text: t("number_hint") } : { title: own("none") },
+    columns: [
+      {
+        title: t("number"),
+        cell: (row) => h("span", { class: "number" }, row.number),
+        note: (row) => h("span", { class: "number" }, date(String(row.created_at))),
+      },
+      { ...parties, place: "note", isLong: true },
+      {
+        title: t("expected_on"),
+        cell: (row) => row.expected_on && h("span", { class: "number" }, date(row.expected_on)),
+      },
+      { title: t("status"), place: "mark", cell: (row) => stageMark(area, row) },
+      ...columns,
+    ],
+  });
 }

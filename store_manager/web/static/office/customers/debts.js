@@ -1,17 +1,20 @@
 // What customers owe on their accounts, by age.
 
 import { unitsOf } from "../../shared/orders/labels.js";
+import { DAY_LIMITS, isDay } from "../../shared/orders/period.js";
+import { hasWords } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
-import { Field, Form, useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { useListState } from "../../ui/list/address.js";
+import { list } from "../../ui/list/list.js";
+import { sortField } from "../../ui/list/sorting.js";
+import { useLoad } from "../../ui/loading.js";
 import { worksAt } from "../../ui/locations.js";
 import { Empty, Notice } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { total } from "../reports/parts.js";
 import { ALL } from "../scope.js";
@@ -50,47 +53,78 @@ export async function readDebtors() {
   return Number(booked.journal_receivables) ? (await loadPages("")).flatMap((page) => page.customers) : [];
 }
 
-/** @param {Schema<"Debts">[]} pages */
-function draw(pages) {
-  const rows = pages.flatMap((page) => page.customers).sort((one, other) => Number(other.debt) - Number(one.debt));
-  const [owed, booked] = [total(pages, (page) => page.total), pages[0].journal_receivables];
-  /** @param {Schema<"Debtor">} debtor */
-  const nameOf = ({ name, user_id }) => (name ? h("a", { href: href("customers", user_id) }, name) : t("erased"));
-  return [
-    h("p", null, h("strong", null, t("total", { amount: money(owed) }))),
-    unitsOf(owed) !== unitsOf(booked) && h(Notice, { kind: "warn" }, t("journal_differs", { amount: money(booked) })),
-    rows.length === 0
-      ? h(Empty, { title: t("none_owed") })
-      : table({
-          label: t("debts"),
-          rows,
-          columns: [
-            { title: t("customer"), cell: nameOf },
-            { title: t("debt"), isNumber: true, cell: (one) => money(one.debt) },
-            { title: t("all_late"), isNumber: true, cell: (one) => money(total(LATE, (age) => one[age])) },
-            ...LATE.map((age) => ({
-              title: t(age),
-              isNumber: true,
-              isWide: true,
-              cell: (/** @type {Schema<"Debtor">} */ one) => Number(one[age]) > 0 && money(one[age]),
-            })),
-          ],
-        }),
-  ];
+/** @param {Schema<"Debtor">} debtor */
+const lateOf = (debtor) => total(LATE, (age) => debtor[age]);
+
+/** The day for which the debts are shown. Empty means now. @param {{ value: string, onChange: (day: string) => void }} props */
+function DayChip({ value, onChange }) {
+  /** While somebody types the year, the field passes through the years 2, 20 and 202. @param {Event} event */
+  function onInput({ target }) {
+    const input = /** @type {HTMLInputElement} */ (target);
+    if (input.validity.valid) {
+      onChange(input.value);
+    }
+  }
+  return h("label", { class: "list-chip" }, t("on"), h("input", { type: "date", value, onInput, ...DAY_LIMITS }));
 }
 
 export function Debts() {
-  const back = /** @type {[string, string]} */ ([href("customers"), texts("customers")("title")]);
-  const form = useForm({ on: "" });
-  const [on, setOn] = useState("");
+  const state = useListState({ search: "", on: "", sort: sortField("-debt", ["name", "debt", "late"]) });
+  const on = isDay(state.values.on) ? state.values.on : "";
   const load = useLoad(() => loadPages(on), [on]);
+  const pages = load.data;
+  const debtors = pages?.flatMap((page) => page.customers).filter((one) => hasWords(state.words, [one.name]));
+  const owed = pages && total(pages, (page) => page.total);
+  const booked = pages?.[0].journal_receivables;
+  const back = [href("customers"), texts("customers")("title")];
   return [
-    h(Heading, { title: t("debts"), back }),
-    h(
-      Form,
-      { form, submit: t("show"), onSubmit: async (values) => setOn(values.on) },
-      h(Field, { name: "on", label: t("on"), hint: t("on_hint"), kind: "date" }),
-    ),
-    loaded(load, draw),
+    h(Heading, { title: t("debts"), back, note: owed && t("total", { amount: money(owed) }) }),
+    owed &&
+      booked &&
+      unitsOf(owed) !== unitsOf(booked) &&
+      h(Notice, { kind: "warn" }, t("journal_differs", { amount: money(booked) })),
+    list({
+      label: t("debts"),
+      state,
+      search: t("find_debtor"),
+      chips: h(DayChip, { value: on, onChange: (day) => state.change({ on: day }) }),
+      rows: { ...load, data: debtors },
+      keyOf: (one) => one.user_id,
+      linkTo: (one) => Boolean(one.name) && href("customers", one.user_id),
+      empty: h(Empty, { title: t("none_owed") }),
+      noMatch: state.words ? undefined : { title: t("none_owed") },
+      columns: [
+        {
+          title: t("customer"),
+          isLong: true,
+          sort: "name",
+          sortValue: (one) => one.name,
+          cell: (one) => one.name || t("erased"),
+        },
+        {
+          title: t("debt"),
+          place: "figure",
+          isNumber: true,
+          sort: "debt",
+          sortValue: (one) => Number(one.debt),
+          cell: (one) => money(one.debt),
+        },
+        {
+          title: t("all_late"),
+          place: "note",
+          isNumber: true,
+          sort: "late",
+          sortValue: (one) => Number(lateOf(one)),
+          cell: (one) => money(lateOf(one)),
+          brief: (one) => Number(lateOf(one)) > 0 && t("late", { amount: money(lateOf(one)) }),
+        },
+        ...LATE.map((age) => ({
+          title: t(age),
+          isNumber: true,
+          cell: (/** @type {Schema<"Debtor">} */ one) =>
+            Number(one[age]) > 0 ? money(one[age]) : h("span", { class: "soft" }, "—"),
+        })),
+      ],
+    }),
   ];
 }

@@ -1,16 +1,20 @@
 // Receives goods.
 
 import { call } from "../../ui/api.js";
+import { Heading } from "../../ui/heading.js";
+import { LocationChip } from "../../ui/list/chips.js";
 import { useLoad } from "../../ui/loading.js";
 import { isChain, locationName, MAIN, useLocation } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { BATCH_TIMEOUT_MS } from "../goods/batches.js";
+import { linkButton } from "../consignments/parts.js";
+import { BATCH_TIMEOUT_MS, readUndone } from "../goods/batches.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
 import { FileImport } from "../import/file.js";
+import { Finding } from "../section.js";
 
 const t = texts("delivery");
 
@@ -34,33 +38,52 @@ const send = (lines, reference, key) =>
     },
   });
 
-export const View = () =>
-  h(
-    TallyView,
-    { area: "delivery", send },
-    h(Expected, null),
-    h(Invoiced, null),
-    may("read_spreadsheet") && h(Document, null),
-  );
+/** @param {import("../../ui/routes.js").Route} route */
+export function View({ parts: [part] }) {
+  const mayRead = may("read_spreadsheet");
+  if (part === "file" && mayRead) {
+    return h(Document, null);
+  }
+  const buttons = mayRead && linkButton(href("delivery", "file"), t("from_file"));
+  return h(TallyView, { area: "delivery", send, buttons }, h(Expected, null), h(Invoiced, null));
+}
 
 /** A supplier's document takes the place of the scans. */
 function Document() {
   const location = useLocation();
-  const file = h(FileImport, { key: location, only: "delivery", location: location === MAIN ? "" : location });
-  return h("details", { class: "import" }, h("summary", null, t("from_file")), h("div", { class: "stack" }, file));
+  return h(
+    "div",
+    { class: "stack import" },
+    h(Heading, { title: t("file_title"), back: [href("delivery"), t("title")] }, h(LocationChip, null)),
+    h(FileImport, { key: location, only: "delivery", location: location === MAIN ? "" : location }),
+  );
+}
+
+/** Return the references of the recent invoices whose goods are in the stock, at least in part. */
+async function listInvoiced() {
+  if (!may("list_batches")) {
+    return [];
+  }
+  const { batches } = await call("GET", "/batches", { query: { limit: 100 }, quiet: true });
+  const recent = batches.filter(
+    (one) => OF_INVOICE.test(one.reference ?? "") && Date.now() - Date.parse(one.created_at ?? "") < RECENT_MS,
+  );
+  const references = new Set();
+  for (const batch of recent) {
+    if (!batch.taken_back_at || (await readUndone({ batches: [batch] })) !== "all") {
+      references.add(batch.reference);
+    }
+  }
+  return [...references];
 }
 
 /** An invoice may come before its goods, which must not be scanned in a second time. */
 function Invoiced() {
-  const { data: references = [] } = useLoad(async () => {
-    const { batches } = may("list_batches")
-      ? await call("GET", "/batches", { query: { limit: 100 }, quiet: true })
-      : { batches: [] };
-    const isRecent = (/** @type {string} */ time) => Date.now() - Date.parse(time) < RECENT_MS;
-    const standing = batches.filter((one) => !one.taken_back_at && isRecent(one.created_at ?? ""));
-    return [...new Set(standing.map((one) => one.reference ?? "").filter((one) => OF_INVOICE.test(one)))];
-  }, []);
-  return references.length > 0 && h("p", { class: "notice" }, t("invoiced", { references: references.join(", ") }));
+  const { data: references = [] } = useLoad(listInvoiced, []);
+  return (
+    references.length > 0 &&
+    h("div", { class: "card" }, h(Finding, { kind: "warn" }, t("invoiced", { references: references.join(", ") })))
+  );
 }
 
 /** Goods that were ordered or sent belong on their document, or else they would still count as incoming. */
@@ -86,12 +109,12 @@ function Expected() {
     links.length > 0 &&
     h(
       "details",
-      { class: "notice" },
+      { class: "card expected-goods" },
       h("summary", null, t("expected", { count: links.length })),
       h(
         "div",
-        { class: "buttons expected" },
-        links.map(([address, text]) => h("a", { class: "button quiet", href: address }, text)),
+        { class: "buttons" },
+        links.map(([address, text]) => linkButton(address, text)),
       ),
     )
   );

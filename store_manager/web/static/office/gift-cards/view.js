@@ -18,7 +18,7 @@ import { may, shop } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { Lookup } from "./list.js";
+import { Lookup, nameOfCard } from "./list.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -28,10 +28,6 @@ const t = texts("gift-cards");
 
 /** @param {Route} route */
 export const View = ({ parts: [id] }) => (id ? h(Card, { key: id, id }) : h(Lookup, null));
-
-/** @param {Pick<Schema<"GiftCard">, "kind" | "last4">} card */
-export const nameOfCard = ({ kind, last4 }) =>
-  last4 ? t("card", { last4 }) : t(kind === "GIFT_CARD" ? "imported_card" : "credit");
 
 /** @param {string} id @param {Schema<"GiftCardOperation">} operation */
 function describe(id, { kind, order_id, payout_id, amount, held, note }) {

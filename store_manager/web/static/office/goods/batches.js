@@ -2,6 +2,8 @@
 
 import { call, newKey, Refused, Unanswered } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
+import { h } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {"all" | "some" | "none"} Undone How many lines of a change are undone. */
@@ -33,7 +35,7 @@ export async function undoBatches(batchIds) {
 
 /**
  * Read what an undo has achieved. A batch's head tells only that somebody tried.
- * @param {Change} change @returns {Promise<Undone>}
+ * @param {Pick<Change, "batches">} change @returns {Promise<Undone>}
  */
 export async function readUndone({ batches }) {
   const lines = [];
@@ -47,6 +49,11 @@ export async function readUndone({ batches }) {
   }
   return changed.some((line) => line.taken_back === "changed") ? "some" : "none";
 }
+
+/** Return a mark if an undo has achieved something. @param {Undone | undefined} undone */
+export const undoneMark = (undone) =>
+  (undone === "all" || undone === "some") &&
+  h("span", { class: "mark" }, texts("edits")(undone === "all" ? "was_undone" : "was_partly_undone"));
 
 /** Return the note that the batches of one change share. @param {string} title */
 export const noteOf = (title) => `${title} #${newKey().slice(0, 8)}`;

@@ -12,7 +12,7 @@ export function CategorySelect({ none, value, onChange }) {
   return h(
     "div",
     { class: "field" },
-    h("label", { for: id }, t("category")),
+    h("label", { for: id, class: "unseen" }, t("category")),
     h(
       "select",
       {

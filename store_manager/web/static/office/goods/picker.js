@@ -8,6 +8,7 @@ import { call, Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 import { h, useId, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { nameOf } from "./catalogue.js";
 
 /** @import { Product } from "./catalogue.js" */
@@ -153,32 +154,37 @@ export function Picker({ onPick, onBusy, takesPacks }) {
       ),
     );
 
+  const camera = counter(isCameraOn ? "camera_close" : "camera");
   return h(
     "div",
     { class: "stack picker" },
     h(
       "form",
-      { class: "toolbar", onSubmit },
-      h(
-        "div",
-        { class: "field" },
-        h("label", { for: id }, t("scan")),
-        h("input", {
-          id,
-          ref: field,
-          type: "search",
-          maxLength: 100,
-          autocomplete: "off",
-          autocapitalize: "off",
-          onKeyDown,
-        }),
-      ),
-      h("button", { type: "submit", class: "quiet" }, t("find")),
+      { onSubmit },
+      h("label", { for: id, class: "unseen" }, t("scan")),
+      icon("scan"),
+      h("input", {
+        id,
+        ref: field,
+        type: "search",
+        placeholder: t("scan_short"),
+        maxLength: 100,
+        autocomplete: "off",
+        autocapitalize: "off",
+        onKeyDown,
+      }),
+      h("button", { type: "submit", class: "quiet", "aria-label": t("find"), title: t("find") }, icon("find")),
       hasCamera() &&
         h(
           "button",
-          { type: "button", class: "quiet", onClick: () => setCameraOn(!isCameraOn) },
-          counter(isCameraOn ? "camera_close" : "camera"),
+          {
+            type: "button",
+            class: "quiet",
+            "aria-label": camera,
+            title: camera,
+            onClick: () => setCameraOn(!isCameraOn),
+          },
+          icon(isCameraOn ? "close" : "camera"),
         ),
     ),
     isCameraOn &&

@@ -4,12 +4,15 @@ import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { LocationSelect, MAIN, useLocation } from "../../ui/locations.js";
-import { Action, Empty, Notice } from "../../ui/notice.js";
+import { LocationChip } from "../../ui/list/chips.js";
+import { MAIN, useLocation } from "../../ui/locations.js";
+import { Action, Notice } from "../../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useMemo, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
+import { Finding } from "../section.js";
 import { explainProblem, undoBatches } from "./batches.js";
 import { nameCell, nameOf } from "./catalogue.js";
 import { focusPicker, Picker } from "./picker.js";
@@ -40,9 +43,9 @@ export const isMeant = async (units, product) =>
 /**
  * `area` names the texts and the stored list, of which each location has its own.
  * `review` returns the ids of the products that may fall below their reservations, or null to book nothing.
- * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, children?: ComponentChildren }} props
+ * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, buttons?: ComponentChildren, children?: ComponentChildren }} props
  */
-export function TallyView({ area, send, review, children }) {
+export function TallyView({ area, send, review, buttons, children }) {
   const own = texts(area);
   const isCount = area === "stocktake";
   const current = useLocation();
@@ -167,36 +170,47 @@ export function TallyView({ area, send, review, children }) {
     ],
   });
 
+  const end = h(
+    "div",
+    { class: "scanned-end" },
+    h(
+      "label",
+      { class: "field" },
+      own("reference"),
+      h("input", {
+        value: reference,
+        disabled,
+        maxLength: 100,
+        onInput: (event) => tally.edit({ reference: event.currentTarget.value }),
+      }),
+    ),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { type: "button", class: "quiet", disabled, onClick: () => discardList(tally) }, t("discard")),
+      h(Action, { run: book, disabled: isScanning }, own("book")),
+    ),
+  );
+
   return [
-    h(Heading, { title: own("title") }, h(LocationSelect, { disabled: isScanning || isBooking })),
-    h("p", { class: "soft" }, own("explanation")),
+    h(Heading, { title: own("title") }, h(LocationChip, { disabled: isScanning || isBooking }), buttons),
     children,
-    h(Picker, { onPick, onBusy: setScanning }),
-    pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
-    lines.length === 0 && booked.length === 0 && h(Empty, { title: own("empty") }),
-    lines.length > 0 && [
-      list,
-      h(
-        "label",
-        { class: "field narrow" },
-        own("reference"),
-        h("input", {
-          value: reference,
-          disabled,
-          maxLength: 100,
-          onInput: (event) => tally.edit({ reference: event.currentTarget.value }),
-        }),
-      ),
-      h(
-        "div",
-        { class: "buttons" },
-        h(Action, { run: book, disabled: isScanning }, own("book")),
-        h("button", { type: "button", class: "quiet", disabled, onClick: () => discardList(tally) }, t("discard")),
-      ),
-    ],
-    booked.length > 0 && h(Result, { key: booked[0].batchId, booked, title: own("booked", { count: booked.length }) }),
+    h(
+      "div",
+      { class: "card stack scanned" },
+      h(Picker, { onPick, onBusy: setScanning }),
+      pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
+      lines.length === 0 && booked.length === 0 && scanPrompt(own("empty"), own("explanation")),
+      lines.length > 0 && [list, end],
+      booked.length > 0 &&
+        h(Result, { key: booked[0].batchId, booked, isCount, title: own("booked", { count: booked.length }) }),
+    ),
   ];
 }
+
+/** Stands in place of the scans until the first one. @param {string} title @param {string} text */
+export const scanPrompt = (title, text) =>
+  h("div", { class: "scan-prompt" }, icon("scan"), h("h2", null, title), h("p", { class: "soft" }, text));
 
 /** @param {Item} product @param {() => void} remove @param {boolean} [disabled] */
 export function removeButton(product, remove, disabled = false) {
@@ -205,7 +219,7 @@ export function removeButton(product, remove, disabled = false) {
     focusPicker();
   };
   const label = t("remove_product", { name: nameOf(product) });
-  return h("button", { type: "button", class: "bare", disabled, "aria-label": label, onClick }, "✕");
+  return h("button", { type: "button", class: "bare", disabled, "aria-label": label, onClick }, icon("close"));
 }
 
 /** Empty a list, if the person confirms it. @param {Tally} tally */
@@ -229,8 +243,8 @@ export function useTally(name) {
   return tally;
 }
 
-/** @param {{ booked: Booked[], title: string }} props */
-function Result({ booked, title }) {
+/** @param {{ booked: Booked[], isCount: boolean, title: string }} props */
+function Result({ booked, isCount, title }) {
   const [kept, setKept] = useState(/** @type {string[] | null} */ (null));
   async function undo() {
     if (await confirm({ title: t("undo_question"), action: t("undo"), cancel: t("keep_booking") })) {
@@ -240,25 +254,32 @@ function Result({ booked, title }) {
   }
   if (kept) {
     return h(
-      Notice,
+      Finding,
       { kind: kept.length ? "warn" : "good" },
       t(kept.length ? "undone_partly" : "undone", { names: kept.join(", ") }),
     );
   }
-  const rows = booked.map(({ line, result }) => ({
-    product: line.product,
-    before: Number(result.from?.quantity ?? 0),
-    after: Number(result.to?.quantity ?? 0),
-  }));
+  const rows = booked.map(({ line: { product, typed }, result }) => {
+    const before = Number(result.from?.quantity ?? 0);
+    const after = Number(result.to?.quantity ?? 0);
+    const change = isCount ? after - before : Number(parseUnits(typed, product));
+    // A delivery first covers the units that were sold while the stock had none.
+    return { product, before, after, change, soldAhead: before + change - after };
+  });
   return [
-    h(Notice, { kind: "good" }, title),
+    h(Finding, { kind: "good" }, title),
     table({
       label: title,
       rows,
       columns: [
         { title: t("product"), cell: (row) => nameCell(row.product, "stock") },
         { title: t("before"), isNumber: true, isWide: true, cell: (row) => showUnits(row.before, row.product) },
-        { title: t("difference"), isNumber: true, cell: (row) => showChange(row.after - row.before, row.product) },
+        { title: t("difference"), isNumber: true, cell: (row) => showChange(row.change, row.product) },
+        rows.some((row) => row.soldAhead > 0) && {
+          title: t("sold_ahead"),
+          isNumber: true,
+          cell: (row) => showUnits(row.soldAhead, row.product),
+        },
         { title: t("now"), isNumber: true, cell: (row) => showUnits(row.after, row.product) },
       ],
     }),

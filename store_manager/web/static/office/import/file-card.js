@@ -31,7 +31,10 @@ export function FileCard({ file, intro, isBusy, onChoose, onOptions }) {
     { class: file ? "card chosen-file" : "card drop-zone", disabled: isBusy, "aria-label": t("import") },
     icon(file ? "file" : "upload"),
     file
-      ? [h("strong", null, file.name), h("div", { class: "buttons" }, opener(t("options"), onOptions), chooser)]
+      ? [
+          h("span", { class: "entry-name" }, file.name),
+          h("div", { class: "buttons" }, opener(t("options"), onOptions), chooser),
+        ]
       : [
           h("h2", null, t("import")),
           intro && h("p", null, intro),

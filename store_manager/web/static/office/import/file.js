@@ -10,6 +10,7 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { Finding } from "../section.js";
 import { countRows, hasUndatedCounts, sendLines } from "./batches.js";
 import { FileCard } from "./file-card.js";
 import { InvoiceHeading, InvoiceLines } from "./invoice.js";
@@ -306,7 +307,7 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useLayoutEffect(() => {
     title.current?.focus({ preventScroll: true });
-    title.current?.scrollIntoView({ block: "center" });
+    title.current?.scrollIntoView({ block: "nearest" });
   }, [isDone, needsTime]);
   const { created, changed, before, refused } = countRows(sheet, outcomes);
   const isPartOfDelivery = sheet.kind === "delivery" && sheet.wrong.length > 0;
@@ -339,11 +340,11 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
     { class: "card stack" },
     invoice ? h(InvoiceHeading, { invoice }, heading) : heading,
     isDone &&
-      h(Notice, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
+      h(Finding, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
     isPartOfDelivery &&
-      h(Notice, { kind: "warn" }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
-    invoice && !isDone && before > 0 && h(Notice, null, t("invoice_known")),
-    !isDone && !hasWork && !isPartOfDelivery && h(Notice, null, t("nothing_to_do")),
+      h(Finding, { kind: "warn" }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
+    invoice && !isDone && before > 0 && h(Finding, { kind: "warn" }, t("invoice_known")),
+    !isDone && !hasWork && !isPartOfDelivery && h(Finding, { kind: "good" }, t("nothing_to_do")),
     !isDone && h(Surprises, { sheet }),
     invoice
       ? h(InvoiceLines, { invoice, sheet, outcomes, supplier, onAnswer })

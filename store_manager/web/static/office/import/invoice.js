@@ -5,6 +5,7 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { MAX_SHOWN_ROWS } from "./batches.js";
 import { describeMatch, likelyAnswers, RowDialog, useSuggestions } from "./matching.js";
 import { describeRefusal, describeValues, rowOf } from "./rows.js";
@@ -50,6 +51,7 @@ const priceOf = ({ amount, quantity }) => (amount !== null && quantity ? precise
 export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
   const [asked, setAsked] = useState(/** @type {Item | null} */ (null));
   const suggest = useSuggestions();
+  const { charges, net, total } = invoice;
   const items = new Map(sheet.items.map((one) => [one.row, one]));
   const wrong = new Map(sheet.wrong.map((one) => [rowOf(one.cell), one]));
   const skipped = new Map(sheet.skipped.map((one) => [one.row, one]));
@@ -75,38 +77,54 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
     ];
   }
 
-  /** @param {number} row @param {OnAnswer} answer */
-  function showButtons(row, answer) {
+  /** @param {string} action @param {number} row @param {() => unknown} run */
+  const button = (action, row, run) =>
+    h(Action, { key: action, class: "quiet", run, "aria-label": t("for_row", { action, row }) }, action);
+
+  /** Return the buttons that answer a line's question in one tap, or else the one that opens it. @param {number} row @param {OnAnswer} answer */
+  function listAnswers(row, answer) {
     const item = items.get(row);
-    /** @param {string} action @param {() => unknown} run */
-    const button = (action, run, look = "bare") =>
-      h(Action, { key: action, class: look, run, "aria-label": t("for_row", { action, row }) }, action);
     if (!item) {
-      return wrong.has(row) && button(t("leave_row_out"), () => answer(row, { product: null }));
+      return wrong.has(row) ? [button(t("leave_row_out"), row, () => answer(row, { product: null }))] : [];
     }
     const [product] = item.reason === "no_such_product" ? suggest(item.name) : [];
-    return [
-      product && button(t("take_suggestion", { name: product.name }), () => answer(row, { product }), "quiet"),
-      likelyAnswers(item, answer),
-      button(t(item.product ? "change_match" : "choose_product"), () => setAsked(item)),
-    ];
+    const answers = [
+      product && button(t("take_suggestion", { name: product.name }), row, () => answer(row, { product })),
+      ...likelyAnswers(item, answer),
+    ].filter(Boolean);
+    const needsChoice = answers.length === 0 && item.status === "open" && !item.product;
+    return needsChoice ? [button(t("choose_product"), row, () => setAsked(item))] : answers;
   }
 
   /** @param {Line} line */
-  const itemCell = (line) => [
-    h("strong", null, line.name || items.get(line.row)?.code),
-    h("div", { class: "narrow" }, [quantityOf(line), priceOf(line)].filter(Boolean).join(" × ")),
-    h(
+  function itemCell(line) {
+    const answers = onAnswer ? listAnswers(line.row, onAnswer) : [];
+    return h(
       "div",
-      { class: "line-product" },
-      h("div", null, showOutcome(line.row)),
-      onAnswer && showButtons(line.row, onAnswer),
-    ),
+      { class: "invoice-item" },
+      h("div", null, h("div", { class: "entry-name" }, line.name || items.get(line.row)?.code), showOutcome(line.row)),
+      answers.length > 0 && h("div", { class: "buttons" }, answers),
+    );
+  }
+
+  /** @param {Line} line */
+  const amountCell = (line) => [
+    net !== null && money(line.amount ?? 0),
+    h("div", { class: "soft small narrow" }, [quantityOf(line), priceOf(line)].filter(Boolean).join(" × ")),
   ];
+
+  /** @param {Line} line */
+  function changeCell({ row }) {
+    const item = items.get(row);
+    const label = t("for_row", { action: t("change_match"), row });
+    return (
+      item &&
+      h("button", { type: "button", class: "bare", "aria-label": label, onClick: () => setAsked(item) }, icon("pencil"))
+    );
+  }
 
   // Of a very long invoice, the later lines are shown only while they wait for an answer.
   const rows = invoice.lines.filter(({ row }) => row <= MAX_SHOWN_ROWS || wrong.has(row)).slice(0, 2 * MAX_SHOWN_ROWS);
-  const { charges, net, total } = invoice;
   return [
     outcomes.refused.map(
       (row) => row.problem && h(Notice, { kind: "bad" }, describeRefusal(sheet, row, row.problem)[1]),
@@ -123,7 +141,8 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
           { title: texts("orders")("item"), cell: itemCell },
           { title: t("field_quantity"), isNumber: true, isWide: true, cell: quantityOf },
           net !== null && { title: t("field_price"), isNumber: true, isWide: true, cell: priceOf },
-          net !== null && { title: texts("orders")("amount"), isNumber: true, cell: (line) => money(line.amount ?? 0) },
+          { title: texts("orders")("amount"), hasHiddenTitle: net === null, isNumber: true, cell: amountCell },
+          Boolean(onAnswer) && { title: t("change_match"), hasHiddenTitle: true, cell: changeCell },
         ],
       }),
       invoice.lines.length > rows.length &&

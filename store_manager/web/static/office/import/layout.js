@@ -1,11 +1,12 @@
 // How a file is read: its kind, and the field of each column. People confirm or correct both here.
 
 import { Mistake } from "../../ui/errors.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
+import { Finding } from "../section.js";
 import { allowedKinds, namesSupplier } from "./options.js";
 import { nameColumn } from "./rows.js";
 
@@ -67,7 +68,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
   const title = useRef(/** @type {HTMLHeadingElement | null} */ (null));
   useLayoutEffect(() => {
     title.current?.focus({ preventScroll: true });
-    title.current?.scrollIntoView({ block: "center" });
+    title.current?.scrollIntoView({ block: "nearest" });
   }, [layout]);
   const kinds = allowedKinds();
   const answers = choices.filter((one) => !one.kind || kinds.includes(one.kind));
@@ -117,7 +118,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
   const isAboutGoods = choices.some((one) => one.goods);
   const question = [
     h("h2", { ref: title, tabIndex: -1, class: "lead" }, t(isAboutGoods ? "goods" : "question")),
-    refusal ? h(Notice, { kind: "warn" }, refusal) : h("p", { class: "soft" }, t("check_layout")),
+    refusal ? h(Finding, { kind: "warn" }, refusal) : h("p", { class: "soft" }, t("check_layout")),
     answers.map((one) =>
       h(
         Action,
@@ -147,7 +148,7 @@ export function LayoutCheck({ layout, assigned, isBusy, onAssign, onAnswer, onCo
           .map((one) => h(Action, { key: one, class: "quiet", run: () => onAnswer(one, {}) }, t(`kind_${one}`))),
       ),
     ),
-    undecided.length > 0 && h(Notice, { kind: "warn" }, t("undecided", { count: undecided.length })),
+    undecided.length > 0 && h(Finding, { kind: "warn" }, t("undecided", { count: undecided.length })),
     kind && [
       h(
         "div",

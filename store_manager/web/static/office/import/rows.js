@@ -4,10 +4,11 @@ import { Refused } from "../../ui/api.js";
 import { explain } from "../../ui/errors.js";
 import { decimalInput, number } from "../../ui/formats.js";
 import { locationName } from "../../ui/locations.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { Finding } from "../section.js";
 import { countRows, MAX_SHOWN_ROWS } from "./batches.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -175,12 +176,12 @@ export function Summary({ sheet, outcomes }) {
     h("p", { class: "soft file-kind" }, [t(`kind_${sheet.kind}`), sheet.program].filter(Boolean).join(" · ")),
     h(
       "dl",
-      { class: "tiles" },
+      { class: "row-counts" },
       counts.map(([name, count]) =>
-        h("div", { class: `card ${MARKS[name] ?? ""}` }, h("dt", null, t(`sum_${name}`)), h("dd", null, number(count))),
+        h("div", { class: MARKS[name] }, h("dt", null, t(`sum_${name}`)), h("dd", null, number(count))),
       ),
     ),
-    unread.length > 0 && h(Notice, { kind: "warn" }, t("unread", { columns: unread.join(", ") })),
+    unread.length > 0 && h(Finding, { kind: "warn" }, t("unread", { columns: unread.join(", ") })),
   ];
 }
 

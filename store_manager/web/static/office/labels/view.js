@@ -5,17 +5,19 @@ import { call, Refused, url } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { parseWhole } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { LocationSelect, useLocation } from "../../ui/locations.js";
-import { Action, Empty } from "../../ui/notice.js";
+import { useLocation } from "../../ui/locations.js";
+import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
+import { Select } from "../../ui/select.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { listAll, nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
 import { refreshCatalogue } from "../goods/catalogue-copy.js";
 import { CategorySelect } from "../goods/category-select.js";
 import { focusPicker, Picker } from "../goods/picker.js";
-import { removeButton } from "../goods/tally-view.js";
+import { removeButton, scanPrompt } from "../goods/tally-view.js";
 import { showPrice } from "../goods/units.js";
 import { OwnBarcodes } from "./own-barcodes.js";
 
@@ -138,45 +140,41 @@ function Labels({ first }) {
       },
     ],
   });
-  const paperField = h(
-    "div",
-    { class: "field" },
-    h("label", { for: "paper" }, t("paper")),
-    h(
-      "select",
-      {
-        id: "paper",
-        value: paper,
-        onChange: (/** @type {Event} */ event) => choosePaper(/** @type {HTMLSelectElement} */ (event.target).value),
-      },
-      Object.keys(PAPERS).map((value) => h("option", { value }, t(`paper_${value}`))),
-    ),
-  );
+  const papers = Object.keys(PAPERS).map((value) => [value, t(`paper_${value}`)]);
+  const addCategory = async () => (await listAll({ category })).map(add);
   return [
     h(
       "div",
       { class: "stack unprinted" },
-      h(Heading, { title: t("title") }),
-      h(LocationSelect, null),
-      h(Picker, { onPick: add, takesPacks: true }),
+      h(Heading, { title: t("title") }, h(LocationChip, null)),
       h(
         "div",
-        { class: "toolbar" },
-        h(CategorySelect, { none: t("choose"), value: category, onChange: setCategory }),
+        { class: "card stack scanned" },
         h(
-          Action,
-          { run: async () => (await listAll({ category })).map(add), class: "quiet", disabled: !category },
-          t("add_category"),
+          "div",
+          { class: "label-sources" },
+          h(Picker, { onPick: add, takesPacks: true }),
+          h(
+            "div",
+            { class: "label-category" },
+            h(CategorySelect, { none: t("choose"), value: category, onChange: setCategory }),
+            category && h(Action, { run: addCategory, class: "quiet" }, t("add_category")),
+          ),
         ),
+        lines.length === 0
+          ? scanPrompt(t("empty"), t("empty_text"))
+          : [
+              list,
+              h(OwnBarcodes, { products: lines.map((line) => line.product), onChanged: replace }),
+              h(
+                "div",
+                { class: "scanned-end" },
+                h(Select, { label: t("paper"), value: paper, options: papers, onChange: choosePaper }),
+                h("div", { class: "buttons" }, h(Action, { run: print }, t("print", { count }))),
+              ),
+              h("p", { class: "soft small" }, t("print_hint")),
+            ],
       ),
-      lines.length === 0
-        ? h(Empty, { title: t("empty") })
-        : [
-            list,
-            h(OwnBarcodes, { products: lines.map((line) => line.product), onChanged: replace }),
-            h("div", { class: "toolbar" }, paperField, h(Action, { run: print }, t("print", { count }))),
-            h("p", { class: "soft small" }, t("print_hint")),
-          ],
     ),
     count > 0 && count <= MAX_LABELS && sheets(lines, paper, location),
   ];

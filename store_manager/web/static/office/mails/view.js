@@ -1,16 +1,19 @@
 // The e-mail of the last days: what was sent, what waits, and what failed.
 
 import { describeStatus, useRefresh } from "../../shared/mail.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { useListState } from "../../ui/list/address.js";
+import { Chip } from "../../ui/list/chips.js";
+import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty, Notice } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -18,17 +21,18 @@ import { texts } from "../../ui/texts.js";
 const t = texts("mails");
 
 const PAGE_SIZE = 50;
+const STATUSES = /** @type {const} */ (["WAITING", "SENT", "FAILED"]);
 
 export function View() {
-  const [isOnlyFailed, setOnlyFailed] = useState(false);
+  const state = useListState({ status: ["", ...STATUSES] });
+  const status = STATUSES.find((one) => one === state.values.status);
   const sending = useLoad(() => call("GET", "/mail-sending"), []);
   const pages = usePages(
     async (cursor) => {
-      const status = isOnlyFailed ? "FAILED" : undefined;
       const page = await call("GET", "/mails", { query: { status, cursor, limit: PAGE_SIZE } });
       return { rows: page.mails, next: page.next };
     },
-    [isOnlyFailed],
+    [status],
   );
   // A reload would take away the further pages that somebody has asked for.
   useRefresh(pages.data && pages.data.length <= PAGE_SIZE ? pages.data : undefined, pages.reload);
@@ -41,23 +45,18 @@ export function View() {
   }
 
   /** @param {Schema<"Mail">} mail */
-  function retryButton({ mail_id, status }) {
-    const run = () => call("POST", "/mails/{mail_id}/retry", { path: { mail_id } }).then(pages.reload);
+  function retryButton(mail) {
+    const path = { mail_id: mail.mail_id };
+    const run = () => call("POST", "/mails/{mail_id}/retry", { path }).then(pages.reload);
     return (
-      status === "FAILED" && may("retry_mail") && h("div", null, h(Action, { class: "quiet", run }, t("send_again")))
+      mail.status === "FAILED" &&
+      h(ActionMenu, { name: texts("list")("actions_of", { name: mail.subject }) }, h(Action, { run }, t("send_again")))
     );
   }
 
+  const options = [["", t("any_status")], ...STATUSES.map((one) => [one, t(one)])];
   return [
-    h(
-      Heading,
-      { title: t("title") },
-      h(
-        "button",
-        { type: "button", class: "quiet", onClick: () => setOnlyFailed(!isOnlyFailed) },
-        t(isOnlyFailed ? "show_all" : "show_failed"),
-      ),
-    ),
+    h(Heading, { title: t("title") }),
     sending.data?.paused &&
       h(
         Notice,
@@ -65,23 +64,29 @@ export function View() {
         h("p", null, t("paused")),
         may("resume_mail") && h(Action, { run: resume }, t("resume")),
       ),
-    pagedTable({
+    list({
       label: t("title"),
-      pages,
+      state,
+      chips: h(Chip, { label: t("status"), options, ...state.bind("status") }),
+      rows: pages,
+      wraps: true,
       keyOf: (mail) => mail.mail_id,
-      empty: h(Empty, { title: t(isOnlyFailed ? "none_failed" : "none"), text: t("none_text") }),
+      linkTo: ({ kind, document_id }) =>
+        kind !== "QUOTE" && href(kind === "PURCHASE_ORDER" ? "purchases" : "sales", document_id),
+      empty: h(Empty, { title: t("none"), text: t("none_text") }),
+      noMatch: status === "FAILED" ? { title: t("none_failed") } : undefined,
       columns: [
-        { title: t("mail"), cell: describeMail },
-        { title: t("status"), cell: (mail) => [describeStatus(mail), retryButton(mail)] },
+        { title: t("mail"), cell: (mail) => mail.subject, note: describeDelivery },
+        { title: t("when"), place: "note", cell: (mail) => h("span", { class: "number" }, dateTime(mail.queued_at)) },
+        { title: t("status"), place: "figure", cell: (mail) => describeStatus({ ...mail, reason: null }) },
+        may("retry_mail") && { title: texts("list")("actions"), place: "action", cell: retryButton },
       ],
     }),
   ];
 }
 
 /** @param {Schema<"Mail">} mail */
-const describeMail = ({ kind, document_id, subject, to, queued_at }) => [
-  kind === "QUOTE"
-    ? subject
-    : h("a", { href: href(kind === "PURCHASE_ORDER" ? "purchases" : "sales", document_id) }, subject),
-  h("div", { class: "soft small" }, `${to} · ${dateTime(queued_at)}`),
+const describeDelivery = ({ to, reason }) => [
+  h("span", { class: "details" }, to),
+  reason && [" · ", h("span", { lang: "en", class: "details" }, reason)],
 ];

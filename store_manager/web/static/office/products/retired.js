@@ -1,14 +1,16 @@
 // The retired products. Only the list of changes knows them, for 400 days.
 
+import { hasWords } from "../../shared/plain-text.js";
 import { call } from "../../ui/api.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { useListState } from "../../ui/list/address.js";
+import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
 import { h, useRef } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 
 const t = texts("products");
@@ -16,13 +18,18 @@ const t = texts("products");
 export function Retired() {
   /** The newest change of each product tells whether it is still retired. */
   const newest = useRef(new Map()).current;
-  const pages = usePages(async (cursor) => {
-    const { changes, next } = await call("GET", "/changes", { query: { kind: "PRODUCT", cursor, limit: 100 } });
-    for (const change of changes.filter((one) => !newest.has(one.id)).reverse()) {
-      newest.set(change.id, change.at);
-    }
-    return { rows: changes.filter((one) => one.action === "RETIRED" && newest.get(one.id) === one.at), next };
-  }, []);
+  const state = useListState({ search: "" });
+  const pages = usePages(
+    async (cursor) => {
+      const { changes, next } = await call("GET", "/changes", { query: { kind: "PRODUCT", cursor, limit: 100 } });
+      for (const change of changes.filter((one) => !newest.has(one.id)).reverse()) {
+        newest.set(change.id, change.at);
+      }
+      const retired = changes.filter((one) => one.action === "RETIRED" && newest.get(one.id) === one.at);
+      return { rows: retired.filter((one) => hasWords(state.words, [one.label])), next };
+    },
+    [state.words],
+  );
 
   /** @param {string} product_id */
   async function restore(product_id) {
@@ -33,20 +40,21 @@ export function Retired() {
 
   return [
     h(Heading, { title: t("retired"), back: [href("products"), t("title")] }),
-    pagedTable({
+    list({
       label: t("retired"),
-      pages,
+      state,
+      search: t("find_retired"),
+      rows: pages,
       keyOf: (change) => change.id,
       empty: h(Empty, { title: t("none_retired") }),
       columns: [
         { title: t("sku"), cell: (change) => change.label },
-        { title: t("retired_at"), cell: (change) => dateTime(change.at) },
-        { title: t("retired_by"), isWide: true, cell: (change) => signedBy(change.by) },
+        { title: t("retired_at"), place: "note", cell: (change) => dateTime(change.at) },
+        { title: t("retired_by"), cell: (change) => signedBy(change.by) },
         {
           title: t("restore"),
-          hasHiddenTitle: true,
-          isNumber: true,
-          cell: (change) => h(Action, { run: () => restore(change.id), class: "quiet" }, t("restore")),
+          place: "action",
+          cell: (change) => h(Action, { run: () => restore(change.id), class: "bare" }, t("restore")),
         },
       ],
     }),

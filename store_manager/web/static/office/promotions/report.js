@@ -1,6 +1,7 @@
 // What each promotion has sold and cost in a period.
 
-import { daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
+import { daysOf, periodNamed, readPeriod } from "../../shared/orders/period.js";
+import { PeriodChip } from "../../shared/orders/period-chip.js";
 import { call, download } from "../../ui/api.js";
 import { money, number } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -17,6 +18,7 @@ import { Section } from "../section.js";
 const t = texts("promotions");
 
 const PATH = "/orders/reports/promotions";
+const FIRST_PERIOD = "days30";
 
 /** @param {Days} query */
 const read = async (query) => (await call("GET", PATH, { query, timeoutMs: 60000 })).promotions;
@@ -40,15 +42,20 @@ export const SalesByPromotion = (props) => useReport(props, () => read(props.day
 
 /** Under the list of promotions. */
 export function Report() {
-  const [period, setPeriod] = useState(() => periodNamed("days30"));
-  const { scope, select } = useScope();
-  const query = { ...daysOf(period), location: scope };
+  const [period, setPeriod] = useState(FIRST_PERIOD);
+  const { scope, chip } = useScope();
+  const query = { ...daysOf(readPeriod(period, FIRST_PERIOD) ?? periodNamed(FIRST_PERIOD)), location: scope };
   const load = useLoad(() => read(query), Object.values(query));
   const save = () => download(PATH, query, `${t("title")} ${query.from} ${query.to}.csv`);
   return h(
     Section,
     { title: t("report"), buttons: h(Action, { run: save, class: "quiet" }, t("export")) },
-    h("div", { class: "toolbar report-choices" }, h(PeriodFields, { period, onChange: setPeriod }), select),
+    h(
+      "div",
+      { class: "list-chips" },
+      h(PeriodChip, { value: period, initial: FIRST_PERIOD, onChange: setPeriod }),
+      chip,
+    ),
     loaded(load, (rows) =>
       rows.length === 0
         ? h("p", { class: "soft" }, t("unused"))

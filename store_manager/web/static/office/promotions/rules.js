@@ -53,7 +53,7 @@ export function Rules() {
     );
   return h(
     "div",
-    { class: "promotion-rules" },
+    { class: "side-by-side" },
     h(
       Section,
       {

@@ -22,12 +22,12 @@ export const OrderList = ({ supplierId }) =>
       const page = await call("GET", "/purchase-orders", { query: { ...query, supplier_id: supplierId } });
       return { rows: page.purchase_orders, next: page.next };
     },
-    describe: partiesOf,
+    parties: { title: t("supplier"), cell: partiesOf },
     columns: [
       may("report_margins") && {
         title: t("total"),
         isNumber: true,
-        isWide: true,
+        place: "figure",
         cell: ({ total }) => total && money(total),
       },
     ],

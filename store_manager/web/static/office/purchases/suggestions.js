@@ -1,13 +1,14 @@
-// What to reorder, by supplier, with the reason for each product.
+// What to reorder, by supplier, with each product's stock and recent sales.
 
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
+import { useListState } from "../../ui/list/address.js";
+import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { LocationSelect, useLocation } from "../../ui/locations.js";
-import { Action, Empty, Notice } from "../../ui/notice.js";
+import { useLocation } from "../../ui/locations.js";
+import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
-import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
@@ -27,7 +28,8 @@ const MAX_LINES = 500;
 
 export function Suggestions() {
   const location = useLocation();
-  const [days, setDays] = useState(30);
+  const state = useListState({ days: ["30", ...PERIODS.map(String)] });
+  const days = Number(state.values.days);
   const load = useLoad(async () => {
     const [groups, drafts] = await Promise.all([
       readGroups({ location, days }),
@@ -38,13 +40,12 @@ export function Suggestions() {
   return [
     h(
       "div",
-      { class: "toolbar" },
-      h(LocationSelect, null),
-      h(Select, {
+      { class: "list-chips" },
+      h(LocationChip, null),
+      h(Chip, {
         label: t("period"),
-        value: String(days),
-        options: PERIODS.map((count) => [String(count), t("last_days", { count })]),
-        onChange: (value) => setDays(Number(value)),
+        ...state.bind("days"),
+        options: PERIODS.map((count) => [String(count), t("sales_of_days", { count })]),
       }),
     ),
     loaded(load, ({ groups, drafts }) =>
@@ -87,24 +88,23 @@ async function readGroups(basis) {
   return [...groups].sort(([, [a]], [, [b]]) => sortKey(a).localeCompare(sortKey(b), language));
 }
 
-/** @param {Suggestion} one */
-function explainWhy(one) {
-  const units = (/** @type {number | null} */ value) => showUnits(Number(value), one);
-  const { days, lead_days, safety_days, cover_days } = one;
-  const values = { point: units(one.point), target: units(one.target), sold: units(one.sold), days, cover_days };
+/**
+ * Return a quantity, and below it the further ones that are not zero.
+ * @param {Suggestion} row @param {number | null} units @param {("incoming" | "short" | "sent")[]} others
+ */
+function unitsCell(row, units, others) {
+  const notes = others
+    .filter((name) => row[name])
+    .map((name) => t(`units_${name}`, { units: showUnits(Number(row[name]), row) }));
   return [
-    t(one.incoming ? "why_incoming" : "why_available", {
-      available: units(one.available),
-      incoming: units(one.incoming),
-    }),
-    ...(one.short ? [t("why_short", { short: units(one.short) })] : []),
-    t(one.reason === "LEVELS" ? "why_levels" : "why_sales", {
-      ...values,
-      wait: Number(lead_days) + Number(safety_days),
-    }),
-    ...(one.sent ? [t("why_sent", { sent: units(one.sent) })] : []),
-  ].join(" ");
+    units === null ? "—" : showUnits(units, row),
+    notes.map((note) => h("div", { class: "soft small units-note" }, note)),
+  ];
 }
+
+/** @param {Suggestion} row */
+const describeLevels = (row) =>
+  t("levels", { point: showUnits(Number(row.point), row), target: showUnits(Number(row.target), row) });
 
 /** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], reload: () => Promise<void> }} props */
 function Group({ rows, basis, drafts, reload }) {
@@ -150,27 +150,33 @@ function Group({ rows, basis, drafts, reload }) {
   /** @param {Suggestion} row */
   const describe = (row) => [
     nameCell({ ...row, options: null }, "products"),
-    h("div", { class: "small" }, explainWhy(row)),
+    row.reason === "LEVELS" && h("div", { class: "soft small" }, describeLevels(row)),
     lacksCost(row) && h("span", { class: "failure" }, t("lacks_cost")),
-    drafted.has(row.product_id) && h("strong", { class: "small" }, t("is_drafted")),
+    drafted.has(row.product_id) && h("span", { class: "mark" }, t("is_drafted")),
   ];
   const buttons =
-    mayDraft && h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
+    mayDraft &&
+    h(Action, { run: createDraft, class: "quiet", "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
+  const note = supplier_id
+    ? drafts.length > 0 &&
+      drafts.map(({ purchase_order_id, number }) => [
+        h("a", { href: href("purchases", purchase_order_id) }, t("has_draft", { number })),
+        " ",
+      ])
+    : t(supplier ? "unknown_supplier" : "no_supplier_text");
   return h(
     Section,
-    { title: supplier ?? t("no_supplier"), buttons },
-    !supplier_id && h("p", { class: "soft" }, t(supplier ? "unknown_supplier" : "no_supplier_text")),
-    drafts.map(({ purchase_order_id, number }) =>
-      h(Notice, null, h("a", { href: href("purchases", purchase_order_id) }, t("has_draft", { number }))),
-    ),
+    { title: supplier ?? t("no_supplier"), note, buttons },
     table({
       label: supplier ?? t("no_supplier"),
       rows: [...rows].sort((a, b) => a.name.localeCompare(b.name, language, { numeric: true })),
       keyOf: (row) => row.product_id,
       columns: [
         mayDraft && { title: t("chosen"), hasHiddenTitle: true, cell: tick },
-        { title: t("product_and_why"), cell: describe },
-        { title: t("quantity"), isNumber: true, cell: (row) => packsCell(row.quantity, row.packs, row) },
+        { title: texts("goods")("product"), cell: describe },
+        { title: t("in_stock"), isNumber: true, cell: (row) => unitsCell(row, row.available, ["incoming", "short"]) },
+        { title: t("sold"), isNumber: true, cell: (row) => unitsCell(row, row.sold, ["sent"]) },
+        { title: t("to_order"), isNumber: true, cell: (row) => packsCell(row.quantity, row.packs, row) },
         seesCosts && {
           title: texts("goods")("unit_cost"),
           isNumber: true,

@@ -10,7 +10,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { nameOfCard } from "../gift-cards/view.js";
+import { nameOfCard } from "../gift-cards/list.js";
 import { cutNote, tiles, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */

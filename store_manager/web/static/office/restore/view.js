@@ -6,12 +6,12 @@ import { confirm } from "../../ui/dialog.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Empty, Notice } from "../../ui/notice.js";
+import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { Entry, entryList, Section } from "../section.js";
+import { Entry, entryList, Finding, Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {{ report: Schema<"RestoreReport">, reload: () => Promise<void> }} Props */
@@ -30,9 +30,8 @@ export function View() {
     loaded(load, (report) =>
       report
         ? [
-            h("p", null, t("restored", { time: dateTime(report.restored_at) })),
-            report.tills.length > 0 && h(Tills, { report, reload }),
             h(Applying, { report, reload }),
+            report.tills.length > 0 && h(Tills, { report, reload }),
             h(Losses, { report, reload }),
             report.records.length > 0 && h(Records, { report, reload }),
           ]
@@ -66,8 +65,8 @@ function Tills({ report, reload }) {
     );
   });
   const warnings = report.tills.flatMap(({ name, missing_receipts: missing, reused_receipts: reused }) => [
-    missing.length > 0 && h(Notice, { kind: "bad" }, t("missing", { name, numbers: listNumbers(missing) })),
-    reused.length > 0 && h(Notice, { kind: "warn" }, t("reused", { name, numbers: listNumbers(reused) })),
+    missing.length > 0 && h(Finding, { kind: "bad" }, t("missing", { name, numbers: listNumbers(missing) })),
+    reused.length > 0 && h(Finding, { kind: "warn" }, t("reused", { name, numbers: listNumbers(reused) })),
   ]);
   return h(Section, { title: t("tills") }, entryList(entries), warnings);
 }
@@ -104,12 +103,15 @@ function Applying({ report, reload }) {
     .join(", ");
   return h(
     Section,
-    { title: t("applying") },
-    names && h(Notice, { kind: "warn" }, t("incomplete", { names }), " ", isAwaited && t("wait_for_tills")),
+    {
+      title: t("applying"),
+      note: t("restored", { time: dateTime(report.restored_at) }),
+      buttons: waiting > 0 && !isAwaited && h(Action, { run: apply }, t("apply")),
+    },
+    names && h(Finding, { kind: "warn" }, t("incomplete", { names }), " ", isAwaited && t("wait_for_tills")),
     waiting > 0
-      ? h("p", { role: "status" }, t("waiting", { count: left || waiting }))
-      : !isAwaited && h(Notice, { kind: failed || names ? "warn" : "good" }, t("done")),
-    waiting > 0 && !isAwaited && h("div", { class: "buttons" }, h(Action, { run: apply }, t("apply"))),
+      ? h(Finding, { kind: "warn" }, t("waiting", { count: left || waiting }))
+      : !isAwaited && h(Finding, { kind: failed || names ? "warn" : "good" }, t("done")),
     booked + present + failed > 0 && h("p", null, t("counts", { booked, present, failed })),
   );
 }
@@ -118,7 +120,7 @@ function Applying({ report, reload }) {
 function Losses({ report: { backup_at } }) {
   const items = ["products", "stock", "invoices", "others"].map((name) => h("li", null, t(`lost_${name}`)));
   const since = backup_at ? t("lost_since", { time: dateTime(backup_at) }) : t("lost_since_backup");
-  return h(Section, { title: t("lost") }, h("p", null, since), h("ul", null, items));
+  return h(Section, { title: t("lost"), note: since }, h("ul", { class: "bullets" }, items));
 }
 
 /** @param {Schema<"TillRecord">} record */

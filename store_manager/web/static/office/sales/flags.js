@@ -6,13 +6,13 @@ import { confirm } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { readSignature, signedBy } from "../../ui/shop-names.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { useScope } from "../scope.js";
 
@@ -58,7 +58,7 @@ const listFlags = (order) =>
   );
 
 export function FlaggedSales() {
-  const { location, select } = useScope();
+  const { location, chip } = useScope();
   const pages = usePages(
     async (cursor) => {
       const { orders, next } = await call("GET", "/sales/flagged", { query: { cursor, location } });
@@ -66,24 +66,34 @@ export function FlaggedSales() {
     },
     [location],
   );
-  /** @param {Order} order */
-  const describe = (order) => [
-    h("a", { href: href("sales", order.order_id) }, h("strong", null, order.number)),
-    h("span", { class: "soft small" }, ` ${dateTime(order.created_at)} `),
-    locationMark(order),
-    listFlags(order),
-  ];
   return [
     h(Heading, { title: t("flagged"), back: [href("sales"), t("title")] }),
-    h("p", { class: "soft" }, t("flagged_text")),
-    select,
-    pagedTable({
+    list({
       label: t("flagged"),
-      pages,
-      empty: h(Empty, { title: t("none_flagged") }),
+      chips: chip,
+      rows: pages,
+      wraps: true,
+      keyOf: (order) => order.order_id,
+      linkTo: (order) => href("sales", order.order_id),
+      empty: h(Empty, { title: t("none_flagged"), text: t("none_flagged_text") }),
+      summary: t("flagged_text"),
       columns: [
-        { title: t("sale"), cell: describe },
-        { title: texts("orders")("total"), isNumber: true, cell: (order) => money(order.total, order.currency) },
+        {
+          title: t("sale"),
+          cell: (order) => [order.number, " ", locationMark(order)],
+          note: (order) => order.flags.map((flag) => explainFlag(order, flag)).join(" "),
+        },
+        {
+          title: texts("changes")("when"),
+          place: "note",
+          cell: (order) => h("span", { class: "number" }, dateTime(order.created_at)),
+        },
+        {
+          title: texts("orders")("total"),
+          place: "figure",
+          isNumber: true,
+          cell: (order) => money(order.total, order.currency),
+        },
       ],
     }),
   ];

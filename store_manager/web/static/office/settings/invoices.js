@@ -17,10 +17,12 @@ const NAMES = /** @type {const} */ (["iban", "invoice_note"]);
 export function Invoicing({ shop, open }) {
   const edit = open((props) => h(InvoicingDialog, props));
   const values = NAMES.map((name) => [h("dt", null, t(name)), h("dd", null, shop[name] || "—")]);
+  const label = texts("ui")("edit");
+  const button = usesInvoices() ? opener(label, edit, `${label} ${t("title")}`) : opener(t("set_up"), edit);
   return h(
     Section,
-    { title: t("title"), buttons: opener(t("set_up"), edit) },
-    usesInvoices() ? h("dl", { class: "values" }, values) : h("p", { class: "soft" }, t("set_up_text")),
+    { title: t("title"), note: !usesInvoices() && t("set_up_text"), buttons: button },
+    usesInvoices() && h("dl", { class: "values" }, values),
   );
 }
 

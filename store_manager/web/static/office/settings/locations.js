@@ -33,7 +33,7 @@ export function Locations({ shop, open }) {
       open((props) => h(LocationDialog, props)),
     );
   if (!isChain()) {
-    return h(Section, { title: t("second_shop"), buttons: add }, h("p", { class: "soft" }, t("second_shop_text")));
+    return h(Section, { title: t("second_shop"), note: t("second_shop_text"), buttons: add });
   }
   /** @param {Place} place */
   function entry(place) {
@@ -58,8 +58,7 @@ export function Locations({ shop, open }) {
   }
   return h(
     Section,
-    { title: t("locations"), buttons: add },
-    h("p", { class: "soft" }, t("locations_text")),
+    { title: t("locations"), note: t("locations_text"), buttons: add },
     entryList(allLocations().map(entry)),
   );
 }

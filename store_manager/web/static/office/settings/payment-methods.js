@@ -30,8 +30,11 @@ export function PaymentMethods({ shop, open }) {
   const isFull = entries.length >= MAX_METHODS;
   return h(
     Section,
-    { title: t("methods"), buttons: !isFull && opener(t("add_method"), add) },
-    h("p", { class: "soft" }, t("methods_text", { most: MAX_METHODS })),
+    {
+      title: t("methods"),
+      note: t("methods_text", { most: MAX_METHODS }),
+      buttons: !isFull && opener(t("add_method"), add),
+    },
     entries.length > 0 && entryList(entries),
   );
 }

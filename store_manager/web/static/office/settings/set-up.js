@@ -35,8 +35,7 @@ export function SetUpDays({ opened }) {
   const place = allLocations().find((one) => one.location === edited && maySetUp(one));
   return h(
     Section,
-    { title: t("set_up_until") },
-    h("p", { class: "soft" }, t("set_up_text")),
+    { title: t("set_up_until"), note: t("set_up_text") },
     entryList(allLocations().map(entry)),
     place && h(SetUpDialog, { place, onClose: () => edit(undefined) }),
   );

@@ -11,12 +11,12 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { icon } from "../icons.js";
 import { Entry, entryList, opener, Section } from "../section.js";
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
 import { PaymentMethods } from "./payment-methods.js";
+import { ReceiptPreview } from "./receipt-preview.js";
 import { Region } from "./region.js";
 import { SetUpDays } from "./set-up.js";
 import {
@@ -40,27 +40,27 @@ import { ClassDialog, describeClass, describeRates, PresetDialog, TaxDialog } fr
 const t = texts("settings");
 const ui = texts("ui");
 
-/** @type {{ name: string, icon: import("../icons.js").IconName, parts: (shop: Shop, open: Open, part?: string) => ComponentChildren }[]} */
-const PAGES = [
-  {
-    name: "shop",
-    icon: "shop",
-    parts: (shop, open) => [details(shop, open), h(Logo, { shop }), h(Region, { shop, open })],
-  },
-  { name: "taxes", icon: "taxes", parts: (shop, open) => [taxes(shop, open), classes(shop, open), prices(shop, open)] },
-  { name: "payments", icon: "payments", parts: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)] },
-  { name: "tills", icon: "tills", parts: (shop, open) => [tills(shop, open), printer(), scales(shop, open)] },
-  { name: "invoices", icon: "file", parts: (shop, open) => h(Invoicing, { shop, open }) },
-  {
-    name: "locations",
-    icon: "locations",
-    parts: (shop, open, opened) => [h(Locations, { shop, open }), h(SetUpDays, { opened })],
-  },
-];
+const NAMED_BY_INVOICES = ["street", "postcode", "city", "tax_number"];
+
+/** The parts of each page. views.js lists the pages for the menu. @type {Record<string, (shop: Shop, open: Open, part?: string) => ComponentChildren>} */
+const PAGES = {
+  shop: (shop, open) =>
+    h(
+      "div",
+      { class: "with-receipt" },
+      h("div", { class: "stack" }, details(shop, open), h(Logo, { shop }), h(Region, { shop, open })),
+      h(ReceiptPreview, { shop }),
+    ),
+  taxes: (shop, open) => [taxes(shop, open), classes(shop, open), prices(shop, open)],
+  payments: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)],
+  tills: (shop, open) => [tills(shop, open), printer(), scales(shop, open)],
+  invoices: (shop, open) => [h(Invoicing, { shop, open }), seller(shop, open)],
+  locations: (shop, open, opened) => [h(Locations, { shop, open }), h(SetUpDays, { opened })],
+};
 
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [name, part] }) {
-  const page = PAGES.find((one) => one.name === name) ?? PAGES[0];
+  const page = Object.keys(PAGES).includes(name) ? name : "shop";
   const { shop } = useSession();
   useLocation();
   const isRead = useLoad(() => Promise.all([loadShop(), loadLocations()]).then(() => true), []);
@@ -69,24 +69,15 @@ export function View({ parts: [name, part] }) {
     show(null);
     loadShop();
   }
-  const links = PAGES.map((one) =>
-    h(
-      "a",
-      { href: href("settings", one.name), "aria-current": one === page ? "page" : undefined },
-      icon(one.icon),
-      t(`page_${one.name}`),
-    ),
-  );
   return [
-    h(Heading, { title: t("title") }),
-    h("nav", { class: "page-tabs", "aria-label": t("title") }, links),
+    h(Heading, { title: t(`page_${page}`) }),
     loaded(isRead, () => {
       if (!shop) {
         return h(Notice, { kind: "bad" }, ui("unreachable"));
       }
       /** @type {Open} */
       const open = (draw) => () => show(draw({ shop, onClose }));
-      return h("div", { key: page.name, class: "stack settings" }, page.parts(shop, open, part), footer(shop));
+      return h("div", { key: page, class: "stack settings" }, PAGES[page](shop, open, part), footer(shop));
     }),
     dialog,
   ];
@@ -101,7 +92,7 @@ const values = (shop, names) =>
     "dl",
     { class: "values" },
     names.map((name) => [
-      h("dt", null, name === "tax_number" ? texts("invoices")(name) : t(name)),
+      h("dt", null, NAMED_BY_INVOICES.includes(name) ? texts("invoices")(name) : t(name)),
       h("dd", null, showValue(name, shop[name]) || "—"),
     ]),
   );
@@ -110,6 +101,13 @@ const values = (shop, names) =>
 function details(shop, open) {
   const edit = open((props) => h(DetailsDialog, props));
   return h(Section, { title: t("shop"), buttons: editButton(t("shop"), edit) }, values(shop, DETAILS));
+}
+
+/** What invoices say of the shop itself. @param {Shop} shop @param {Open} open */
+function seller(shop, open) {
+  const edit = open((props) => h(DetailsDialog, props));
+  const names = /** @type {const} */ (["name", "street", "postcode", "city", "tax_number", "business_number"]);
+  return h(Section, { title: t("seller"), buttons: editButton(t("seller"), edit) }, values(shop, names));
 }
 
 /** @param {Shop} shop @param {Open} open */
@@ -123,8 +121,11 @@ function taxes(shop, open) {
   });
   return h(
     Section,
-    { title: t("taxes"), buttons: [opener(t("use_preset"), choosePreset), opener(t("add_tax"), add)] },
-    h("p", { class: "soft" }, t(entries.length ? "taxes_text" : "no_taxes")),
+    {
+      title: t("taxes"),
+      note: t(entries.length ? "taxes_text" : "no_taxes"),
+      buttons: [opener(t("use_preset"), choosePreset), opener(t("add_tax"), add)],
+    },
     entries.length > 0 && entryList(entries),
   );
 }
@@ -142,8 +143,7 @@ function classes(shop, open) {
     entries.length > 0 &&
     h(
       Section,
-      { title: t("classes"), buttons: opener(t("add_class"), add) },
-      h("p", { class: "soft" }, t("classes_text")),
+      { title: t("classes"), note: t("classes_text"), buttons: opener(t("add_class"), add) },
       entryList(entries),
     )
   );
@@ -152,21 +152,21 @@ function classes(shop, open) {
 /** @param {Shop} shop @param {Open} open */
 function prices(shop, open) {
   const edit = open((props) => h(PricesDialog, props));
-  return h(
-    Section,
-    { title: t("prices"), buttons: editButton(t("prices"), edit) },
-    h("p", null, showValue("prices_include_tax", shop.prices_include_tax)),
-  );
+  return h(Section, {
+    title: t("prices"),
+    note: showValue("prices_include_tax", shop.prices_include_tax),
+    buttons: editButton(t("prices"), edit),
+  });
 }
 
 /** @param {Shop} shop @param {Open} open */
 function cash(shop, open) {
   const edit = open((props) => h(CashDialog, props));
-  return h(
-    Section,
-    { title: t("cash_step"), buttons: editButton(t("cash_step"), edit) },
-    h("p", null, showValue("cash_step", shop.cash_step)),
-  );
+  return h(Section, {
+    title: t("cash_step"),
+    note: showValue("cash_step", shop.cash_step),
+    buttons: editButton(t("cash_step"), edit),
+  });
 }
 
 /** @param {Shop} shop @param {Open} open */
@@ -178,8 +178,7 @@ function tills(shop, open) {
   });
   return h(
     Section,
-    { title: t("tills"), buttons: opener(t("add_till"), add) },
-    h("p", { class: "soft" }, t("tills_text")),
+    { title: t("tills"), note: t("tills_text"), buttons: opener(t("add_till"), add) },
     entries.length > 0 && entryList(entries),
   );
 }
@@ -189,7 +188,7 @@ function printer() {
   const equipment = texts("equipment");
   const link = h("a", { class: "button quiet", href: pageUrl("/counter") + href("equipment") }, equipment("title"));
   const text = t("printer_text", { way: equipment(`way_${choices().way}`) });
-  return h(Section, { title: t("printer"), buttons: link }, h("p", { class: "soft" }, text));
+  return h(Section, { title: t("printer"), note: text, buttons: link });
 }
 
 /** @param {Shop} shop @param {Open} open */

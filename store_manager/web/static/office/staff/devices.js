@@ -1,15 +1,17 @@
 // The browsers on which PINs work.
 
 import { findDevice, noteSessionChange } from "../../session/entrance.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { date } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
+import { opener, Section } from "../section.js";
 import { SharedLink } from "./link.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -39,28 +41,50 @@ export function Devices() {
     }
   }
   /** @param {Schema<"Device">} device */
-  function entry(device) {
-    const isOwn = device.device_id === found.data?.ownId;
-    const state = device.is_enrolled ? t("enrolled_on", { day: date(device.created_at) }) : t("link_unused");
-    return h(
-      Entry,
-      { key: device.device_id, name: device.name, note: isOwn ? `${state} · ${t("this_device")}` : state },
+  const isOwnDevice = (device) => device.device_id === found.data?.ownId;
+  /** @param {Schema<"Device">} device */
+  const menu = (device) =>
+    h(
+      ActionMenu,
+      { name: texts("list")("actions_of", { name: device.name }) },
       h(
         Action,
-        { run: () => revoke(device, isOwn), class: "quiet", "aria-label": `${t("revoke")} ${device.name}` },
+        {
+          run: () => revoke(device, isOwnDevice(device)),
+          class: "danger",
+          "aria-label": `${t("revoke")} ${device.name}`,
+        },
         t("revoke"),
       ),
     );
-  }
   const buttons = [
     found.data && !found.data.ownId && opener(signing("enrol"), () => setAdding("this")),
     opener(t("enrol_other"), () => setAdding("other")),
   ];
   return h(
     Section,
-    { title: t("devices"), buttons },
-    h("p", { class: "soft" }, t("devices_text")),
-    loaded(found, ({ devices }) => devices.length > 0 && entryList(devices.map(entry))),
+    { title: t("devices"), note: t("devices_text"), buttons },
+    list({
+      label: t("devices"),
+      rows: { ...found, data: found.data?.devices },
+      keyOf: (device) => device.device_id,
+      empty: h("p", { class: "soft" }, t("no_devices")),
+      columns: [
+        {
+          title: t("name"),
+          isLong: true,
+          cell: (device) => device.name,
+          note: (device) => isOwnDevice(device) && t("this_device"),
+        },
+        {
+          title: t("status"),
+          place: "note",
+          cell: (device) =>
+            device.is_enrolled ? t("enrolled_on", { day: date(device.created_at) }) : t("link_unused"),
+        },
+        { title: texts("list")("actions"), place: "action", cell: menu },
+      ],
+    }),
     adding && h(DeviceDialog, { isThis: adding === "this", onClose }),
   );
 }

@@ -1,16 +1,18 @@
 // Access without a PIN: the keys of programs, and links that sign a guest in.
 
 import { roleName } from "../../session/pins.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
+import { opener, Section } from "../section.js";
 import { describeLimit, limitFields, limitValues, readLimit } from "./limit.js";
 import { SharedLink } from "./link.js";
 import { roleField } from "./people.js";
@@ -42,25 +44,33 @@ export function Keys() {
     }
   }
   /** @param {Schema<"AccessKey">} key */
-  function entry(key) {
-    const note = [
-      t(`kind_${key.kind}`),
-      roleName(key.role),
-      describeLimit(key.locations),
-      t("until", { end: dateTime(key.ends_at ?? "") }),
-    ];
-    return h(
-      Entry,
-      { key: key.key_id, name: key.name, note: note.filter(Boolean).join(" · ") },
-      h(Action, { run: () => revoke(key), class: "quiet", "aria-label": `${t("revoke")} ${key.name}` }, t("revoke")),
+  const menu = (key) =>
+    h(
+      ActionMenu,
+      { name: texts("list")("actions_of", { name: key.name }) },
+      h(Action, { run: () => revoke(key), class: "danger", "aria-label": `${t("revoke")} ${key.name}` }, t("revoke")),
     );
-  }
   const buttons = [opener(t("add_key"), () => setAdding("key")), opener(t("add_link"), () => setAdding("link"))];
   return h(
     Section,
-    { title: t("keys"), buttons },
-    h("p", { class: "soft" }, t("keys_text")),
-    loaded(valid, (keys) => keys.length > 0 && entryList(keys.map(entry))),
+    { title: t("keys"), note: t("keys_text"), buttons },
+    list({
+      label: t("keys"),
+      rows: valid,
+      wraps: true,
+      keyOf: (key) => key.key_id,
+      empty: h("p", { class: "soft" }, t("no_keys")),
+      columns: [
+        { title: t("name"), cell: (key) => key.name, note: (key) => t(`kind_${key.kind}`) },
+        {
+          title: t("role"),
+          place: "note",
+          cell: (key) => [roleName(key.role), describeLimit(key.locations)].filter(Boolean).join(" · "),
+        },
+        { title: t("valid"), place: "note", cell: (key) => t("until", { end: dateTime(key.ends_at ?? "") }) },
+        { title: texts("list")("actions"), place: "action", cell: menu },
+      ],
+    }),
     adding && h(KeyDialog, { isLink: adding === "link", onClose }),
   );
 }

@@ -3,15 +3,21 @@
 import { noteSessionChange } from "../../session/entrance.js";
 import { newPinFields, pinField, readNewPin, roleName, tryPin } from "../../session/pins.js";
 import { RecoveryCode } from "../../session/recovery-code.js";
+import { hasWords } from "../../shared/plain-text.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Notice, notify } from "../../ui/notice.js";
+import { Heading } from "../../ui/heading.js";
+import { useListState } from "../../ui/list/address.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
+import { isChain } from "../../ui/locations.js";
+import { Action, Empty, Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { session } from "../../ui/session.js";
 import { hasText, texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
+import { opener } from "../section.js";
 import { describeLimit, limitFields, limitValues, readLimit } from "./limit.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -40,6 +46,7 @@ export function roleField(chosen, left = [], keyRoles = []) {
 
 export function People() {
   const staff = useLoad(async () => (await call("GET", "/staff")).staff, [session()?.staff_id]);
+  const state = useListState({ search: "" });
   const [dialog, show] = useState(/** @type {ComponentChildren} */ (null));
   function onClose() {
     show(null);
@@ -52,41 +59,67 @@ export function People() {
     await staff.reload();
   }
   /** @param {Member} member */
-  function entry(member) {
+  const edit = (member) => show(h(PersonDialog, { member, onClose }));
+  /** @param {Member} member */
+  function menu(member) {
     const { name } = member;
-    const isMe = member.staff_id === session()?.staff_id;
-    const problem = member.is_locked ? signing("locked") : !member.has_pin && t("no_pin");
-    const note = [
-      [roleName(member.role), describeLimit(member.locations)].filter(Boolean).join(" · "),
-      isMe && ` · ${t("you")}`,
-      " ",
-      problem && h("span", { class: "mark bad" }, problem),
-    ];
     return h(
-      Entry,
-      { key: member.staff_id, name, note },
+      ActionMenu,
+      { name: texts("list")("actions_of", { name }) },
       member.is_locked && h(Action, { run: () => unlock(member), "aria-label": `${t("unlock")} ${name}` }, t("unlock")),
-      isMe
+      opener(ui("edit"), () => edit(member), `${ui("edit")} ${name}`),
+      isSignedIn(member)
         ? member.role === "owner" && opener(t("new_code"), () => show(h(RecoveryCodeDialog, { onClose })))
         : opener(t("new_pin"), () => show(h(PinDialog, { member, onClose })), `${t("new_pin")} ${name}`),
-      opener(ui("edit"), () => show(h(PersonDialog, { member, onClose })), `${ui("edit")} ${name}`),
     );
   }
-  const me = staff.data?.find((member) => member.staff_id === session()?.staff_id);
+  const me = staff.data?.find(isSignedIn);
   const hasOwner = staff.data?.some((member) => member.role === "owner" && member.has_pin);
   const isOwnerListed = staff.data?.some((member) => member.role === "owner");
   const add = () => show(h(PersonDialog, { isFirst: !isOwnerListed, onClose }));
-  return h(
-    Section,
-    {
-      title: t("people"),
-      buttons: h("button", { type: "button", disabled: !staff.data, onClick: add }, t("add_person")),
-    },
+  const found = staff.data?.filter((member) => hasWords(state.words, [member.name, roleName(member.role)]));
+  return [
+    h(
+      Heading,
+      { title: t("title") },
+      h("button", { type: "button", disabled: !staff.data, onClick: add }, t("add_person")),
+    ),
     me?.role === "owner" && !me.has_recovery_code && h(Notice, { kind: "warn" }, t("no_code")),
     hasOwner === false && h(Notice, { kind: "warn" }, t(isOwnerListed ? "no_owner_pin" : "no_owner")),
-    loaded(staff, (members) => members.length > 0 && entryList(members.map(entry))),
+    list({
+      label: t("people"),
+      state,
+      search: t("search"),
+      rows: { ...staff, data: found },
+      keyOf: (member) => member.staff_id,
+      onOpen: edit,
+      empty: h(Empty, { title: t("nobody") }),
+      columns: [
+        { title: t("name"), isLong: true, cell: (member) => member.name },
+        { title: t("role"), place: "note", cell: (member) => roleName(member.role) },
+        isChain() && {
+          title: t("locations"),
+          place: "note",
+          isLong: true,
+          cell: (member) => describeLimit(member.locations),
+        },
+        { title: t("status"), place: "figure", cell: markOf },
+        { title: texts("list")("actions"), place: "action", cell: menu },
+      ],
+    }),
     dialog,
-  );
+  ];
+}
+
+/** @param {Member} member */
+const isSignedIn = (member) => member.staff_id === session()?.staff_id;
+
+/** @param {Member} member */
+function markOf(member) {
+  if (member.is_locked || !member.has_pin) {
+    return h("span", { class: "mark bad" }, member.is_locked ? signing("locked") : t("no_pin"));
+  }
+  return isSignedIn(member) && h("span", { class: "mark" }, t("you"));
 }
 
 /** @param {{ member?: Member, isFirst?: boolean, onClose: () => void }} props */

@@ -14,10 +14,7 @@ const t = texts("staff");
 
 export function View() {
   const setUp = h("a", { class: "button", href: pageUrl("/sign-in") }, t("set_up"));
-  return [
-    h(Heading, { title: t("title") }),
-    session()?.name
-      ? [h(People, null), may("list_devices") && h(Devices, null), may("list_keys") && h(Keys, null)]
-      : h(Empty, { title: t("open"), text: t("open_text") }, setUp),
-  ];
+  return session()?.name
+    ? [h(People, null), may("list_devices") && h(Devices, null), may("list_keys") && h(Keys, null)]
+    : [h(Heading, { title: t("title") }), h(Empty, { title: t("open"), text: t("open_text") }, setUp)];
 }

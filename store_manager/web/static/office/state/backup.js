@@ -6,7 +6,7 @@ import { Action, Notice, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Section } from "../section.js";
+import { Entry, entryList, Finding, Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 
@@ -16,12 +16,11 @@ const t = texts("state");
 export function Backup({ health, onDownload }) {
   return h(
     Section,
-    { title: t("backup") },
+    { title: t("backup"), note: t("backup_text") },
     [judgeBackup(health), ...judgeBackupDisk(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
-      h(Notice, { kind }, t(text, values)),
+      h(Finding, { kind }, t(text, values)),
     ),
     health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),
-    h("p", { class: "soft" }, t("backup_text")),
     may("download_backup") && h(Download, { onDownload }),
   );
 }
@@ -46,9 +45,8 @@ function Download({ onDownload }) {
     }
   }
   return [
-    h("div", { class: "buttons" }, h(Action, { run }, t("download"))),
+    entryList(h(Entry, { name: t("extra_copy"), note: t("download_text") }, h(Action, { run }, t("download")))),
     state.isBusy && h(Notice, null, t("downloading")),
     state.failure && h(Notice, { kind: "bad" }, t("download_failed"), " ", h("span", { lang: "en" }, state.failure)),
-    h("p", { class: "soft small" }, t("download_text")),
   ];
 }

@@ -4,17 +4,16 @@ import { describeAlarms, judgeDisk, judgeMachines, judgeNodes, judgeSelling } fr
 import { call, Unanswered } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { TECHNICAL_PAGES } from "../../ui/pages.js";
 import { h } from "../../ui/preact.js";
 import { pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, Section } from "../section.js";
+import { Entry, entryList, Finding, Section } from "../section.js";
 import { Backup } from "./backup.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { Finding } from "../../shared/health.js" */
 
 const t = texts("state");
 
@@ -30,8 +29,8 @@ async function readHealth() {
   }
 }
 
-/** @param {Finding} finding */
-const notice = ({ kind, text, values }) => h(Notice, { kind }, t(text, values));
+/** @param {import("../../shared/health.js").Finding} finding */
+const show = ({ kind, text, values }) => h(Finding, { kind }, t(text, values));
 
 export function View() {
   const health = useLoad(readHealth, []);
@@ -40,7 +39,9 @@ export function View() {
   );
   return [
     h(Heading, { title: t("title") }, h(Action, { run: health.reload, class: "quiet" }, t("check"))),
-    loaded(health, (found) => (found ? describe(found, health.reload) : notice({ kind: "bad", text: "unreachable" }))),
+    loaded(health, (found) =>
+      found ? describe(found, health.reload) : h("div", { class: "card" }, show({ kind: "bad", text: "unreachable" })),
+    ),
     pages.length > 0 && h(Section, { title: t("technical") }, entryList(pages)),
   ];
 }
@@ -53,30 +54,37 @@ function describeMachines(health) {
   const { machines, nodes } = health;
   if (!machines?.members.length) {
     const entries = nodes.map(({ address, clock_skew_s: skew }) => h(Entry, { name: address }, mark(skew !== null)));
-    return [notice(judgeNodes(health)), entryList(entries)];
+    return [show(judgeNodes(health)), entryList(entries)];
   }
   const entries = machines.members.map(({ number, name, address, up }) =>
     h(Entry, { name: t("machine", { number }), note: `${name} · ${address}` }, mark(up)),
   );
-  return [notice(judgeMachines(machines)), entryList(entries)];
+  return [show(judgeMachines(machines)), entryList(entries)];
 }
 
 /** @param {Schema<"Health">} health @param {() => unknown} reload */
 function describe(health, reload) {
   const reasons = health.reasons.map((reason) => h("li", null, reason));
   return [
-    describeAlarms(health).map((text) => h(Notice, { kind: "bad" }, text)),
-    notice(judgeSelling(health)),
-    judgeDisk(health).map(notice),
+    h(
+      "div",
+      { class: "side-by-side" },
+      h(
+        Section,
+        { title: t("server") },
+        describeAlarms(health).map((text) => h(Finding, { kind: "bad" }, text)),
+        show(judgeSelling(health)),
+        judgeDisk(health).map(show),
+        h("p", { class: "soft small" }, t("version", { version: health.version, build: health.build })),
+      ),
+      h(Section, { title: t("nodes") }, describeMachines(health)),
+    ),
     h(Backup, { health, onDownload: reload }),
-    h(Section, { title: t("nodes") }, describeMachines(health)),
     reasons.length > 0 &&
       h(
         Section,
-        { title: t("reasons") },
-        h("p", null, t("reasons_text")),
-        h("ul", { lang: "en", class: "details" }, reasons),
+        { title: t("reasons"), note: t("reasons_text") },
+        h("ul", { lang: "en", class: "bullets details" }, reasons),
       ),
-    h("p", { class: "soft small" }, t("version", { version: health.version, build: health.build })),
   ];
 }

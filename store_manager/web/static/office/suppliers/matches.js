@@ -1,12 +1,13 @@
 // The items of a supplier that people have matched in its documents.
 
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { preciseMoney } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
 import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
-import { pagedTable } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { describeMatch, MatchDialog, nameItem } from "../import/matching.js";
 import { opener } from "../section.js";
@@ -38,29 +39,33 @@ export function Matches({ supplier }) {
     const [edit, forget] = [texts("import")("change_match"), t("forget")];
     const run = () => call("DELETE", "/supplier-matches", { query: { supplier, code: match.code } }).then(pages.reload);
     return h(
-      "div",
-      { class: "buttons" },
+      ActionMenu,
+      { name: texts("list")("actions_of", { name: match.code }) },
       opener(edit, () => setEdited(match), `${edit}: ${match.code}`),
-      h(Action, { class: "quiet", run, "aria-label": `${forget}: ${match.code}` }, forget),
+      h(Action, { run, "aria-label": `${forget}: ${match.code}` }, forget),
     );
   }
 
+  const mayChange = may("set_supplier_match");
   return [
-    pagedTable({
+    list({
       label: t("matches"),
-      pages,
+      rows: pages,
+      wraps: true,
       keyOf: (match) => match.code,
+      onOpen: mayChange ? setEdited : undefined,
       empty: h("p", { class: "soft" }, t("no_matches")),
       columns: [
         { title: t("item"), cell: nameItem },
         {
           title: t("product"),
+          place: "note",
           cell: ({ product, product_id, case_size, accepted_cost }) => [
             product ? describeMatch(product, case_size) : t(product_id ? "product_retired" : "left_out"),
             accepted_cost && ` · ${texts("import")("accepted_cost", { cost: preciseMoney(Number(accepted_cost)) })}`,
           ],
         },
-        may("set_supplier_match") && { title: t("forget"), hasHiddenTitle: true, cell: buttons },
+        mayChange && { title: texts("list")("actions"), place: "action", cell: buttons },
       ],
     }),
     edited &&

@@ -29,7 +29,7 @@ function List() {
       const { transfers, next } = await call("GET", "/transfers", { query });
       return { rows: transfers, next };
     },
-    describe: routeOf,
+    parties: { title: t("route"), cell: routeOf },
   });
   return [
     h(Heading, { title: t("title") }, may("create_transfer") && linkButton(href("transfers", "new"), t("new"), true)),

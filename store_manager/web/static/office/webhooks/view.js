@@ -1,15 +1,16 @@
 // The webhooks: the addresses to which the store posts what has changed.
 
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, notify } from "../../ui/notice.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
+import { Action, Empty, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
@@ -17,6 +18,7 @@ import { Entry, entryList, opener, Section } from "../section.js";
 const t = texts("webhooks");
 const ui = texts("ui");
 
+const MARKS = { ACTIVE: "good", FAILING: "bad", PAUSED: "warn", PAUSED_BY_RESTORE: "warn" };
 const KINDS = /** @type {const} */ (["PRODUCT", "STOCK", "ORDER", "CUSTOMER", "TRANSFER", "PURCHASE_ORDER"]);
 
 /** The messages of the server, each with the name of its sentence. @type {[RegExp, string][]} */
@@ -42,8 +44,7 @@ export function View() {
     all.reload();
   }
   /** @param {Schema<"Webhook">} webhook */
-  function entry(webhook) {
-    const { webhook_id, url, state, kinds, last_error, last_error_at } = webhook;
+  function menu({ webhook_id, url, state }) {
     const path = { webhook_id };
     async function test() {
       const { error } = await call("POST", "/webhooks/{webhook_id}/test", { path });
@@ -60,30 +61,43 @@ export function View() {
       }
     }
     /** @param {string} name @param {() => Promise<void>} run */
-    const button = (name, run) => h(Action, { run, class: "quiet", "aria-label": `${t(name)} ${url}` }, t(name));
-    const note = [
-      t(`state_${state}`),
-      kinds.length === KINDS.length ? t("all_kinds") : kinds.map((kind) => t(`kind_${kind}`)).join(", "),
-      last_error && t("last_error", { at: dateTime(last_error_at ?? ""), error: explainFailure(last_error) }),
-    ];
+    const entry = (name, run, look = "") => h(Action, { run, class: look, "aria-label": `${t(name)} ${url}` }, t(name));
     return h(
-      Entry,
-      { key: webhook_id, name: url, note: note.filter(Boolean).join(" · ") },
-      state !== "ACTIVE" && button("resume", resume),
-      button("test", test),
-      button("delete", remove),
+      ActionMenu,
+      { name: texts("list")("actions_of", { name: url }) },
+      state !== "ACTIVE" && entry("resume", resume),
+      entry("test", test),
+      entry("delete", remove, "danger"),
     );
   }
   return [
-    h(Heading, { title: t("title") }),
-    h(
-      Section,
-      { title: t("addresses"), buttons: [opener(t("add"), () => setAdding(true))] },
-      h("p", { class: "soft" }, t("text")),
-      loaded(all, (webhooks) => webhooks.length > 0 && entryList(webhooks.map(entry))),
-      isAdding && h(AddDialog, { onClose }),
-    ),
+    h(Heading, { title: t("title") }, h("button", { type: "button", onClick: () => setAdding(true) }, t("add"))),
+    list({
+      label: t("title"),
+      rows: all,
+      wraps: true,
+      keyOf: (webhook) => webhook.webhook_id,
+      empty: h(Empty, { title: t("none"), text: t("text") }),
+      columns: [
+        { title: t("url"), cell: ({ url }) => h("span", { class: "details" }, url), note: describeWebhook },
+        {
+          title: t("state"),
+          place: "note",
+          cell: ({ state }) => h("span", { class: `mark ${MARKS[state]}` }, t(`state_${state}`)),
+        },
+        { title: texts("list")("actions"), place: "action", cell: menu },
+      ],
+    }),
+    isAdding && h(AddDialog, { onClose }),
   ];
+}
+
+/** @param {Schema<"Webhook">} webhook */
+function describeWebhook({ kinds, last_error, last_error_at }) {
+  const topics = kinds.length === KINDS.length ? t("all_kinds") : kinds.map((kind) => t(`kind_${kind}`)).join(", ");
+  const failure =
+    last_error && t("last_error", { at: dateTime(last_error_at ?? ""), error: explainFailure(last_error) });
+  return [topics, failure].filter(Boolean).join(" · ");
 }
 
 /** @param {{ onClose: () => void }} props */

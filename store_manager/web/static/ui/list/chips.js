@@ -12,9 +12,9 @@ const TYPING_PAUSE_MS = 250;
 /**
  * A filter: a native select that looks like a chip. It shows its label while its value is "", and else its value.
  * With another value than `initial`, it is marked and can be cleared.
- * @param {{ label: string, value: string, options: string[][], onChange: (value: string) => void, initial?: string }} props
+ * @param {{ label: string, value: string, options: string[][], onChange: (value: string) => void, initial?: string, disabled?: boolean }} props
  */
-export function Chip({ label, value, options, onChange, initial = value }) {
+export function Chip({ label, value, options, onChange, initial = value, disabled }) {
   const select = useRef(/** @type {HTMLSelectElement | null} */ (null));
   const isSet = value !== initial;
   const chosen = options.find(([one]) => one === value)?.[1];
@@ -28,7 +28,7 @@ export function Chip({ label, value, options, onChange, initial = value }) {
     h("span", { "aria-hidden": "true" }, value || isSet ? chosen : label),
     h(
       "select",
-      { ref: select, "aria-label": label, value, onChange: () => onChange(select.current?.value ?? initial) },
+      { ref: select, "aria-label": label, value, disabled, onChange: () => onChange(select.current?.value ?? initial) },
       options.map(([one, text]) => h("option", { key: one, value: one }, text)),
     ),
     isSet && h("button", { type: "button", "aria-label": t("clear_one", { name: label }), onClick: clear }, "×"),
@@ -37,12 +37,12 @@ export function Chip({ label, value, options, onChange, initial = value }) {
 
 /**
  * The chip of a location, by default of the one at which this browser works. A shop with one location gets nothing.
- * @param {{ value?: string, options?: string[][], onChange?: (code: string) => void, initial?: string }} props
+ * @param {{ value?: string, options?: string[][], onChange?: (code: string) => void, initial?: string, disabled?: boolean }} props
  */
-export function LocationChip({ value, options = locationOptions(), onChange = chooseLocation, initial }) {
+export function LocationChip({ value, options = locationOptions(), onChange = chooseLocation, initial, disabled }) {
   const current = useLocation();
   const label = texts("ui")("location");
-  return isChain() ? h(Chip, { label, value: value ?? current, options, onChange, initial }) : null;
+  return isChain() ? h(Chip, { label, value: value ?? current, options, onChange, initial, disabled }) : null;
 }
 
 /**
