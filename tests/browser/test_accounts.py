@@ -36,9 +36,9 @@ def test_the_till_sells_on_account_and_takes_a_payment(page, site, finger):
     choose(page, finger, name)
     finger.tap("Done")
     finger.tap("Pay")
-    finger.tap("On account")
+    finger.reach("On account")
     page.check("account-pay")
-    finger.tap("On account ($100.00 left)")
+    finger.tap("On account $100.00 left")
     page.see("Sale complete", "$88.50 of credit remains.")
     assert booked(site, tea)["entries"][0]["method"] == "STORE_ACCOUNT"
 

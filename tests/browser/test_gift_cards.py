@@ -13,7 +13,6 @@ from tests.support.browser.till_driver import (
     items,
     open_counter,
     pay,
-    pay_otherwise,
     scan,
     total_is,
 )
@@ -127,7 +126,7 @@ def test_an_imported_card_with_a_short_code_pays_once_a_manager_has_replaced_it(
         page.see_no("This device as a till")
         scan(page, tea["barcode"])
         page.click("Pay")
-        pay_otherwise(page, "Gift card", "Enter the code")
+        page.click("Gift card")
         page.fill("Code", short + Keys.ENTER)
         page.see(f"The code {short} is easy to guess")
         page.screenshot("till-short-code")
@@ -149,7 +148,7 @@ def test_the_credit_of_one_customer_does_not_pay_for_another(page, site):
     order = site.post("/orders", {"items": items(tea), "user_id": other["user_id"]})
     page.open(f"/counter#/orders/{order['order_id']}")
     page.click("Take payment")
-    pay_otherwise(page, "Gift card", "Enter the code")
+    page.click("Gift card")
     page.fill("Code", returned["number"] + Keys.ENTER)
     page.see("This credit belongs to another customer")
     assert booked(site, tea)["entries"] == []

@@ -60,7 +60,7 @@ def test_an_order_is_found_by_its_buyer_and_by_its_number(page, site, seller):
     scan(page, "nobody-has-this")
     page.see("Rien ne correspond")
     scan(page, order["number"].lower().replace("-", ""))
-    page.see(f"Commande {order['number']} À payer {name}")
+    page.see(f"Commande {order['number']} À payer", f"{name} Reste à payer")
 
 
 def test_an_order_that_another_till_changed_is_not_paid_at_the_old_total(page, site, seller):
@@ -252,6 +252,8 @@ def test_a_clerk_without_a_manager_at_hand_sees_no_refund_or_correction(page, si
     page.fill("Note", "Ring twice")
     page.click("Save")
     page.see("Saved.", "Ring twice")
+    page.click("More")
+    page.see("Note and pick-up")
     assert not any(words in page.text() for words in ("Cancel the order", "Refund", "Correct"))
 
 
@@ -315,6 +317,7 @@ return broken;
 def test_a_receipt_is_printed_again_whole_on_narrow_paper(page, site, seller):
     order = seller.sell(site.product(name="Baguette anticonstitutionnelle", price="12490.00"), 2, "CARD")
     open_order(page, order)
+    page.click("Receipt options")
     page.fill("Paper of this device", "Roll, 58 mm")
     page.click("Print receipt 1")
     receipt = printed(page)

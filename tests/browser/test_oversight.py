@@ -73,6 +73,7 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
 def test_a_clerk_prints_a_receipt_that_names_the_buyer(page, site, seller):
     order = seller.sell(site.product())
     page.open(f"/counter#/orders/{order['number']}")
+    page.click("Receipt options")
     page.fill("Customer to name on the receipt (optional)", "Garage Roy inc.")
     page.check("order-buyer")
     page.click("Print receipt 1")

@@ -17,7 +17,6 @@ from tests.support.browser.till_driver import (
     open_line,
     orders_of,
     pay,
-    pay_otherwise,
     scan,
     stock_of,
     total_is,
@@ -436,7 +435,7 @@ def test_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest(page, site
     page.see("To pay")
     scan(page, code)
     total_is(page, "$5.00", "due")
-    pay_otherwise(page, "Gift card", "Enter the code")
+    page.click("Gift card")
     page.fill("Code", returned["number"])
     page.click("Pay with it")
     page.see(SOLD)

@@ -28,10 +28,9 @@ def test_an_added_method_pays_offline_and_refunds(page, site):
         open_counter(page)
         scan(page, tea["barcode"])
         site.line.is_cut = True
-        pay(page, "Other", "11")
+        pay(page, "Lunch pass", "11")
         page.see("Only cash gives change")
         page.fill("Amount given", "8")
-        page.click("Other")
         page.check("own-methods")
         page.click("Lunch pass")
         page.click("Cash")

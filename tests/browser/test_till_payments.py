@@ -4,10 +4,11 @@ import json
 from contextlib import contextmanager
 
 import pytest
+from selenium.webdriver import Keys
 
 from store_manager import clocks
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import booked, items, open_counter, orders_of, pay, pay_otherwise, scan, total_is
+from tests.support.browser.till_driver import booked, items, open_counter, orders_of, pay, scan, total_is
 
 SOLD = "Sale complete"
 OFFER = "is not finished"
@@ -162,11 +163,12 @@ def test_points_pay_a_part_and_come_back_as_points(page, site, seller):
     page.click(customer["name"])
     page.click("Done")
     page.click("Pay")
-    pay_otherwise(page, "Points", "Points · $2.00", "3")
+    page.fill("Amount given", "3")
+    page.click("Points $2.00")
     page.see("Points can pay at most $2.00.")
     page.fill("Amount given", "1.50")
-    page.click("Points · $2.00")
-    page.see("$0.50 in points remains.", "Still to pay $10.00")
+    page.click("Points $2.00")
+    page.see("$0.50 in points remains.", "Still to pay $10.00 $1.50 of $11.50 paid")
     page.check("payment-points")
     page.click("Card")
     page.see(SOLD)
@@ -200,3 +202,53 @@ def test_a_second_click_on_pay_books_no_payment(page, site):
     page.driver.execute_script("document.getElementById('pay-cash')?.click()")
     page.see(SOLD)
     assert booked(site, tea)["payment_method"] == "CASH"
+
+
+@pytest.mark.usefixtures("seller")
+def test_three_friends_split_a_sale_and_no_part_pays_everything_by_mistake(page, site):
+    tea = site.product(price="30.00")
+    open_counter(page, width=1024)
+    scan(page, tea["barcode"])
+    pay(page, "Split")
+    page.click("Card")
+    page.wait(lambda: page.find("[role=alert]", "Enter this part"), "the refusal")
+    page.click("1/3 $11.50")
+    page.see("$22.99 will be left to pay.")
+    page.check("payment-split")
+    page.click("Cash")
+    page.see("Still to pay $22.99 $11.50 of $34.49 paid")
+    for name in ("Split", "1/2 $11.50", "Card"):
+        page.click(name)
+    total_is(page, "$11.49", "due")
+    page.click("$20.00")
+    total_is(page, "$8.50", "change")
+    assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [
+        ("CASH", "11.50"),
+        ("CARD", "11.50"),
+        ("CASH", "11.49"),
+    ]
+
+
+def test_a_usual_sale_takes_two_taps_or_at_most_four_keys(page, site):
+    tea = site.product(price="4.00")
+    open_counter(page)
+    ways = [
+        (["Pay", "Card"], [], "Card"),
+        (["Pay", "Cash"], [], "Cash"),
+        (["Pay", "$5.00"], [], "Cash"),
+        ([], [Keys.ENTER, Keys.ENTER, Keys.ENTER], "Cash"),
+        ([], [Keys.ENTER, "5", Keys.ENTER], "Cash"),
+        ([], [Keys.ENTER, Keys.ENTER, Keys.TAB, Keys.ENTER], "Card"),
+    ]
+    for taps, keys, method in ways:
+        scan(page, tea["barcode"])
+        page.see_no(SOLD)
+        total_is(page, "$4.00")
+        for name in taps:
+            page.click(name)
+        if keys:
+            page.type(keys[0])
+            page.wait(lambda: page.driver.switch_to.active_element.get_attribute("id") == "tendered", "the payment")
+            page.type(*keys[1:])
+        page.see(SOLD, f"Total $4.00 {method} $4.00")
+    assert len(orders_of(site, tea)) == len(ways)

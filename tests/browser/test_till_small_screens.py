@@ -122,13 +122,12 @@ def fill_the_basket(page, fits, teas, cheese, customer):
 
 def pay_in_three_parts(page, fits):
     page.click("Payer")
-    fits("payment", "Espèces", "Carte", "Autre", "Carte-cadeau", "Avoir", "Porté au compte", "Points")
+    fits("payment", "Espèces", "Carte", "Chèque", "Partager", "Carte-cadeau", "Avoir", "Porté au compte", "Points")
     page.click("Points")
-    page.click("Points ·")
-    page.click("Porté au compte")
     page.fill("Montant remis", "5")
-    fits("account", "Porté au compte (")
-    page.click("Porté au compte (")
+    fits("account", "Porté au compte")
+    page.click("Porté au compte")
+    page.see("7,00 $ payé sur")
     page.fill("Montant remis", "500")
     page.click("Carte")
     page.see("Une carte peut payer au plus")
@@ -154,10 +153,11 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     pay_in_three_parts(page, fits)
 
     page.open(f"/counter#/orders/{order['order_id']}", language="fr")
+    fits("order", "Encaisser", "Modifier les articles", "Plus")
     page.click("Encaisser")
     page.fill("Montant remis", "5")
     page.click("Espèces")
-    fits("deposit", "Espèces", "Autre", "Points", "Prendre comme acompte")
+    fits("deposit", "Espèces", "Chèque", "Points", "Prendre comme acompte")
     page.click("Prendre comme acompte")
     page.see_no("Montant remis")
 
@@ -175,6 +175,7 @@ def test_no_control_covers_another_and_no_key_needs_scrolling(page, site, shop, 
     fits("stock", "Enregistrer")
 
     page.click("Quart")
+    fits("shift", "Compter et", "Entrée", "Sortie")
     page.click("Sortie")
     fits("cash-out", "Montant", "Motif", "Enregistrer")
     page.click("Annuler")

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { sum, toDecimal, toUnits } from "../../store_manager/web/static/shared/amounts.js";
 import { ratesAt } from "../../store_manager/web/static/till/basket/basket.js";
 import { price } from "../../store_manager/web/static/till/basket/pricing.js";
-import { applyTenders, paymentOf, roundSums } from "../../store_manager/web/static/till/basket/tenders.js";
+import { applyTenders, equalShares, paymentOf, roundSums } from "../../store_manager/web/static/till/basket/tenders.js";
 
 const { examples } = JSON.parse(readFileSync(new URL("../support/money_examples.json", import.meta.url), "utf8"));
 
@@ -97,4 +97,12 @@ test("a gift card, a bank card and rounded cash pay one total", () => {
     ],
   );
   assert.deepEqual(roundSums(1148n, 5n, 2), [1500n, 2000n, 5000n]);
+});
+
+test("a share of a split payment can be paid in coins, and is neither nothing nor everything", () => {
+  const amounts = (due, step) => equalShares(due, step).map(({ amount }) => amount);
+  assert.deepEqual(amounts(3449n, 5n), [1725n, 1150n, 860n]);
+  assert.deepEqual(amounts(10000n, 0n), [5000n, 3333n, 2500n]);
+  assert.deepEqual(amounts(7n, 5n), [5n]);
+  assert.deepEqual(amounts(1n, 0n), []);
 });

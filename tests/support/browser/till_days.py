@@ -11,7 +11,6 @@ def sell(page, product, units=1, card=None):
     page.wait(lambda: page.driver.find_element("id", "sum").text == f"${11.4975 * units + 0.001:.2f}", "the total")
     if card:
         pay(page, "Gift card")
-        page.click("Enter the code")
         page.fill("Code", card)
         page.click("Pay with it")
     else:

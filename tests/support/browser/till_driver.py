@@ -55,14 +55,6 @@ def pay(page, method="Card", amount=None):
     page.click(method)
 
 
-def pay_otherwise(page, method, action, amount=None):
-    """Choose a method that is neither cash nor card, in the payment step."""
-    page.click(method)
-    if amount:
-        page.fill("Amount given", amount)
-    page.click(action)
-
-
 def stock_of(site, product):
     stock = site.get(f"/stocks/{product['product_id']}")
     return stock["quantity"], stock["reserved"]

@@ -33,18 +33,20 @@ export const differenceMark = ({ difference }) =>
 /** Return a row of a report, unless its amount is zero. @param {string} name @param {string} amount @returns {false | [string, string]} */
 const rowUnlessZero = (name, amount) => Number(amount) !== 0 && [t(name), money(amount)];
 
-/** How the expected cash comes about. @param {Shift} shift */
-export const drawerFigures = (shift) =>
-  figures([
-    [t("opening_cash"), money(shift.opening_cash)],
-    rowUnlessZero("opening_corrected", shift.opening_corrected ?? "0"),
-    rowUnlessZero("float_added", shift.float_added),
-    [t("cash_taken"), money(shift.cash_taken)],
-    rowUnlessZero("cash_in", shift.cash_in),
-    rowUnlessZero("cash_out", `-${shift.cash_out}`),
-    rowUnlessZero("differences_reversed", shift.differences_reversed),
-    [t("expected"), money(shift.expected), true],
-  ]);
+/** How the expected cash comes about. @param {Shift} shift @returns {(false | [string, string])[]} */
+export const drawerRows = (shift) => [
+  [t("opening_cash"), money(shift.opening_cash)],
+  rowUnlessZero("opening_corrected", shift.opening_corrected ?? "0"),
+  rowUnlessZero("float_added", shift.float_added),
+  [t("cash_taken"), money(shift.cash_taken)],
+  rowUnlessZero("cash_in", shift.cash_in),
+  rowUnlessZero("cash_out", `-${shift.cash_out}`),
+  rowUnlessZero("differences_reversed", shift.differences_reversed),
+];
+
+/** What each method has taken. @param {Shift} shift @returns {[string, string][]} */
+export const takingsRows = ({ methods }) =>
+  methods.filter(isRealMethod).map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)]);
 
 /** @param {{ shift: Shift }} props */
 export function CashMovements({ shift: { till, shift, expected } }) {
@@ -102,7 +104,7 @@ export function ShiftReport({ shift, reload }) {
         times.map((text) => text && h("div", null, text)),
       ),
       h("h3", null, t("drawer")),
-      drawerFigures(shift),
+      figures([...drawerRows(shift), [t("expected"), money(shift.expected), true]]),
       counted !== null &&
         figures([
           [t("counted"), money(counted)],
@@ -126,14 +128,7 @@ export function ShiftReport({ shift, reload }) {
         rowUnlessZero("rounding", shift.rounding),
         rowUnlessZero("discounts", shift.discounts),
       ]),
-      shift.methods.some(isRealMethod) && [
-        h("h3", null, t("methods")),
-        figures(
-          shift.methods
-            .filter(isRealMethod)
-            .map((one) => [`${methodName(one.method)} (${number(one.payments)})`, money(one.total)]),
-        ),
-      ],
+      shift.methods.some(isRealMethod) && [h("h3", null, t("methods")), figures(takingsRows(shift))],
     ),
   ];
 }

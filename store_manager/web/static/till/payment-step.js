@@ -1,26 +1,25 @@
 // The payment step: cash with change, a bank card, gift cards, store credit, points and an account, alone or together.
-// One row chooses the method. Cash, card and the shop's own methods share its first place, so the usual sale needs no choice.
+// Each method is a tile. It pays the typed amount, or as much as it can.
 
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
 import { methodName, ownMethods } from "../shared/orders/labels.js";
 import { call, Refused } from "../ui/api.js";
-import { confirm, Dialog } from "../ui/dialog.js";
+import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
-import { money, parseMoney } from "../ui/formats.js";
+import { decimalInput, money, parseMoney } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
 import { useLoad } from "../ui/loading.js";
 import { Notice } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { useAccount } from "./account.js";
-import { describeBalances } from "./balances.js";
 import { roundCash } from "./basket/pricing.js";
-import { applyTenders, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
-import { iconButton } from "./icons.js";
+import { applyTenders, equalShares, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { focusField } from "./input-guards.js";
 import { usableCodeOf } from "./new-code.js";
+import { AmountDue, MethodTiles, PaidPart } from "./payment-parts.js";
 import { GiftCardCode } from "./sale-dialogs.js";
 import { isGiftCardCode } from "./scan/codes.js";
 import { NumberInput } from "./scan/number-input.js";
@@ -28,6 +27,7 @@ import { takeText } from "./scan/scan-field.js";
 
 /**
  * @import {Paid, Payment, Tender} from "./basket/tenders.js"
+ * @import {Tile} from "./payment-parts.js"
  * @typedef {object} Props
  * @property {import("./till.js").Till} till
  * @property {string} total What is due.
@@ -78,11 +78,10 @@ export function PaymentStep({
 }) {
   const { places } = till;
   const [tenders, showTenders] = useState(kept.tenders ?? []);
-  const [method, setMethod] = useState("");
+  const [isSplitting, setSplitting] = useState(false);
   const [text, setText] = useState("");
   const [state, setState] = useState({ isBusy: false, failure: "" });
   const [asksForCard, setAsksForCard] = useState(false);
-  const [otherAmount, setOtherAmount] = useState(0n);
   const isRunning = useRef(false);
   const step = toUnits(till.shop.cash_step ?? "0", places);
   const { paid, due } = applyTenders(toUnits(total, places), tenders, step);
@@ -103,7 +102,7 @@ export function PaymentStep({
   const { account, reload: reloadAccount } = useAccount(till, creditOwner);
   const creditLeft = account ? toUnits(account.available, places) - charged : 0n;
   const usablePoints = min(pointsLeft, min(goodsLeft, due));
-  useLayoutEffect(() => focusField(document.getElementById("tendered")), [method]);
+  useLayoutEffect(() => focusField(document.getElementById("tendered")), [isSplitting]);
 
   /** @param {Tender[]} next */
   function setTenders(next) {
@@ -170,7 +169,7 @@ export function PaymentStep({
       throw new Mistake(t("too_many_payments"));
     }
     setTenders([...tenders, tender]);
-    setMethod("");
+    setSplitting(false);
     setText("");
     focusField(document.getElementById("tendered"));
   }
@@ -184,42 +183,39 @@ export function PaymentStep({
     return amount === null ? undefined : toUnits(amount, places);
   }
 
-  const payCash = (typed = text) => put({ method: "CASH", offered: typedAmount(typed) ?? roundCash(due, step) });
-
-  async function payCard() {
-    const offered = typedAmount() ?? due;
-    if (offered > due) {
-      throw new Mistake(t("card_above_due", { due: format(due) }));
+  /** Return what the clerk takes at the counter. After Split, an empty field does not mean everything. @param {bigint} everything */
+  function amountTaken(everything, typed = text) {
+    const amount = typedAmount(typed);
+    if (amount === undefined && isSplitting) {
+      throw new Mistake(own("enter_part"));
     }
-    return put({ method: "CARD", offered });
+    return amount ?? everything;
   }
 
-  async function chooseOther() {
-    const offered = typedAmount() ?? due;
+  const payCash = (typed = text) => put({ method: "CASH", offered: amountTaken(roundCash(due, step), typed) });
+
+  /** @param {string} method CARD, or one of the shop's own. */
+  async function payWithoutChange(method) {
+    const offered = amountTaken(due);
     if (offered > due) {
-      throw new Mistake(own("no_change", { due: format(due) }));
+      const most = { due: format(due) };
+      throw new Mistake(method === "CARD" ? t("card_above_due", most) : own("no_change", most));
     }
-    setOtherAmount(offered);
+    return put({ method, offered });
   }
 
-  /** @param {string} method */
-  function payOther(method) {
-    setOtherAmount(0n);
-    return put({ method, offered: otherAmount });
-  }
-
-  async function payPoints(typed = text) {
-    const offered = typedAmount(typed) ?? usablePoints;
+  async function payPoints() {
+    const offered = typedAmount() ?? usablePoints;
     if (offered > usablePoints) {
       throw new Mistake(own("points_at_most", { amount: format(usablePoints) }));
     }
     return put({ method: "STORE_POINTS", offered, left: toDecimal(pointsLeft - offered, places) });
   }
 
-  async function payOnAccount(typed = text) {
+  async function payOnAccount() {
     const payable = min(goodsLeft - paidBy((one) => one.method === "STORE_CREDIT"), due);
     const most = min(creditLeft, payable);
-    const offered = typedAmount(typed) ?? most;
+    const offered = typedAmount() ?? most;
     if (offered > most || most <= 0n) {
       const reason = payable < due && payable <= creditLeft ? "account_only_goods" : "account_at_most";
       throw new Mistake(own(reason, { amount: format(most > 0n ? most : 0n) }));
@@ -267,181 +263,138 @@ export function PaymentStep({
     }
   }
 
-  const mayUseBalance = till.isOnline && till.may("find_gift_card");
-  /** @type {Record<string, {name: string, action: string, pay: (typed?: string) => Promise<unknown>}>} */
-  const methods = {
-    "": { name: own("cash_or_card"), action: t("CASH"), pay: payCash },
-    ...(mayUseBalance && {
-      code: {
-        name: t(creditOwner ? "GIFT_CARD" : "gift_card_or_credit"),
-        action: own("enter_code"),
-        pay: async () => setAsksForCard(true),
-      },
-    }),
-    ...(mayUseBalance &&
-      creditOwner && {
-        credit: {
-          name: t("STORE_CREDIT"),
-          action: own("pay_with_credit"),
-          pay: (typed) => payFromBalance("STORE_CREDIT", { user_id: creditOwner }, typed),
-        },
-      }),
-    ...(account && {
-      account: {
-        name: t("STORE_ACCOUNT"),
-        action: own("pay_on_account", { amount: format(creditLeft) }),
-        pay: payOnAccount,
-      },
-    }),
-    ...(usablePoints > 0n && {
-      points: {
-        name: t("STORE_POINTS"),
-        action: own("pay_with_points", { amount: format(usablePoints) }),
-        pay: payPoints,
-      },
-    }),
-  };
-  const chosen = methods[method] ?? methods[""];
-  const isCash = chosen === methods[""];
-  const mainId = isCash ? "pay-cash" : `pay-${method}`;
+  /** A refusal stays until the clerk changes the amount. @param {string} amount */
+  function enter(amount) {
+    setText(amount);
+    setState((before) => ({ ...before, failure: "" }));
+  }
+
+  function toggleSplit() {
+    enter(text);
+    setSplitting(!isSplitting);
+  }
+
+  /** @param {Tile["id"]} id @param {Tile["picture"]} picture @param {string} name @param {() => Promise<unknown>} pay @param {Tile["detail"]} [detail] @returns {Tile} */
+  const tile = (id, picture, name, pay, detail) => ({ id, picture, name, detail, press: () => run(pay) });
+
+  /** Return the methods besides cash and card that can pay now. */
+  function otherTiles() {
+    const mayUseBalance = till.isOnline && till.may("find_gift_card");
+    const askForCode = async () => setAsksForCard(true);
+    const payCredit = () => payFromBalance("STORE_CREDIT", { user_id: String(creditOwner) });
+    const creditNote = own("credit_left", { amount: format(creditLeft) });
+    const tiles = [
+      mayUseBalance && tile("code", "gift", t("GIFT_CARD"), askForCode, !creditOwner && own("or_store_credit")),
+      { id: "split", picture: "split", name: own("split"), isPressed: isSplitting, press: toggleSplit },
+      ...ownMethods().map((one, index) =>
+        tile(`own-${index}`, "voucher", methodName(one), () => payWithoutChange(one)),
+      ),
+      mayUseBalance && creditOwner && tile("credit", "wallet", t("STORE_CREDIT"), payCredit),
+      account && tile("account", "person", t("STORE_ACCOUNT"), payOnAccount, creditNote),
+      usablePoints > 0n && tile("points", "star", t("STORE_POINTS"), payPoints, format(usablePoints)),
+    ];
+    return /** @type {Tile[]} */ (tiles.filter(Boolean));
+  }
+
   const isOff = state.isBusy || Boolean(isBlocked);
-  /** @param {string | undefined} id @param {string} label @param {() => Promise<unknown>} action */
-  const button = (id, label, action, style = "large") =>
+  const cash = roundCash(due, step);
+
+  /** @param {string} label @param {() => Promise<unknown>} action */
+  const button = (label, action) =>
     h(
       "button",
       {
-        key: id ?? label,
-        id,
+        key: label,
         type: "button",
-        class: style,
+        class: "quiet",
         "data-once": "",
         "aria-disabled": isOff,
         onClick: () => run(action),
       },
       label,
     );
-  /** A refusal stays until the clerk changes the method or the amount. @param {(value: string) => void} set */
-  const correct = (set) => (/** @type {string} */ value) => {
-    set(value);
-    setState((before) => ({ ...before, failure: "" }));
-  };
-  const choices = Object.entries(methods).map(([key, one]) =>
-    h(
-      "button",
-      {
-        key,
-        type: "button",
-        class: "bare",
-        "aria-pressed": one === chosen,
-        "aria-disabled": isOff,
-        onClick: () => isOff || correct(setMethod)(key),
-      },
-      one.name,
-    ),
-  );
-  const cash = roundCash(due, step);
-  const typed = parseMoney(text);
-  const change = typed === null || !isCash ? -1n : toUnits(typed, places) - cash;
-  const hint = change >= 0n ? h("strong", null, t("change_is", { amount: format(change) })) : t("amount_hint");
+
+  /** A round sum is paid in cash at once. A share only fills the field. */
+  function drawQuickAmounts() {
+    if (!isSplitting) {
+      return roundSums(due, step, places).map((offered) =>
+        button(format(offered), () => put({ method: "CASH", offered })),
+      );
+    }
+    return equalShares(due, step).map(({ parts, amount }) =>
+      h(
+        "button",
+        { key: parts, type: "button", class: "quiet", onClick: () => enter(decimalInput(toDecimal(amount, places))) },
+        h("span", { class: "small" }, `1/${parts}`),
+        format(amount),
+      ),
+    );
+  }
+
+  /** Say what follows from the typed amount. */
+  function drawHint() {
+    const typed = toUnits(parseMoney(text) ?? "0", places);
+    if (state.isBusy) {
+      return t("booking");
+    }
+    if (typed <= 0n) {
+      return own(isSplitting ? "enter_part" : "empty_pays_all");
+    }
+    if (typed < min(cash, due)) {
+      return own("then_left", { amount: format(due - typed) });
+    }
+    const change = h("strong", { class: "number" }, format(typed - cash));
+    return typed >= cash && h("span", { class: "change-due" }, own("change_from_cash"), " ", change);
+  }
+
+  const finishAsPaid = async () => finish(tenders);
+  const failure = state.failure && h(Notice, { kind: "bad" }, state.failure);
+  const usualTiles =
+    due > 0n
+      ? [tile("cash", "cash", t("CASH"), payCash), tile("card", "card", t("CARD"), () => payWithoutChange("CARD"))]
+      : [tile("finish", "check", t("finish"), finishAsPaid)];
   return h(
     "section",
     {
       class: "payment",
       "aria-label": t("payment"),
-      onKeyDown: (event) => event.key === "Escape" && !asksForCard && !otherAmount && cancel(),
+      onKeyDown: (event) => event.key === "Escape" && !asksForCard && cancel(),
     },
-    h(
-      "div",
-      { class: "amount-due" },
-      h("button", { id: "pay-back", type: "button", class: "quiet", onClick: cancel }, t("back")),
-      h("h2", null, t(paid.length ? "still_due" : "due")),
-      h(
-        "p",
-        null,
-        h("strong", { id: "due", class: "number" }, format(due)),
-        cash !== due && h("span", { class: "soft number" }, t("in_cash", { amount: format(cash) })),
-      ),
-    ),
+    h(AmountDue, { total: toUnits(total, places), due, cash, places, onBack: cancel }),
     h(
       "div",
       { class: "tenders" },
       isBlocked && h(Notice, { kind: "warn" }, t("scans_first")),
-      tenders.map((one) =>
-        h(
-          "p",
-          { class: "figure" },
-          h("span", null, methodName(one.method), h("span", { class: "soft" }, describeBalances([one]))),
-          h("span", { class: "number" }, format(one.offered)),
-          iconButton(
-            "close",
-            t("remove", { name: methodName(one.method) }),
-            () => isOff || setTenders(tenders.filter((other) => other !== one)),
-          ),
-        ),
+      due === 0n && failure,
+      allowsPart && due > 0n && paid.length > 0 && button(t("take_deposit"), finishAsPaid),
+      tenders.map((tender) =>
+        h(PaidPart, { tender, places, onRemove: () => isOff || setTenders(tenders.filter((one) => one !== tender)) }),
       ),
       warning && h(Notice, { kind: "warn" }, warning),
     ),
-    state.failure && h(Notice, { kind: "bad" }, state.failure),
-    due > 0n && [
-      choices.length > 1 && h("div", { class: "options", role: "group", "aria-label": own("method") }, choices),
+    due > 0n &&
       h(
         "div",
-        { class: "field amount-given" },
-        h("label", { for: "tendered" }, t("amount_given")),
-        h(NumberInput, {
-          id: "tendered",
-          till,
-          value: text,
-          onValue: correct(setText),
-          onScan,
-          onEnter: (entered) =>
-            entered.trim() ? run(() => chosen.pay(entered)) : document.getElementById(mainId)?.focus(),
-          "aria-describedby": "tendered-hint",
-        }),
-        h("span", { id: "tendered-hint", class: "hint" }, state.isBusy ? t("booking") : hint),
-      ),
-      h(
-        Keypad,
-        { field: "tendered", hasDecimals: places > 0 },
-        isCash &&
-          roundSums(due, step, places).map((offered) =>
-            button(undefined, format(offered), () => put({ method: "CASH", offered }), "quiet"),
-          ),
-      ),
-    ],
-    h(
-      "div",
-      { class: "ways" },
-      due === 0n
-        ? button("pay-finish", t("finish"), async () => finish(tenders))
-        : [
-            allowsPart &&
-              paid.length > 0 &&
-              button("pay-part", t("take_deposit"), async () => finish(tenders), "quiet"),
-            button(mainId, chosen.action, chosen.pay),
-            isCash && button("pay-card", t("CARD"), payCard),
-            isCash && ownMethods().length > 0 && button("pay-other", own("other"), chooseOther, "large quiet"),
-          ],
-    ),
-    otherAmount > 0n &&
-      h(
-        Dialog,
-        { title: own("other_title", { amount: format(otherAmount) }), onClose: () => setOtherAmount(0n) },
+        { class: "amount-entry" },
         h(
           "div",
-          { class: "stack own-methods" },
-          ownMethods().map((one) => button(undefined, methodName(one), () => payOther(one))),
+          { class: "amount-given" },
+          h("label", { for: "tendered" }, t("amount_given")),
+          h(NumberInput, {
+            id: "tendered",
+            till,
+            value: text,
+            onValue: enter,
+            onScan,
+            onEnter: (entered) =>
+              entered.trim() ? run(() => payCash(entered)) : document.getElementById("pay-cash")?.focus(),
+            "aria-describedby": "tendered-hint",
+          }),
         ),
-        h(
-          "div",
-          { class: "buttons" },
-          h(
-            "button",
-            { type: "button", class: "quiet", autofocus: true, onClick: () => setOtherAmount(0n) },
-            t("back"),
-          ),
-        ),
+        h("div", { id: "tendered-hint" }, failure || drawHint()),
+        h(Keypad, { field: "tendered", hasDecimals: places > 0 }, drawQuickAmounts()),
       ),
+    h(MethodTiles, { usual: usualTiles, others: due > 0n ? otherTiles() : [], isOff }),
     asksForCard &&
       h(GiftCardCode, {
         till,

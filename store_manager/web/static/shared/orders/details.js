@@ -1,7 +1,7 @@
 // An order with its lines, its money and its history, at the till and in the back office.
 
 import { dateTime, money, number, quantity } from "../../ui/formats.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h, useId, useState } from "../../ui/preact.js";
 import { may, shop } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
@@ -30,21 +30,31 @@ export function taxName({ code, percent }) {
 export const collected = ({ kind, amount, rounding }) =>
   (unitsOf(amount) + unitsOf(rounding)) * (kind === "REFUND" ? -1n : 1n);
 
-/** @param {{ order: Order }} props */
+/** One column of cards. @param {{ order: Order }} props */
 export function OrderDetails({ order }) {
   return [
-    isOpen(order) && h(Readiness, { order }),
-    (order.pickup_at || order.note) &&
-      h(
-        Notice,
-        null,
-        order.pickup_at && h("p", null, t("pickup_at", { time: showPickup(order.pickup_at, order.location) })),
-        order.note && h("p", null, order.note),
-      ),
-    order.lines.length > 0 && h("div", { class: "card stack" }, drawLines(order), drawTotals(order)),
+    order.lines.length > 0 && h(OrderGoods, { order }),
     order.entries.length > 0 && h(Entries, { key: order.order_id, order }),
     drawHistory(order),
   ];
+}
+
+/** The goods with their totals, and what there is to know about their pick-up. @param {{ order: Order }} props */
+export function OrderGoods({ order }) {
+  const pickup = order.pickup_at && t("pickup_at", { time: showPickup(order.pickup_at, order.location) });
+  return h(
+    "div",
+    { class: "card order-card" },
+    h(
+      "div",
+      { class: "order-notes" },
+      h("h2", null, t("items")),
+      isOpen(order) && h(Readiness, { order }),
+      (pickup || order.note) && h("p", null, [pickup, order.note].filter(Boolean).join(" · ")),
+    ),
+    drawLines(order),
+    drawTotals(order),
+  );
 }
 
 /** @param {Order} order */
@@ -58,7 +68,7 @@ function drawLines({ lines, currency, status }) {
     return h(
       "div",
       { class: "order-summary" },
-      nameUnits(line, line.quantity),
+      h("span", { class: "order-item" }, nameUnits(line, line.quantity)),
       line.note && h("span", { class: "small" }, line.note),
       h(
         "span",
@@ -135,7 +145,7 @@ function Entries({ order }) {
     );
   return h(
     "div",
-    { class: "card stack" },
+    { class: "card order-card" },
     h("h2", null, t("money")),
     table({
       label: t("money"),
@@ -154,14 +164,28 @@ function Entries({ order }) {
     mails.list,
     may("print_receipt") && [
       h(
-        "div",
-        { class: "field" },
-        h("label", { for: id }, t("buyer_line")),
-        h("input", { id, value: buyer, onInput, maxLength: 200, autocomplete: "off" }),
+        "details",
+        { class: "receipt-options" },
+        h("summary", null, t("receipt_options")),
+        h(
+          "div",
+          { class: "columns" },
+          h(
+            "div",
+            { class: "field" },
+            h("label", { for: id }, t("buyer_line")),
+            h("input", { id, value: buyer, onInput, maxLength: 200, autocomplete: "off" }),
+          ),
+          h(PaperChoice, null),
+        ),
       ),
-      h(PaperChoice, null),
       isSold &&
-        h("div", { class: "buttons" }, h(GiftReceipt, { orderId: order_id }), h(InvoiceButton, { orderId: order_id })),
+        h(
+          "div",
+          { class: "card-actions" },
+          h(GiftReceipt, { orderId: order_id }),
+          h(InvoiceButton, { orderId: order_id }),
+        ),
     ],
   );
 }
@@ -176,7 +200,13 @@ function drawHistory({ history, returns, reviews }) {
     ...reviews.map((one) => ({ ...one, text: t("reviewed") })),
   ].sort((one, other) => one.at.localeCompare(other.at));
   const items = events.map(({ at, text, by, note }) =>
-    h("li", null, [dateTime(at), text, signedBy(by), note].filter(Boolean).join(" · ")),
+    h(
+      "li",
+      null,
+      [text, signedBy(by), note].filter(Boolean).join(" · "),
+      " ",
+      h("span", { class: "soft number" }, dateTime(at)),
+    ),
   );
-  return h("details", { class: "order-history" }, h("summary", null, t("history")), h("ol", null, items));
+  return h("details", { class: "card order-history" }, h("summary", null, t("history")), h("ol", null, items));
 }

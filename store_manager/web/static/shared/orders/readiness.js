@@ -2,7 +2,6 @@
 
 import { call } from "../../ui/api.js";
 import { useLoad } from "../../ui/loading.js";
-import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { nameUnits } from "./labels.js";
@@ -31,5 +30,12 @@ export function Readiness({ order }) {
   const path = { order_id: order.order_id };
   const { data } = useLoad(() => call("GET", "/orders/{order_id}/waiting", { path, quiet: true }), [order]);
   const items = data?.items.map((item) => nameMissing(order, item)).join(", ");
-  return data && h(Notice, { kind: items ? "warn" : "good" }, items ? t("waits_for", { items }) : t("all_there"));
+  return (
+    data &&
+    h(
+      "p",
+      { class: items ? "readiness warn" : "readiness good", role: "status" },
+      items ? t("waits_for", { items }) : t("all_there"),
+    )
+  );
 }

@@ -72,3 +72,13 @@ export function roundSums(due, step, places) {
     .sort((one, other) => Number(one - other))
     .slice(0, 3);
 }
+
+/**
+ * Return what one of two, three or four people pays, in amounts that coins can make. The last one pays the rest.
+ * @param {bigint} due
+ * @param {bigint} step
+ */
+export const equalShares = (due, step) =>
+  [2, 3, 4]
+    .map((parts) => ({ parts, amount: roundCash(due / BigInt(parts), step) }))
+    .filter(({ amount }) => amount > 0n && amount < due);

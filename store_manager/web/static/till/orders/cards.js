@@ -36,11 +36,11 @@ export function OrderCards({ till, order }) {
     }
     return h(
       "div",
-      { class: "card stack" },
-      h("strong", null, name),
+      { class: "card" },
+      h("h3", null, name),
       h(
         "div",
-        { class: "buttons" },
+        { class: "card-actions" },
         mayReplace && h(Action, { class: "quiet", run: replace }, t("replace_code")),
         mayVoid && h(Action, { class: "quiet", run: voidCard }, t("void_card")),
       ),

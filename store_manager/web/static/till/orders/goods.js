@@ -26,6 +26,7 @@ import { describeBalances } from "../balances.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
+import { PaneHead } from "../panes.js";
 import { Picks } from "../picks.js";
 import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
@@ -228,6 +229,10 @@ export function Exchange({ till, order, onEnd }) {
   if (question) {
     return question;
   }
+  const values = figures([
+    [nameTotal(cart, "new_value"), money(cart.total)],
+    [t("returned_value"), moneyOf(-credit)],
+  ]);
   if (cart.isPaying && due > 0n) {
     const step = {
       till,
@@ -237,7 +242,11 @@ export function Exchange({ till, order, onEnd }) {
         exchange(payments, paid),
       onCancel: () => cart.setPaying(false),
     };
-    return h("div", { class: "card order-step" }, h(OrderPayment, { ...step, order }));
+    return h(
+      OrderPayment,
+      { ...step, order },
+      h("div", { class: "card stack" }, h("p", null, t("in_exchange", { items: nameGoods(cart).join(", ") })), values),
+    );
   }
   const summary = due > 0n ? h(Notice, null, h("strong", null, t("to_pay", { amount: moneyOf(due) }))) : payback.notice;
   return withTiles(till, cart, [
@@ -258,10 +267,7 @@ export function Exchange({ till, order, onEnd }) {
       drawCart(till, cart, "scan_new"),
       h(Rewards, { till, cart }),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
-      figures([
-        [nameTotal(cart, "new_value"), money(cart.total)],
-        [t("returned_value"), moneyOf(-credit)],
-      ]),
+      values,
       due < 0n && refundMethodField(),
     ),
     isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
@@ -308,8 +314,7 @@ export function UnlistedReturn({ till }) {
   }
 
   return [
-    h("a", { class: "back", href: href("orders") }, h("span", { "aria-hidden": "true" }, "‹ "), t("all_orders")),
-    h("h2", null, t("unlisted_return")),
+    h(PaneHead, { title: t("unlisted_return"), back: [href("orders"), t("all_orders")] }),
     question ??
       (outcome && cart.isEmpty && cart.scans.entries.length === 0
         ? drawOutcome(outcome)

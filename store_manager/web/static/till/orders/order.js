@@ -1,34 +1,35 @@
 // One order at the till, with the steps that its status allows.
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
-import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, locationMark, orderTitle, places, statusMark } from "../../shared/orders/labels.js";
-import { printOrder } from "../../shared/orders/printing.js";
-import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
-import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
+import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
+import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { locationName, worksAt } from "../../ui/locations.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { locationName } from "../../ui/locations.js";
+import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
-import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describeBalances } from "../balances.js";
 import { paymentOf } from "../basket/tenders.js";
+import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
+import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { useScanField } from "../scan/scan-field.js";
+import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
 import { SetCustomer } from "./customer.js";
 import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
-import { Cancellation, Correction, correctableEntries, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
+import { Cancellation, Correction, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
 
 /** @import { Paid, Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
+/** @import { OrderAction } from "./actions.js" */
 /** @import { Outcome } from "./outcome.js" */
 /** @import { Order } from "../../shared/orders/refunds.js" */
 
@@ -44,29 +45,6 @@ const DIALOGS = {
 };
 
 /** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "customer"} Step */
-
-/** Return the steps that an order and the caller's role allow. The first is the likeliest. @param {Till} till @param {Order} order @returns {Step[]} */
-function stepsOf(till, order) {
-  const { status, lines } = order;
-  const isOwn = worksAt(order.location);
-  const isOpen = isOwn && (status === "CONFIRMED" || status === "PAID");
-  const isSold = status === "PAID" || status === "FULFILLED";
-  const hasGoodsOut = lines.some((line) => unitsToReturn(inUnits(line)) > 0);
-  const takesCustomer = isOwn && (isOpen || isSold) && !order.user_id && order.returns.length === 0;
-  /** @type {[Step, boolean][]} */
-  const steps = [
-    ["pay", status === "CONFIRMED" && may("pay_order")],
-    ["hand_over", status === "PAID" && order.location === till.location && may("fulfil_order")],
-    ["return", hasGoodsOut && till.mayAsk("return_items")],
-    ["exchange", hasGoodsOut && till.mayAsk("exchange_items")],
-    ["notes", isOpen && may("change_order")],
-    ["customer", takesCustomer && (order.entries.length > 0 ? till.mayAsk("set_customer") : may("change_order"))],
-    ["refund", isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n && till.mayAsk("return_items")],
-    ["correct", isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment")],
-    ["cancel", isOpen && till.mayAsk("give_up_items")],
-  ];
-  return steps.filter(([, isAllowed]) => isAllowed).map(([step]) => step);
-}
 
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
@@ -126,39 +104,59 @@ export function OrderPage({ till, id, deposit }) {
     await end({ ...outcome, sentences: [...outcome.sentences, ...describeBalances(paid)] });
   }
 
+  const onCancel = () => end(null);
+
   /** @param {Order} order */
-  function drawBody(order) {
-    const onCancel = () => end(null);
+  function drawPayment(order) {
+    // Only an order's last payment can have a rounding, so a deposit is the cash that was really taken.
+    const isPart = step === "deposit" && Number(deposit) < Number(order.due);
+    const asTaken = (/** @type {Paid} */ one) => paymentOf({ ...one, amount: one.amount + one.rounding }, till.places);
+    return h(
+      OrderPayment,
+      {
+        till,
+        order,
+        total: step === "deposit" ? deposit : order.due,
+        creditOwner: order.user_id ?? undefined,
+        allowsPart: true,
+        onPay: (payments, _change, paid) => pay(order, isPart ? paid.map(asTaken) : payments, paid),
+        onCancel,
+      },
+      h(OrderGoods, { order }),
+    );
+  }
+
+  /** @param {Order} order */
+  function draw(order) {
     if (step === "pay" || step === "deposit") {
-      const creditOwner = order.user_id ?? undefined;
-      // Only an order's last payment can have a rounding, so a deposit is the cash that was really taken.
-      const isPart = step === "deposit" && Number(deposit) < Number(order.due);
-      const asTaken = (/** @type {Paid} */ one) =>
-        paymentOf({ ...one, amount: one.amount + one.rounding }, till.places);
-      return h(
-        "div",
-        { class: "card order-step" },
-        h(OrderPayment, {
-          till,
-          order,
-          total: step === "deposit" ? deposit : order.due,
-          creditOwner,
-          allowsPart: true,
-          onPay: (payments, _change, paid) => pay(order, isPart ? paid.map(asTaken) : payments, paid),
-          onCancel,
-        }),
-      );
+      return drawPayment(order);
     }
+    const head = { title: orderTitle(order), marks: [statusMark(order), locationMark(order)], back };
     if (step === "exchange") {
-      return h(Exchange, { till, order, onEnd: end });
+      return [h(PaneHead, head), h(Exchange, { till, order, onEnd: end })];
     }
+    // An outcome offers its own receipt.
+    const isOffered = (/** @type {OrderAction} */ { name }) => name !== "print_receipt" || !outcome?.receipts?.length;
+    const { next, frequent, rare } = arrange(listActions(till, order, setStep).filter(isOffered));
+    const nextPane = [
+      outcome && drawOutcome(outcome),
+      h("div", { class: "order-standing" }, drawCustomer(order), drawBalance(order)),
+      order.location !== till.location && drawOtherLocation(till, order),
+      h(
+        "div",
+        { class: "next-steps" },
+        next && drawAction(next, "large"),
+        frequent.map((action) => drawAction(action, "quiet")),
+      ),
+    ];
     const props = { order, onCancel, finish: finish.bind(null, order) };
     return [
-      outcome && drawOutcome(outcome),
-      order.location !== till.location && drawOtherLocation(till, order),
-      h(Steps, { till, order, onStep: setStep }),
-      h(OrderCards, { till, order }),
-      h(OrderDetails, { order }),
+      h(
+        PaneHead,
+        { ...head, note: dateTime(order.created_at) },
+        rare.map((action) => drawAction(action, action.name === "cancel" ? "danger" : "quiet")),
+      ),
+      h(Panes, { next: nextPane, rest: h(OrderCards, { till, order }) }, h(OrderDetails, { order })),
       step &&
         h(
           Dialog,
@@ -170,20 +168,36 @@ export function OrderPage({ till, id, deposit }) {
     ];
   }
 
+  const back = [href("orders"), t("all_orders")];
+  return [!load.data && h(PaneHead, { title: t("order"), back }), loaded(load, draw)];
+}
+
+/** @param {OrderAction} action @param {string} look */
+const drawAction = ({ name, label, run }, look) => h(Action, { key: name, class: look, run }, label);
+
+/** @param {Order} order */
+const drawCustomer = ({ user_id, customer_name }) =>
+  h(
+    "p",
+    { class: user_id ? "customer-line" : "customer-line soft" },
+    icon("person"),
+    user_id ? h(CustomerName, { id: user_id, name: customer_name }) : t("no_customer"),
+  );
+
+/** Draw what is due, or else what the order came to. @param {Order} order */
+function drawBalance({ status, lines, total, due, paid, paid_back, currency }) {
+  const format = (/** @type {string} */ amount) => money(amount, currency);
+  if (lines.length === 0) {
+    return keyFigure(t("paid_back"), format(paid_back));
+  }
+  const note = (/** @type {string} */ text) => h("p", { class: "soft small" }, text);
+  if (status === "CONFIRMED") {
+    const deposit = texts("payment")("paid_of", { paid: format(paid), total: format(total) });
+    return [keyFigure(t("due"), format(due)), Number(paid) > 0 && note(deposit)];
+  }
   return [
-    h("a", { class: "back", href: href("orders") }, h("span", { "aria-hidden": "true" }, "‹ "), t("all_orders")),
-    loaded(load, (order) => [
-      h(
-        "div",
-        { class: "order-facts" },
-        h("h2", null, orderTitle(order)),
-        statusMark(order),
-        locationMark(order),
-        h("strong", null, h(CustomerName, { id: order.user_id, name: order.customer_name })),
-        h("span", { class: "soft" }, dateTime(order.created_at)),
-      ),
-      drawBody(order),
-    ]),
+    keyFigure(t(status === "PAID" ? "became_PAID" : "total"), format(total)),
+    Number(paid_back) > 0 && note(`${t("paid_back")} ${format(paid_back)}`),
   ];
 }
 
@@ -193,38 +207,5 @@ function drawOtherLocation(till, { location, status }) {
   const sentence = { CONFIRMED: "waits_elsewhere", PAID: "waits_elsewhere", FULFILLED: "sold_elsewhere" }[
     String(status)
   ];
-  return sentence && h(Notice, null, t(sentence, names));
-}
-
-/** @param {{ till: Till, order: Order, onStep: (step: Step) => void }} props */
-function Steps({ till, order, onStep }) {
-  const buttons = stepsOf(till, order).map((step) => {
-    const look = step === "pay" || step === "hand_over" ? "" : step === "cancel" ? "danger" : "quiet";
-    return h(
-      "button",
-      { key: step, type: "button", class: look, onClick: () => onStep(step) },
-      t(`step_${step}`, { due: money(order.due) }),
-    );
-  });
-  async function repeat() {
-    go(
-      "orders",
-      (await callOnce("POST", "/orders/{order_id}/repeat", { path: { order_id: order.order_id } })).order_id,
-    );
-  }
-  const isHere = order.location === till.location;
-  const mayChange = isHere && order.status === "CONFIRMED" && may("change_items");
-  const mayRepeat =
-    isHere && ["FULFILLED", "CANCELLED"].includes(order.status) && order.lines.length > 0 && may("repeat_order");
-  return h(
-    "div",
-    { class: "buttons" },
-    buttons.slice(0, 1),
-    mayChange && h(Action, { class: "quiet", run: () => till.changeOrder(order) }, t("change_items")),
-    order.status === "CONFIRMED" &&
-      may("print_order") &&
-      h(Action, { class: "quiet", run: () => printOrder(order.order_id, versionOf(order)) }, t("print_order")),
-    buttons.slice(1),
-    mayRepeat && h(Action, { class: "quiet", run: repeat }, t("repeat")),
-  );
+  return sentence && h("p", { class: "small" }, t(sentence, names));
 }

@@ -72,7 +72,7 @@ export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = []
     receipts.length > 0 &&
       h(
         "div",
-        { class: "buttons" },
+        { class: "next-steps" },
         receipts.map(({ label, orderId, entry }) =>
           h(Action, { class: "quiet", run: () => printReceipt(orderId, entry) }, label),
         ),

@@ -1,5 +1,6 @@
 // The payment step of an order or an exchange. The disk keeps its parts until they are sent to the store.
 
+import { orderTitle } from "../../shared/orders/labels.js";
 import { Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { useLoad } from "../../ui/loading.js";
@@ -11,8 +12,12 @@ import { PaymentStep } from "../payment-step.js";
 
 const t = texts("counter");
 
-/** @param {import("../payment-step.js").Props & { order: { order_id: string, number: string } }} props */
-export function OrderPayment({ order: { order_id: id, number }, ...step }) {
+/**
+ * The children say what is paid for.
+ * @param {import("../payment-step.js").Props & { order: import("../../shared/orders/refunds.js").Order, children?: import("../../ui/preact.js").ComponentChildren }} props
+ */
+export function OrderPayment({ order, children, ...step }) {
+  const { order_id: id, number } = order;
   const { till } = step;
   const stored = useLoad(() => till.partPayments.take(id), [id]);
   const changed = useRef(/** @type {Tender[] | undefined} */ (undefined));
@@ -58,5 +63,15 @@ export function OrderPayment({ order: { order_id: id, number }, ...step }) {
     save(tenders);
   }
 
-  return stored.isLoading ? null : h(PaymentStep, { ...step, tenders: stored.data?.tenders, onTenders, onPay });
+  return h(
+    "div",
+    { class: "order-payment" },
+    h(
+      "section",
+      { class: "paid-for", tabIndex: 0, "aria-label": orderTitle(order) },
+      h("h2", null, orderTitle(order)),
+      children,
+    ),
+    !stored.isLoading && h(PaymentStep, { ...step, tenders: stored.data?.tenders, onTenders, onPay }),
+  );
 }

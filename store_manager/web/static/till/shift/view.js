@@ -1,24 +1,25 @@
 // The till's shift: the float, cash in and out, its receipts, and the closing.
 
 import { mayOpenWithoutSale, openWithoutSale, reportShutDrawer } from "../../shared/equipment/drawer.js";
-import { PaperChoice, printReceipt } from "../../shared/orders/printing.js";
-import { CashMovements, drawerFigures, ShiftReport } from "../../shared/shift-report.js";
+import { figures, moneyOf, unitsOf } from "../../shared/orders/labels.js";
+import { CashMovements, drawerRows, ShiftReport, takingsRows } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
-import { dateTime, money, time } from "../../ui/formats.js";
-import { loaded, useLoad, usePages } from "../../ui/loading.js";
-import { Action, Empty, Notice } from "../../ui/notice.js";
+import { dateTime, money, number as numberText } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { Action, Empty } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href, pageUrl } from "../../ui/routes.js";
 import { Select } from "../../ui/select.js";
 import { may } from "../../ui/session.js";
-import { signedBy, tillLabel, tillName } from "../../ui/shop-names.js";
-import { pagedTable } from "../../ui/table.js";
+import { tillLabel, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { Alarms } from "../alarms.js";
 import { DrawerButton } from "../equipment/view.js";
+import { icon } from "../icons.js";
+import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { CashDialog, ClosingDialog } from "./dialogs.js";
+import { Receipts } from "./receipts.js";
 
-/** @import { Schema } from "../../ui/api.js" */
 /** @import { Till } from "../till.js" */
 /** @import { Shift } from "../../shared/shift-report.js" */
 
@@ -27,38 +28,63 @@ const t = texts("shift");
 /** Routes: the open shift, or the report of the shift with a number. @param {{ till: Till, path: string[] }} props */
 export function ShiftView({ till, path: [number] }) {
   const { code } = till;
-  const tills = till.shop.tills
-    .filter((one) => one.till === code || till.choices.includes(one))
+  return h(
+    "div",
+    { class: "stack" },
+    h(Alarms, { till }),
+    !code && h(NoShift, { till }),
+    code && (number ? h(Report, { code, shift: Number(number) }) : h(OpenShift, { key: code, till, code })),
+  );
+}
+
+/** Return the tills that this device may be, with their labels. @param {Till} till */
+const listTills = (till) =>
+  till.shop.tills
+    .filter((one) => one.till === till.code || till.choices.includes(one))
     .map((one) => [one.till, tillLabel(one)]);
+
+/** A device has no shift until it is a till. @param {{ till: Till }} props */
+function NoShift({ till }) {
+  const tills = listTills(till);
   const toSettings =
     may("change_shop") &&
     till.isOnline &&
     h("a", { class: "button", href: pageUrl("/office") + href("settings", "tills") }, t("to_settings"));
-  const choice = {
-    label: t("this_till"),
-    value: code ?? "",
-    options: code ? tills : [["", t("choose_till")], ...tills],
-  };
+  const choices = tills.map(([code, label]) =>
+    h(Action, { key: code, class: tills.length > 1 ? "quiet" : "", run: () => till.chooseTill(code) }, label),
+  );
+  return [
+    h(PaneHead, { title: t("shift") }),
+    h(
+      "div",
+      { class: "card no-shift" },
+      icon("shift"),
+      tills.length === 0
+        ? h(Empty, { title: t("no_tills"), text: t("no_tills_text") }, toSettings)
+        : h(Empty, { title: texts("counter")("which_till"), text: t("choose_till") }, choices),
+    ),
+    h(ThisDevice, { till }),
+  ];
+}
+
+/** It needs no connection. @param {{ till: Till }} props */
+function ThisDevice({ till }) {
+  const { code } = till;
+  const options = listTills(till);
   return h(
     "div",
-    { class: "stack shift" },
-    h(Alarms, { till }),
-    !number && till.isEvictable && h(Notice, { kind: "warn" }, texts("counter")("evictable")),
-    tills.length === 0 && h(Empty, { title: t("no_tills"), text: t("no_tills_text") }, toSettings),
-    !number &&
-      (tills.length > 1 || (tills.length === 1 && !code)) &&
-      h(Select, { ...choice, onChange: (one) => till.chooseTill(one) }),
+    { class: "card order-card this-device" },
+    h("h3", null, t("this_device")),
     code &&
-      (number
-        ? h(Report, { code, shift: Number(number) })
-        : h(OpenShift, { key: code, code, waitingSales: till.waitingSales })),
-    !number &&
-      h(
-        "div",
-        { class: "buttons" },
-        h(DrawerButton, null),
-        h("a", { class: "button quiet", href: href("equipment") }, texts("equipment")("link")),
-      ),
+      options.length > 1 &&
+      h(Select, { label: t("this_till"), value: code, options, onChange: (one) => till.chooseTill(one) }),
+    till.isEvictable && h("p", { class: "soft small" }, texts("counter")("evictable")),
+    h(
+      "div",
+      { class: "card-actions" },
+      h(DrawerButton, null),
+      h("a", { class: "button quiet", href: href("equipment") }, texts("equipment")("link")),
+    ),
   );
 }
 
@@ -69,13 +95,14 @@ function Report({ code, shift }) {
     [code, shift],
   );
   return [
-    h("a", { class: "back", href: href("shift") }, h("span", { "aria-hidden": "true" }, "‹ "), t("to_open_shift")),
+    h(PaneHead, { title: t("shift_number", { shift }), back: [href("shift"), t("to_open_shift")] }),
     loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload })),
   ];
 }
 
-/** @param {{ code: string, waitingSales: number }} props */
-function OpenShift({ code, waitingSales }) {
+/** @param {{ till: Till, code: string }} props */
+function OpenShift({ till, code }) {
+  const { waitingSales } = till;
   const load = useLoad(async () => (await call("GET", "/tills/{till}", { path: { till: code } })).open_shift, [code]);
   // A dialog keeps the shift that it was opened for, so that a repeated request can't reach the next shift.
   const [dialog, setDialog] = useState(
@@ -91,7 +118,7 @@ function OpenShift({ code, waitingSales }) {
   /** @param {Shift} shift */
   function draw(shift) {
     const isNew = !shift.receipts && !Number(shift.float_added);
-    const leftBefore = Number(shift.opening_cash) + Number(shift.opening_corrected ?? 0);
+    const leftBefore = unitsOf(shift.opening_cash) + unitsOf(shift.opening_corrected ?? "0");
     /** @param {"FLOAT" | "IN" | "OUT"} kind */
     const cashButton = (kind, look = "quiet") =>
       may("move_cash") &&
@@ -106,36 +133,57 @@ function OpenShift({ code, waitingSales }) {
         openWithoutSale().catch(reportShutDrawer);
       }
     }
-    return [
+    /** @param {string} look */
+    const closeButton = (look) => may("close_shift") && h(Action, { class: look, run: beginClosing }, t("close"));
+    /** @param {number} number @param {string} label */
+    const reportLink = (number, label) => h("a", { href: href("shift", String(number)) }, label);
+    const drawer = [
+      keyFigure(t("expected"), money(shift.expected)),
+      isNew
+        ? h(
+            "p",
+            { class: "soft small" },
+            leftBefore ? t("new_with_cash", { amount: moneyOf(leftBefore) }) : t("new_without_cash"),
+          )
+        : figures(drawerRows(shift)),
       h(
         "div",
-        { class: "order-facts" },
-        h("h2", null, `${tillName(code)} · ${t("shift_number", { shift: shift.shift })}`),
-        h("span", { class: "soft" }, t("opened_at", { time: dateTime(shift.opened_at) })),
-      ),
-      isNew && h(Notice, null, leftBefore ? t("new_with_cash", { amount: money(leftBefore) }) : t("new_without_cash")),
-      h(
-        "div",
-        { class: "buttons" },
-        cashButton("FLOAT", isNew ? "" : "quiet"),
+        { class: "next-steps" },
+        isNew ? cashButton("FLOAT", "large") : closeButton("large"),
         cashButton("IN"),
         cashButton("OUT"),
-        may("close_shift") && h(Action, { class: isNew ? "quiet" : "", run: beginClosing }, t("close")),
       ),
-      h("div", { class: "card stack" }, h("h3", null, t("drawer")), drawerFigures(shift), h(CashMovements, { shift })),
+    ];
+    return [
       h(
-        "div",
-        { class: "buttons" },
-        h("a", { class: "button quiet", href: href("shift", String(shift.shift)) }, t("report_so_far")),
-        shift.shift > 1 &&
-          h("a", { class: "button quiet", href: href("shift", String(shift.shift - 1)) }, t("last_closing")),
+        PaneHead,
+        {
+          title: `${tillName(code)} · ${t("shift_number", { shift: shift.shift })}`,
+          note: t("opened_at", { time: dateTime(shift.opened_at) }),
+        },
+        isNew ? closeButton("quiet") : cashButton("FLOAT"),
+        reportLink(shift.shift, t("report_so_far")),
+        shift.shift > 1 && reportLink(shift.shift - 1, t("last_closing")),
       ),
-      may("list_receipts") && h(Receipts, { shift }),
+      h(
+        Panes,
+        {
+          next: drawer,
+          rest: [
+            h("div", { class: "card order-card movements" }, h(CashMovements, { shift })),
+            h(ThisDevice, { till }),
+          ],
+        },
+        drawTakings(shift),
+        may("list_receipts") && h(Receipts, { shift }),
+      ),
     ];
   }
 
   return [
+    !load.data && h(PaneHead, { title: tillName(code) }),
     loaded(load, draw),
+    !load.data && h(ThisDevice, { till }),
     dialog &&
       (dialog.kind === "close"
         ? h(ClosingDialog, {
@@ -148,55 +196,19 @@ function OpenShift({ code, waitingSales }) {
   ];
 }
 
-/** @param {{ shift: Shift }} props */
-function Receipts({ shift: { till, shift, receipts: count } }) {
-  const pages = usePages(
-    async (cursor) => {
-      const { receipts, next } = await call("GET", "/tills/{till}/shifts/{shift}/receipts", {
-        path: { till, shift },
-        query: { cursor },
-      });
-      return { rows: receipts, next };
-    },
-    [till, shift, count],
-  );
-  /** @param {Schema<"TillReceipt">} receipt */
-  function describe({ number, kind, order_id, at, made_by }) {
-    const name = t(`receipt_${kind}`, { number });
-    const facts = h("span", { class: "soft small" }, [time(at), signedBy(made_by)].filter(Boolean).join(" · "));
-    return h(
-      "div",
-      { class: "order-summary" },
-      order_id ? h("a", { href: href("orders", order_id) }, name) : name,
-      facts,
-    );
-  }
-  /** @param {Schema<"TillReceipt">} receipt */
-  const printButton = ({ order_id, entry, number }) =>
-    order_id &&
-    h(
-      Action,
-      {
-        class: "bare",
-        run: () => printReceipt(order_id, entry ?? undefined, { copy: true }),
-        "aria-label": t("print_receipt", { number }),
-      },
-      texts("orders")("print"),
-    );
+/** @param {Shift} shift */
+function drawTakings(shift) {
+  const rows = takingsRows(shift);
   return h(
     "div",
-    { class: "card stack" },
-    h("h3", null, t("receipts")),
-    pagedTable({
-      label: t("receipts"),
-      pages,
-      empty: h("p", { class: "soft" }, t("no_receipts")),
-      columns: [
-        { title: t("receipt"), cell: describe },
-        { title: t("amount"), isNumber: true, cell: (receipt) => money(receipt.amount) },
-        { title: texts("orders")("print"), hasHiddenTitle: true, isNumber: true, cell: printButton },
-      ],
-    }),
-    h(PaperChoice, null),
+    { class: "card order-card" },
+    h(
+      "div",
+      { class: "shift-figures" },
+      keyFigure(t("net_sales"), money(shift.sales)),
+      Number(shift.returns) !== 0 && keyFigure(t("returns"), money(shift.returns)),
+      keyFigure(t("receipt_count"), numberText(shift.receipts)),
+    ),
+    rows.length > 0 && figures(rows),
   );
 }

@@ -1,0 +1,64 @@
+// The receipts of a shift, each of which opens its sale or is printed again.
+
+import { printReceipt } from "../../shared/orders/printing.js";
+import { call } from "../../ui/api.js";
+import { money, time } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
+import { usePages } from "../../ui/loading.js";
+import { Action, Empty } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
+import { signedBy } from "../../ui/shop-names.js";
+import { texts } from "../../ui/texts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+
+const t = texts("shift");
+
+/** @param {Schema<"TillReceipt">} receipt */
+const printButton = ({ order_id, entry, number }) =>
+  order_id &&
+  h(
+    Action,
+    {
+      class: "bare",
+      run: () => printReceipt(order_id, entry ?? undefined, { copy: true }),
+      "aria-label": t("print_receipt", { number }),
+    },
+    texts("orders")("print"),
+  );
+
+/** @param {{ shift: Schema<"Shift"> }} props */
+export function Receipts({ shift: { till, shift, receipts: count } }) {
+  const pages = usePages(
+    async (cursor) => {
+      const { receipts, next } = await call("GET", "/tills/{till}/shifts/{shift}/receipts", {
+        path: { till, shift },
+        query: { cursor },
+      });
+      return { rows: receipts, next };
+    },
+    [till, shift, count],
+  );
+  return h(
+    "div",
+    { class: "card order-card" },
+    h("h3", null, t("receipts")),
+    list({
+      label: t("receipts"),
+      rows: pages,
+      keyOf: ({ number }) => String(number),
+      linkTo: ({ order_id }) => (order_id ? href("orders", order_id) : false),
+      empty: h(Empty, { title: t("no_receipts") }),
+      columns: [
+        {
+          title: t("receipt"),
+          cell: ({ kind, number }) => t(`receipt_${kind}`, { number }),
+          note: ({ at, made_by }) => [time(at), signedBy(made_by)].filter(Boolean).join(" · "),
+        },
+        { title: t("amount"), isNumber: true, place: "figure", cell: (receipt) => money(receipt.amount) },
+        { title: texts("orders")("print"), place: "action", cell: printButton },
+      ],
+    }),
+  );
+}
