@@ -5,6 +5,8 @@ import { h } from "../ui/preact.js";
 const PATHS = {
   menu: "M4 7h16M4 12h16M4 17h16",
   close: "M6 6l12 12M18 6L6 18",
+  search: "M17.5 11a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0M15.8 15.8L20 20",
+  plus: "M12 5v14M5 12h14",
   home: "M3.5 11.5L12 4l8.5 7.5M6 9.5V20h4v-5.5h4V20h4V9.5",
   products: "M4 4h7.5l8.5 8.5-7.5 7.5L4 11.5zM8.4 8.4h.2",
   stock: "M4 8l8-4 8 4v8l-8 4-8-4zM4 8l8 4 8-4M12 12v8",

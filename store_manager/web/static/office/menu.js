@@ -2,6 +2,7 @@
 
 import { call, serverNow } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
+import { OTHER_LANGUAGE } from "../ui/language.js";
 import { useLoad } from "../ui/loading.js";
 import { useLocation } from "../ui/locations.js";
 import { h, useState } from "../ui/preact.js";
@@ -67,9 +68,10 @@ export function MenuButton() {
     isOpen &&
       h(
         Dialog,
-        { title: t("title"), onClose },
+        { title: t("title"), closesOutside: true, onClose },
         h("button", { ...look, "aria-label": ui("close"), onClick: onClose }, icon("close")),
         h(Menu, { isUnfolded: true, onChoose: onClose }),
+        h("a", { class: "button quiet", ...OTHER_LANGUAGE.link }, OTHER_LANGUAGE.name),
       ),
   );
 }

@@ -1,4 +1,4 @@
-// The back office: the menu, and the view that the address names.
+// The back office: the bar, the menu, and the view that the address names.
 
 import { Unanswered } from "../ui/api.js";
 import { Bar, focusMain, start } from "../ui/frame.js";
@@ -13,6 +13,7 @@ import { texts } from "../ui/texts.js";
 import { Menu, MenuButton } from "./menu.js";
 import { Outage } from "./outage.js";
 import { ReportProgress } from "./report-progress.js";
+import { SearchButton, SearchPlace } from "./search/opening.js";
 import { viewNamed } from "./views.js";
 
 /** @import { Route } from "../ui/routes.js" */
@@ -69,4 +70,16 @@ function LazyView({ entry, ...route }) {
   return loaded({ ...module, reload: async () => location.reload() }, ({ View }) => h(View, route));
 }
 
-start("office", Office, ({ page }) => [h(Bar, { page }, useSession().session && h(MenuButton, null)), h(Outage, null)]);
+/** @param {{ page: string }} props */
+function OfficeBar({ page }) {
+  const { session, shop } = useSession();
+  const isOpen = session && !shop?.needs_opening;
+  return [
+    h(Bar, { page, menu: session && h(MenuButton, null) }, isOpen && h(SearchButton, null)),
+    // What one person has found is not for the next one.
+    isOpen && h(SearchPlace, { key: `${session.name} ${session.role}` }),
+    h(Outage, null),
+  ];
+}
+
+start("office", Office, OfficeBar);

@@ -16,6 +16,7 @@ import { texts } from "../ui/texts.js";
  * @property {boolean} [needsChain] A shop with one location does not have the view.
  * @property {boolean} [needsMail] A store without a mail server does not have the view.
  * @property {boolean} [needsAddress] A shop without an address for invoices does not have the view.
+ * @property {boolean} [takesScans] The search leaves scans alone there, also while the view loads or shows its result.
  * @property {string[]} [pages] The second parts of its routes, if each has an entry in the menu. The first is the default.
  * @property {() => Promise<{ View: ComponentType<Route> }>} load
  */
@@ -24,11 +25,29 @@ import { texts } from "../ui/texts.js";
 const VIEWS = [
   { name: "home", group: "home", needs: "report_sales_by_day", load: () => import("./home/view.js") },
   { name: "products", group: "products", needs: "list_products", load: () => import("./products/view.js") },
-  { name: "labels", group: "products", needs: "draw_barcode", load: () => import("./labels/view.js") },
+  {
+    name: "labels",
+    group: "products",
+    needs: "draw_barcode",
+    takesScans: true,
+    load: () => import("./labels/view.js"),
+  },
   { name: "import", group: "products", needs: "list_products", load: () => import("./import/view.js") },
   { name: "stock", group: "stock", needs: "report_low_stock", load: () => import("./stock/view.js") },
-  { name: "delivery", group: "stock", needs: "batch_adjustments", load: () => import("./delivery/view.js") },
-  { name: "stocktake", group: "stock", needs: "batch_counts", load: () => import("./stocktake/view.js") },
+  {
+    name: "delivery",
+    group: "stock",
+    needs: "batch_adjustments",
+    takesScans: true,
+    load: () => import("./delivery/view.js"),
+  },
+  {
+    name: "stocktake",
+    group: "stock",
+    needs: "batch_counts",
+    takesScans: true,
+    load: () => import("./stocktake/view.js"),
+  },
   {
     name: "transfers",
     group: "stock",

@@ -8,8 +8,11 @@ import { texts } from "./texts.js";
 
 const t = texts("ui");
 
-/** Open for as long as it is drawn. @param {{ title: string, onClose: () => void, children?: ComponentChildren }} props */
-export function Dialog({ title, onClose, children }) {
+/**
+ * Open for as long as it is drawn. With `closesOutside`, a tap beside it closes it too, which suits one without a form.
+ * @param {{ title: string, class?: string, closesOutside?: boolean, onClose: () => void, children?: ComponentChildren }} props
+ */
+export function Dialog({ title, class: look = "", closesOutside, onClose, children }) {
   const ref = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const id = useId();
   useLayoutEffect(() => {
@@ -31,7 +34,15 @@ export function Dialog({ title, onClose, children }) {
       onClose();
     }
   }
-  return h("dialog", { ref, class: "dialog", "aria-labelledby": id, onCancel }, h("h2", { id }, title), children);
+  /** A tap on the backdrop goes to the dialog, as one on its padding does. @param {MouseEvent} event */
+  function onClick({ target, clientX, clientY }) {
+    const box = closesOutside && target === ref.current && ref.current?.getBoundingClientRect();
+    if (box && (clientX < box.left || clientX > box.right || clientY < box.top || clientY > box.bottom)) {
+      onClose();
+    }
+  }
+  const attributes = { ref, class: `dialog ${look}`.trim(), "aria-labelledby": id, onCancel, onClick };
+  return h("dialog", attributes, h("h2", { id }, title), children);
 }
 
 /** @type {(question: Question & { answer: (isConfirmed: boolean) => void }) => void} */

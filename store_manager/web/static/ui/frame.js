@@ -57,26 +57,32 @@ function Frame({ page, App, PageBar }) {
   );
 }
 
-/** @param {{ page: string, children?: ComponentChildren }} props `children` come before the shop's name. */
-export function Bar({ page, children }) {
-  const links = PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
+/** @param {{ page: string, menu?: ComponentChildren, children?: ComponentChildren }} props `menu` comes before the shop's name, and `children` after it. */
+export function Bar({ page, menu, children }) {
+  const links = PAGES.filter(([name, operation]) => name !== page && may(operation)).map(([name]) =>
     h(
       "a",
-      { href: pageUrl(`/${name}`), class: `to-${name}`, "aria-current": name === page ? "page" : undefined },
+      { href: pageUrl(`/${name}`), class: "button quiet" },
       t(`page_${name}`),
+      h(
+        "svg",
+        { class: "page-arrow", viewBox: "0 0 16 16", "aria-hidden": "true" },
+        h("path", { d: "M4.5 11.5l7-7M6 4.5h5.5V10" }),
+      ),
     ),
   );
   return h(
     "header",
     { class: "bar frame" },
     h("button", { type: "button", class: "skip quiet", onClick: focusMain }, t("skip")),
-    children,
+    menu,
     h(
       "a",
       { class: "home", href: pageUrl("/") },
       h("img", { src: `${ROOT}/static/shop/icon.svg`, alt: "", width: 24, height: 24 }),
       h("span", null, shop()?.name || "Store Manager"),
     ),
+    children,
     h("nav", { class: "pages", "aria-label": t("pages") }, links),
     h(Who, null),
     h("a", { class: "language", ...OTHER_LANGUAGE.link }, OTHER_LANGUAGE.name),

@@ -6,6 +6,14 @@ const t = texts("ui");
 
 const askAboutForm = () => confirm({ title: t("leave_question"), action: t("leave"), isDanger: true });
 
+/** Go to an address as a link does, so that a view with something unsaved asks first. @param {string} address */
+export function follow(address) {
+  const link = document.body.appendChild(document.createElement("a"));
+  link.href = address;
+  link.click();
+  link.remove();
+}
+
 /** Ask before a link leads away from something unsaved. @param {boolean} hasChanges @param {() => Promise<boolean>} [ask] */
 export function useLeaveQuestion(hasChanges, ask = askAboutForm) {
   useLayoutEffect(() => {

@@ -1,0 +1,44 @@
+// Finds the pages of the back office by their titles: the entries of the menu, and the single reports.
+
+import { plain } from "../../shared/plain-text.js";
+import { texts } from "../../ui/texts.js";
+import { allowedReports } from "../reports/names.js";
+import { allowedViews, linksTo, viewNamed } from "../views.js";
+
+const menu = texts("menu");
+
+/** @param {string} text */
+const wordsOf = (text) => plain(text).match(/[\p{L}\p{N}]+/gu) ?? [];
+
+/** Return the pages that the caller may open. The note names their group in the menu. */
+function listPages() {
+  const views = allowedViews().flatMap((view) =>
+    linksTo(view).map(({ address, title }) => ({
+      address,
+      title,
+      note: view.name === view.group ? "" : menu(view.group),
+      icon: view.group,
+    })),
+  );
+  const reports = (viewNamed("reports") ? allowedReports() : []).map(({ address, title }) => ({
+    address,
+    title,
+    note: menu("reports"),
+    icon: /** @type {const} */ ("reports"),
+  }));
+  return [...views, ...reports];
+}
+
+/** Tell whether each typed word begins a word of a label. @param {string} label @param {string} text */
+const hasWords = (label, text) => wordsOf(text).every((typed) => wordsOf(label).some((word) => word.startsWith(typed)));
+
+/** @param {{ title: string }} page @param {string} text */
+export const beginsWith = ({ title }, text) => wordsOf(title).join(" ").startsWith(wordsOf(text).join(" "));
+
+/** Return the pages that a text names. Those that it names only by their group come last. @param {string} text */
+export function findPages(text) {
+  const found = listPages().filter(({ title, note }) => hasWords(`${title} ${note}`, text));
+  const byBeginning = found.filter((page) => beginsWith(page, text));
+  const byTitle = found.filter((page) => hasWords(page.title, text));
+  return [...new Set([...byBeginning, ...byTitle, ...found])];
+}

@@ -1,0 +1,164 @@
+// What the search asks the server, and how each kind of record reads as a result.
+
+import { pricedAt } from "../../shared/at-location.js";
+import { priceText } from "../../shared/measures.js";
+import { orderTitle } from "../../shared/orders/labels.js";
+import { isOpen } from "../../shared/orders/readiness.js";
+import { call, Refused } from "../../ui/api.js";
+import { date, dateTime, money } from "../../ui/formats.js";
+import { currentLocation } from "../../ui/locations.js";
+import { href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { nameOf, salePriceOf } from "../goods/catalogue.js";
+import { viewNamed } from "../views.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Operation } from "../../ui/schema.js" */
+/** @import { Product } from "../goods/catalogue.js" */
+/**
+ * @typedef {object} Result
+ * @property {string} address
+ * @property {string} title
+ * @property {string} [note] Its second line.
+ * @property {string} [amount]
+ * @property {boolean} [isExact] The text is its code or number.
+ */
+/** @typedef {{ results: Result[], hasMore?: boolean }} Found */
+/**
+ * @typedef {object} Source
+ * @property {string} name That of the view which lists its records, and of the text which is its title.
+ * @property {import("../icons.js").IconName} icon
+ * @property {Operation[]} needs
+ * @property {(text: string) => Promise<Found>} find
+ */
+
+export const MAX_RESULTS = 4;
+/** The API searches for no longer text. It reads a longer barcode. */
+const MAX_SEARCH_LENGTH = 100;
+/** Fewer letters begin the names of too many customers to search their sales. */
+const MIN_NAME_LENGTH = 3;
+const INVOICE_NUMBER = /\b(\d{4})[-/ ](\d\d)[-/ ](?:(R\d{10})[-/ ])?(\d{1,9})\b/i;
+
+/** @type {Found} */
+const NOTHING = { results: [] };
+
+/** @param {...(string | false | null | undefined)} parts */
+const joined = (...parts) => parts.filter(Boolean).join(" · ");
+
+/** Return what a request finds, or null if it is refused with one of these statuses. @template T @param {Promise<T>} request @param {number[]} statuses */
+const unlessRefused = (request, statuses) =>
+  request.catch((error) =>
+    error instanceof Refused && statuses.includes(error.status) ? null : Promise.reject(error),
+  );
+
+/** @param {string} text */
+const searchFor = (text) => ({ query: { search: text, limit: MAX_RESULTS }, quiet: true });
+
+/** @param {string} text */
+const isSearchable = (text) => text.length <= MAX_SEARCH_LENGTH;
+
+/** @param {Product} product @returns {Result} */
+function describeProduct(product) {
+  const priced = pricedAt(product, currentLocation());
+  const price = salePriceOf(priced) ?? priced.price;
+  return {
+    address: href("products", product.product_id),
+    title: nameOf(product),
+    note: joined(product.sku, product.category),
+    amount: product.open_price ? "" : priceText(price, product.unit ?? undefined, product.price_per ?? 1),
+  };
+}
+
+/** The product with this barcode, SKU or scale label comes first. @type {Source["find"]} */
+async function findProducts(text) {
+  const [scan, page] = await Promise.all([
+    may("scan_product")
+      ? unlessRefused(call("GET", "/products/scan", { query: { code: text }, quiet: true }), [404])
+      : null,
+    isSearchable(text) ? call("GET", "/products", searchFor(text)) : null,
+  ]);
+  const exact = scan ? [{ ...describeProduct(scan.product), isExact: true }] : [];
+  const others = (page?.products ?? []).filter((one) => one.product_id !== scan?.product.product_id);
+  return { results: [...exact, ...others.map(describeProduct)], hasMore: Boolean(page?.next) };
+}
+
+/** @type {Source["find"]} */
+async function findCustomers(text) {
+  const { users, next } = await call("GET", "/users", searchFor(text));
+  const results = users.map(({ user_id, name, phone, email }) => ({
+    address: href("customers", user_id),
+    title: name ?? texts("orders")("erased_customer"),
+    note: joined(phone, email),
+  }));
+  return { results, hasMore: Boolean(next) };
+}
+
+/** @param {string} number */
+const plainNumber = (number) => number.toUpperCase().replace(/[^\p{L}\p{N}]/gu, "");
+
+/** @param {Schema<"OrderSummary">} order @param {string} text @returns {Result} */
+function describeOrder(order, text) {
+  const { order_id, number, status, lines, total, refunded, currency } = order;
+  const showsStatus = isOpen(order) || status === "CANCELLED";
+  return {
+    address: href("sales", order_id),
+    title: orderTitle(order),
+    note: joined(showsStatus && texts("orders")(`status_${status}`), order.customer_name, dateTime(order.created_at)),
+    amount: money(lines.length > 0 ? total : `-${refunded}`, currency),
+    isExact: plainNumber(number) === plainNumber(text),
+  };
+}
+
+/** @type {Source["find"]} */
+async function findSales(text) {
+  if (text.length < MIN_NAME_LENGTH && !/\d/.test(text)) {
+    return NOTHING;
+  }
+  const { orders, next } = await call("GET", "/orders", searchFor(text));
+  return { results: orders.map((order) => describeOrder(order, text)), hasMore: Boolean(next) };
+}
+
+/** An invoice opens as its sale. One of another location is refused, and is then not the caller's to see. @type {Source["find"]} */
+async function findInvoices(text) {
+  const number = text.match(INVOICE_NUMBER)?.slice(1).filter(Boolean).join("-");
+  const invoice =
+    number && (await unlessRefused(call("GET", "/invoices/{number}", { path: { number }, quiet: true }), [403, 404]));
+  if (!invoice) {
+    return NOTHING;
+  }
+  const result = {
+    address: href("sales", invoice.order_id),
+    title: texts("invoices")(invoice.kind, { number: invoice.number }),
+    note: joined(invoice.buyer.name, date(invoice.issued_on)),
+    amount: money(invoice.kind === "INVOICE" ? invoice.total : `-${invoice.total}`, invoice.currency),
+    isExact: true,
+  };
+  return { results: [result] };
+}
+
+/** @type {Source["find"]} */
+async function findSuppliers(text) {
+  const { suppliers, next } = await call("GET", "/suppliers", searchFor(text));
+  const results = suppliers.map(({ supplier_id, name, contact, phone, email }) => ({
+    address: href("suppliers", supplier_id),
+    title: name,
+    note: joined(contact, phone, email),
+  }));
+  return { results, hasMore: Boolean(next) };
+}
+
+/** @param {Source["find"]} find @returns {Source["find"]} */
+const unlessTooLong = (find) => async (text) => (isSearchable(text) ? find(text) : NOTHING);
+
+/** In the order of their groups. @type {Source[]} */
+const SOURCES = [
+  { name: "products", icon: "products", needs: ["list_products"], find: findProducts },
+  { name: "customers", icon: "customers", needs: ["list_users"], find: unlessTooLong(findCustomers) },
+  { name: "sales", icon: "sales", needs: ["list_orders"], find: unlessTooLong(findSales) },
+  { name: "invoices", icon: "file", needs: ["get_invoice", "list_orders"], find: findInvoices },
+  { name: "suppliers", icon: "stock", needs: ["list_suppliers"], find: unlessTooLong(findSuppliers) },
+];
+
+/** Return the sources that the caller may ask, and whose records the caller may open. */
+export const allowedSources = () => SOURCES.filter(({ name, needs }) => viewNamed(name) && needs.every(may));
