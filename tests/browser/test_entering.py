@@ -2,20 +2,10 @@
 
 from selenium.webdriver import Keys
 
-from store_manager import clocks
+from tests.support.browser.scanner import type_then_scan
 from tests.support.browser.sites import unique_word
 from tests.support.browser.till_driver import booked, choose_more, open_counter, pay, scan, stock_of, total_is
 from tests.support.shop.staff import Team, reopen
-
-
-def type_then_scan(page, typed, code):
-    """Type as a hand does, then as a scanner does. Each key has its own time, so a busy machine changes nothing."""
-    at_s = clocks.system_time().timestamp()
-    keys = [(key, 0.4) for key in typed] + [(key, 0.01 if place else 1) for place, key in enumerate([*code, "Enter"])]
-    for key, pause_s in keys:
-        at_s += pause_s
-        event = {"type": "keyDown", "key": key, "text": "\r" if key == "Enter" else key, "timestamp": at_s}
-        page.driver.execute_cdp_cmd("Input.dispatchKeyEvent", event)
 
 
 def test_a_product_with_only_a_name_and_a_price_sells_without_a_question(page, site):

@@ -2,6 +2,7 @@
 
 from selenium.webdriver import Keys
 
+from tests.support.browser.scanner import type_then_scan
 from tests.support.browser.sites import unique_word
 
 
@@ -41,14 +42,6 @@ def test_on_a_phone_a_button_opens_the_whole_menu(page):
     assert page.driver.current_url.endswith("#/suppliers")
 
 
-def scan(page, code):
-    """The keys get their times from the test, so that a busy machine does not turn the scanner into a hand."""
-    start_s = page.driver.execute_script("return Date.now() / 1000")
-    for key in [*code, "Enter"]:
-        event = {"type": "keyDown", "key": key, "text": "\r" if key == "Enter" else key, "timestamp": start_s}
-        page.driver.execute_cdp_cmd("Input.dispatchKeyEvent", event)
-
-
 def test_the_search_takes_keys_and_scans_and_shows_a_viewer_no_customer(page, site):
     word = unique_word()
     tea, cup = site.product(name=f"{word} <b>thé</b>"), site.product()
@@ -58,15 +51,15 @@ def test_the_search_takes_keys_and_scans_and_shows_a_viewer_no_customer(page, si
     page.field("Name").send_keys(Keys.CONTROL, "k")
     page.fill("Search", f"karim {word}")
     page.see(f"Customers Karim {word}")
-    scan(page, cup["barcode"])
+    type_then_scan(page, "", cup["barcode"])
     page.see("Leave without saving?")
     page.click("Cancel")
     assert page.field("Name").get_attribute("value") == "Jam 1/2"
 
     page.open("/office#/labels")
-    page.field("Barcode")
+    page.field("Scan a barcode")
     page.driver.execute_script("document.activeElement.blur()")
-    scan(page, cup["barcode"])
+    type_then_scan(page, "", cup["barcode"])
     page.row(cup["name"])
     assert page.driver.current_url.endswith("#/labels")
 
@@ -78,10 +71,10 @@ def test_the_search_takes_keys_and_scans_and_shows_a_viewer_no_customer(page, si
     page.wait(lambda: f"{word} <b>thé</b>" in page.dialog(), "the product")
     assert "Karim" not in page.dialog()
     page.check("search")
-    page.type(Keys.ENTER)
+    page.type(Keys.ARROW_DOWN, Keys.ENTER)
     page.wait(lambda: page.driver.current_url.endswith(tea["product_id"]), "the product's page")
     page.see_no("1 result")
-    scan(page, cup["barcode"])
+    type_then_scan(page, "", cup["barcode"])
     page.wait(lambda: page.driver.current_url.endswith(cup["product_id"]), "the scanned product's page")
     asked = page.driver.execute_script("return performance.getEntriesByType('resource').map((one) => one.name)")
     assert [address for address in asked if "/users" in address or "/orders?search" in address] == []

@@ -29,6 +29,9 @@ export class KeyReader {
     if (ctrlKey || metaKey || repeat) {
       return null;
     }
+    if (key.startsWith("Arrow")) {
+      this.#keys.clear(); // a hand is choosing a result
+    }
     if (key !== "Enter" && key !== "Tab") {
       this.#keys.note(event);
       this.#lastCharacterMs = key.length === 1 ? timeStamp : this.#lastCharacterMs;
