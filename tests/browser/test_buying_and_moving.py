@@ -73,7 +73,7 @@ def test_goods_move_to_another_shop_once_although_responses_are_lost(page, site)
     site.line.mend()
     page.driver.refresh()
     page.click("Save the delivery")
-    page.see("The goods are in stock.", "Status Received")
+    page.see("The goods are in stock.", f"{site.get(url)['number']} Received")
     assert [held(site, tea), held(site, tea, "north")] == [(8, "16.00"), (2, "4.00")]
     assert held(site, cheese, "north") == (1500, "30.00")
 
@@ -114,7 +114,7 @@ def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(pag
     page.fill("Lead time in days", "3")
     page.check("supplier-form")
     page.click("Save")
-    page.see("Lead time in days 3")
+    page.see("Lead time 3 days")
     page.click("New purchase order")
     scan(page, tea, mug)
     page.fill(f"Quantity of {mug['name']}", "5")
@@ -129,7 +129,7 @@ def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(pag
     page.click("Mark as ordered")
     page.see("Mark this as ordered?")
     page.click("Mark as ordered")
-    page.see("Status Ordered", "$56.34")
+    page.see(f"Ordered {name}", "$56.34")
     assert page.row(tea["name"]).endswith("T-1 24 2 \N{MULTIPLICATION SIGN} 12 2.035 $48.84")
     page.click("Print")
     printed = "return document.getElementById('receipt')?.contentDocument.body?.textContent.includes('T-1')"

@@ -29,4 +29,4 @@ def test_a_manager_voids_an_unpaid_load_and_then_replaces_and_voids_the_card(pag
     page.click("Void")
     page.fill("Reason", "Stolen")
     page.click("Void the card")
-    page.see("Balance $0.00", "Voided · Stolen")
+    page.see("Balance $0.00", "Voided Stolen")

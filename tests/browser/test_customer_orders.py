@@ -112,7 +112,7 @@ def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, method, due):
 def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(page, site):
     bike, bell, serial = site.product(), site.product(), unique_word().upper()
     page.open(f"/office#/products/{bike['product_id']}")
-    page.click("More")
+    page.click("More details")
     page.click("Ask for a note or serial number")
     page.click("Save")
     page.wait(lambda: site.get(f"/products/{bike['product_id']}")["asks_for_note"], "the saved product")

@@ -19,7 +19,7 @@ def test_a_product_with_only_a_name_and_a_price_sells_without_a_question(page, s
     page.check("product-new-plain")
     page.fill("Minimum stock", "")
     page.click("Create the product")
-    page.see("Print labels")
+    page.see("Add another product")
     (latte,) = site.get(f"/products?search={name}")["products"]
     assert latte["sku"].startswith("CAFE")
     assert len(latte["sku"]) <= 16, "a longer code gets a QR label, which laser scanners can't read"

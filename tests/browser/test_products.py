@@ -6,6 +6,7 @@ import re
 from PIL import Image
 from selenium.webdriver import Keys
 
+from tests.support.browser.order_pages import items_of
 from tests.support.browser.sites import unique_barcode, unique_word
 
 
@@ -43,6 +44,36 @@ def test_an_owner_creates_a_product_and_then_a_copy_of_it(page, site):
     [first], [copy] = (site.get(f"/products?sku={sku}")["products"] for sku in (word, f"{word}-L"))
     assert [first[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", barcode]
     assert [copy[name] for name in ("price", "cost", "barcode")] == ["12.50", "4.00", None]
+
+
+def test_a_product_shows_its_sales_its_open_orders_and_what_is_on_order(page, site):
+    tea, other = site.product(20, price="10.37", cost="4.00"), site.product()
+    pack = site.product(None, pack_of=tea["product_id"], pack_units=6)
+    supplier = site.post("/suppliers", {"name": f"Orchard {unique_word()}"})
+    sale = site.post("/sales", {"items": items_of(tea, 3), "payments": [{"method": "CARD"}]})
+    order, unrelated = (site.post("/orders", {"items": items_of(product)}) for product in (pack, other))
+    purchase = {"supplier_id": supplier["supplier_id"], "items": items_of(tea, 24)}
+    sent, _draft = (site.post("/purchase-orders", purchase) for _ in range(2))
+    site.post(f"/purchase-orders/{sent['purchase_order_id']}/dispatch")
+    site.post(f"/purchase-orders/{sent['purchase_order_id']}/arrivals", {"items": items_of(tea, 5)})
+
+    page.open(f"/office#{url_of(tea)}", width=375)
+
+    page.see("Price $10.37 Margin 61%", "16 available · 6 reserved", "Sold 3 in the last 30 days")
+    page.see(f"Open orders 6 Order {order['number']} 6", f"Recent sales Sale {sale['number']} 3", "On order 19")
+    assert "Draft" in page.row(f"{supplier['name']} 24")
+    assert unrelated["number"] not in page.text()
+    page.click("More")
+    page.check("product-activity")
+    page.type(Keys.ARROW_UP)
+    assert page.driver.switch_to.active_element.text == "Archive"
+    page.type(Keys.ENTER)
+    page.see(f"Archive {tea['name']}?")
+    page.type(Keys.ESCAPE)
+    page.wait(lambda: page.driver.switch_to.active_element.text == "More", "the focus on the menu's button")
+    page.see_no("Archive")
+    page.click(supplier["name"], row=f"{supplier['name']} 19")
+    page.see(f"Purchase order {sent['number']}")
 
 
 def test_a_price_changes_without_undoing_what_a_colleague_changed(page, site):
@@ -132,7 +163,7 @@ def test_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     page.click(lamp["name"])
     page.see("Not counted")
     assert not page.find("button", "Save")
-    assert not page.find("button", "Archive")
+    assert not page.driver.find_elements("css selector", ".action-menu .danger")
 
 
 def test_the_former_view_of_prices_leads_to_the_list_where_its_changes_can_still_be_undone(page, site):

@@ -136,9 +136,10 @@ def test_an_owner_offers_points_and_a_discount_and_sees_the_points_of_a_customer
 
     page.open(f"/office#/customers/{user_id}")
 
-    page.see("130 points, worth $1.30", f"{first['number']} +200")
+    page.see("Purchases 2 last on", "Debt $0.00", "Loyalty points 130 worth $1.30", f"Sale {first['number']}")
+    assert "+200" in page.row(f"· {first['number']}")
     assert "-115" in page.row("Spent")
     page.check()
     page.click("Void the points")
     page.click("Void the points")
-    page.see("0 points, worth $0.00", "Voided")
+    page.see("Loyalty points 0 worth $0.00", "Voided")

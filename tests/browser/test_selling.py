@@ -53,9 +53,9 @@ def test_a_customer_is_found_with_orders_and_store_credit(page, site, seller):
     page.click(user["name"])
     page.see("Store credit $11.50", order["number"])
     page.check("customer")
-    assert "Erase" not in page.text()
+    assert "Erase" not in page.driver.page_source.partition("<main")[2].partition("</main>")[0]
     assert "Reports" not in page.text()
-    page.click(order["number"])
+    page.click(f"Sale {order['number']}")
     page.see("Refund · Store credit", user["name"])
     page.check("sale")
 

@@ -75,7 +75,8 @@ def test_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(pa
     page.see_no("Really 100,234")
     assert on_hand(site, product) == 10
     page.fill("Quantity counted", "8" + Keys.ENTER)
-    page.see("8 available", "Counted -2")
+    page.see("8 available")
+    assert "-2" in page.row("Counted").split()
     assert on_hand(site, product) == 8
 
 
@@ -90,7 +91,8 @@ def test_a_damaged_unit_is_written_off_but_not_more_than_there_is(page, site):
     page.fill("Note", "Dropped")
     page.check("write-off")
     page.click("Save")
-    page.see("2 available", "Damaged Dropped -1")
+    page.see("2 available")
+    assert "-1" in page.row("Damaged Dropped").split()
     page.screenshot("stock-one")
     assert on_hand(site, product) == 2
 

@@ -8,14 +8,23 @@ import { h, useEffect } from "./preact.js";
  * @param {{ title: string, note?: string, back?: string[], children?: ComponentChildren }} props `back` is an address and its label.
  */
 export function Heading({ title, note, back, children }) {
-  useEffect(() => {
-    document.title = `${title} · Store Manager`;
-  }, [title]);
+  useTitle(title);
   return h(
     "div",
     { class: "heading" },
-    back && h("a", { class: "back", href: asLeft(back[0]) }, h("span", { "aria-hidden": "true" }, "‹ "), back[1]),
+    back && backLink(back),
     note ? h("div", null, h("h1", null, title), h("div", { class: "soft" }, note)) : h("h1", null, title),
     children && h("div", { class: "buttons" }, children),
   );
+}
+
+/** @param {string[]} back An address and its label. */
+export const backLink = ([address, label]) =>
+  h("a", { class: "back", href: asLeft(address) }, h("span", { "aria-hidden": "true" }, "‹ "), label);
+
+/** Name the browser's tab. @param {string} title */
+export function useTitle(title) {
+  useEffect(() => {
+    document.title = `${title} · Store Manager`;
+  }, [title]);
 }

@@ -4,7 +4,7 @@ import { Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { date, dateTime, money, today } from "../../ui/formats.js";
+import { date, dateTime, money, number, today } from "../../ui/formats.js";
 import { allLocations, locationName } from "../../ui/locations.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -13,6 +13,7 @@ import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
+import { DialogButton, factList } from "../record.js";
 import { Entry, entryList, Section } from "../section.js";
 import { itemOf, stageOf } from "./lines.js";
 
@@ -21,6 +22,7 @@ import { itemOf, stageOf } from "./lines.js";
 /** @typedef {"transfers" | "purchases"} Area The first part of the routes, and the area of texts. */
 
 const t = texts("consignments");
+const records = texts("records");
 
 /** A step with more items shows them on request. */
 const MAX_SHOWN_ITEMS = 3;
@@ -40,22 +42,15 @@ export function stageMark(area, consignment) {
   );
 }
 
-/** The head of a document. `own` are labels with their values. @param {Area} area @param {Consignment} consignment @param {[string, ComponentChildren][]} own */
-export function facts(area, consignment, own) {
-  const { created_at, created_by, expected_on, note } = consignment;
-  const all = [
-    [t("status"), stageMark(area, consignment)],
-    ...own,
-    [t("created"), [dateTime(String(created_at)), signedBy(created_by)].filter(Boolean).join(", ")],
-    [t("expected_on"), expected_on && date(expected_on)],
-    [t("note"), note],
-  ];
-  return h(
-    "dl",
-    { class: "values" },
-    all.filter(([, value]) => value).map(([label, value]) => [h("dt", null, label), h("dd", null, value)]),
-  );
-}
+/** The card with the facts of a document. `own` are labels with their values. @param {Consignment} consignment @param {[string, ComponentChildren][]} own @param {ComponentChildren} [more] */
+export const details = ({ note }, own, more) =>
+  h(Section, { title: records("details") }, factList([...own, [t("note"), note]]), more);
+
+/** Return the figures that all documents have: how many products, and when they are expected. @param {Consignment} consignment */
+export const figuresOf = ({ items, status, expected_on }) => [
+  { label: t("lines"), value: number(items.length) },
+  status !== "CLOSED" && { label: t("expected_on"), value: expected_on && date(expected_on) },
+];
 
 /** Throw if goods can't leave or reach one of these locations. @param {...string} codes */
 export function requireOpen(...codes) {
@@ -119,7 +114,7 @@ export function overtakenNotice(area, consignment) {
   );
 }
 
-/** @param {Consignment["steps"][number]} step */
+/** @param {Pick<Consignment["steps"][number], "made_at" | "made_by">} step */
 const signatureOf = ({ made_at, made_by }) => [dateTime(String(made_at)), signedBy(made_by)].filter(Boolean).join(", ");
 
 /** @param {Consignment["steps"][number]} step @param {Consignment} consignment */
@@ -144,7 +139,7 @@ function itemsOf(step, consignment) {
 }
 
 /**
- * What was done after the draft, newest first. `more` adds to the step with an index.
+ * What was done, newest first. `more` adds to the step with an index.
  * @param {Area} area @param {Consignment} consignment @param {(index: number) => ComponentChildren} [more]
  */
 export function history(area, consignment, more) {
@@ -164,7 +159,8 @@ export function history(area, consignment, more) {
       ],
     }),
   );
-  return entries.length > 0 && h(Section, { title: t("history") }, entryList(entries.reverse()));
+  const note = signatureOf({ made_at: consignment.created_at, made_by: consignment.created_by });
+  return h(Section, { title: t("history") }, entryList([...entries.reverse(), h(Entry, { name: t("created"), note })]));
 }
 
 /**
@@ -193,13 +189,8 @@ export function ClosingDialog({ title, action, close, onClose, children }) {
  * A button that asks for one value. `field` describes its input.
  * @param {{ title: string, field: { name: string, label: string, kind: "date" | "money", required?: boolean }, value?: string | null, save: (value: any) => Promise<unknown>, children?: ComponentChildren }} props
  */
-export function AskOne(props) {
-  const [isOpen, setOpen] = useState(false);
-  return [
-    h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, props.title),
-    isOpen && h(OneValue, { ...props, onClose: () => setOpen(false) }),
-  ];
-}
+export const AskOne = (props) =>
+  h(DialogButton, { label: props.title, dialog: (onClose) => h(OneValue, { ...props, onClose }) });
 
 /** @param {Parameters<typeof AskOne>[0] & { onClose: () => void }} props */
 function OneValue({ title, field, value, save, children, onClose }) {

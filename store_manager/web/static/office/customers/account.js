@@ -1,49 +1,120 @@
 // A customer's account: its terms, its latest lines, and what a manager does with it.
 
-import { describeAccount, explainChangedDebt, isInUse, PaymentDialog, paymentMethods } from "../../shared/accounts.js";
+import { explainChangedDebt, isInUse, PaymentDialog, paymentMethods } from "../../shared/accounts.js";
 import { decimalOf, methodKey, methodName, methodOptions, unitsOf } from "../../shared/orders/labels.js";
 import { printAccountPayment, printStatement } from "../../shared/orders/printing.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, decimalInput, money } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { list } from "../../ui/list/list.js";
+import { loaded } from "../../ui/loading.js";
+import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { Payout } from "../gift-cards/view.js";
+import { DialogButton, factList } from "../record.js";
+import { nothing, useFirstRows } from "../record-lists.js";
 import { total } from "../reports/parts.js";
-import { opener, Section } from "../section.js";
+import { Section } from "../section.js";
 import { LATE } from "./debts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Values } from "../../ui/form.js" */
+/** @import { Load } from "../../ui/loading.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
+/** @typedef {{ account: Schema<"Statement">, reload: () => Promise<void> }} AccountProps */
 /** @typedef {{ account: Schema<"Statement">, onClose: () => unknown }} DialogProps */
 
 const t = texts("accounts");
-
-const FIRST_LINES = 5;
+const records = texts("records");
 
 /** Return the debt with what was written off. @param {Schema<"Statement">} account */
 const unpaidOf = ({ debt, written_off }) => decimalOf(unitsOf(debt) + unitsOf(written_off));
 
-/** For a customer without an account, it is only the button that opens one. @param {{ userId: string }} props */
-export function Account({ userId }) {
-  const load = useLoad(() => call("GET", "/users/{user_id}/account/statement", { path: { user_id: userId } }), []);
-  const [dialog, setDialog] = useState("");
-  const [wrong, setWrong] = useState(/** @type {Schema<"StatementLine"> | null} */ (null));
-  const [showsAll, setShowsAll] = useState(false);
-  /** @param {string} name @param {Parameters<typeof may>[0]} needs */
-  const button = (name, needs) => may(needs) && opener(t(name), () => setDialog(name));
+/** @param {Schema<"Statement">} account */
+const hasAccount = (account) => isInUse(account) || account.lines.length > 0;
 
-  async function onClose() {
-    await load.reload();
-    setDialog("");
-    setWrong(null);
+/** Return the figure of the debt. @param {Schema<"Statement">} account */
+export function debtOf(account) {
+  const late = total(LATE, (age) => account[age]);
+  if (Number(late) > 0) {
+    return { value: money(account.debt), note: records("overdue", { amount: money(late) }), isAlarming: true };
   }
+  if (Number(account.debt) < 0) {
+    return { value: money(account.debt), note: records("shop_owes") };
+  }
+  const note = hasAccount(account)
+    ? records("credit_left", { amount: money(account.available) })
+    : records("no_account");
+  return { value: money(account.debt), note };
+}
+
+/**
+ * A button whose dialog changes the account, which is read again before the dialog closes.
+ * @param {string} name @param {() => Promise<void>} reload @param {(onClose: () => unknown) => ComponentChildren} dialog
+ */
+const changer = (name, reload, dialog, look = "quiet") =>
+  h(DialogButton, { label: t(name), class: look, dialog: (close) => dialog(() => reload().then(close)) });
+
+/** @param {AccountProps} props */
+export function TakePayment({ account, reload }) {
+  const unpaid = unpaidOf(account);
+  return (
+    Number(unpaid) > 0 &&
+    may("pay_account") &&
+    changer("take_payment", reload, (onClose) => h(PaymentDialog, { account, unpaid, onClose }), "")
+  );
+}
+
+/** Return the account's entries of the menu. @param {AccountProps} props */
+export function accountEntries({ account, reload }) {
+  const unpaid = unpaidOf(account);
+  const payout = { id: account.card_id, balance: unpaid.replace("-", "") };
+  return (
+    hasAccount(account) && [
+      may("print_statement") && h(Action, { run: () => printStatement(account.user_id) }, t("statement")),
+      Number(account.debt) > 0 &&
+        may("write_off_debt") &&
+        changer("write_off", reload, (onClose) => h(WriteOff, { account, onClose })),
+      Number(unpaid) < 0 &&
+        may("pay_out_gift_card") &&
+        changer("pay_out", reload, (onClose) => h(Payout, { ...payout, onClose })),
+      may("report_debts") && h("a", { href: href("customers", "debts") }, t("debts")),
+    ]
+  );
+}
+
+/** For a customer without an account, it offers to open one. @param {{ load: Load<Schema<"Statement"> | null> }} props */
+export function AccountTerms({ load }) {
+  /** @param {Schema<"Statement">} account */
+  const draw = (account) => [
+    hasAccount(account)
+      ? factList([
+          [t("limit"), money(account.limit)],
+          [t("due_days"), String(account.due_days)],
+          [t("WRITE_OFF"), Number(account.written_off) > 0 && money(account.written_off)],
+        ])
+      : nothing(records("account_text")),
+    may("set_account") &&
+      changer(hasAccount(account) ? "terms" : "open", load.reload, (onClose) => h(Terms, { account, onClose })),
+  ];
+  return h(
+    Section,
+    { title: t("account") },
+    loaded(load, (account) => account && draw(account)),
+  );
+}
+
+/** Draws nothing for an account without lines. @param {AccountProps} props */
+export function AccountHistory({ account, reload }) {
+  const userId = account.user_id;
+  const [wrong, setWrong] = useState(/** @type {Schema<"StatementLine"> | null} */ (null));
+  const rows = useFirstRows({ data: [...account.lines].reverse(), error: null, isLoading: false, reload });
+  const reversed = new Set(account.lines.filter((line) => line.kind === "REVERSAL").map((line) => line.payment_id));
 
   /** @param {string} payment_id */
   async function reverse(payment_id) {
@@ -52,7 +123,7 @@ export function Account({ userId }) {
     ) {
       const path = { user_id: userId, payment_id };
       await call("DELETE", "/users/{user_id}/account/payments/{payment_id}", { path });
-      await load.reload();
+      await reload();
     }
   }
 
@@ -61,90 +132,69 @@ export function Account({ userId }) {
     if (await confirm({ title: t("restore_title"), text: t("restore_text"), action: t("restore_now") })) {
       const path = { user_id: userId, write_off_id };
       await call("DELETE", "/users/{user_id}/account/write-offs/{write_off_id}", { path });
-      await load.reload();
+      await reload();
     }
   }
 
-  /** @param {Schema<"Statement">} account */
-  function draw(account) {
-    const late = total(LATE, (age) => account[age]);
-    const lines = [...account.lines].reverse();
-    const reversed = new Set(lines.filter((line) => line.kind === "REVERSAL").map((line) => line.payment_id));
-    /** @param {Schema<"StatementLine">} line */
-    function actionsOf(line) {
-      const { payment_id: id, write_off_id } = line;
-      /** @param {string} name @param {() => Promise<unknown>} run */
-      const action = (name, run) => h(Action, { class: "bare", run }, t(name));
-      if (write_off_id) {
-        return may("reverse_write_off") && action("reverse", () => restore(write_off_id));
-      }
-      return (
-        id &&
+  /** @param {Schema<"StatementLine">} line */
+  function menuOf(line) {
+    const { payment_id: id, write_off_id } = line;
+    /** @param {string} name @param {() => unknown} run */
+    const action = (name, run) => h(Action, { run }, t(name));
+    const entries = write_off_id
+      ? may("reverse_write_off") && action("reverse", () => restore(write_off_id))
+      : id &&
         !reversed.has(id) && [
           action("receipt", () => printAccountPayment(userId, id, true)),
-          may("correct_account_payment") && action("correct", async () => setWrong(line)),
+          may("correct_account_payment") && action("correct", () => setWrong(line)),
           may("reverse_account_payment") && action("reverse", () => reverse(id)),
-        ]
-      );
-    }
+        ];
     return h(
-      Section,
-      { title: t("account"), buttons: button("terms", "set_account") },
-      h("p", null, h("strong", null, describeAccount(account))),
-      h("p", { class: "soft" }, t("terms_are", { limit: money(account.limit), days: account.due_days })),
-      Number(account.written_off) > 0 &&
-        h("p", { class: "soft" }, t("written_off", { amount: money(account.written_off) })),
-      Number(late) > 0 && h(Notice, { kind: "warn" }, t("late", { amount: money(late) })),
-      h(
-        "div",
-        { class: "buttons" },
-        Number(unpaidOf(account)) > 0 && button("take_payment", "pay_account"),
-        Number(account.debt) > 0 && button("write_off", "write_off_debt"),
-        Number(unpaidOf(account)) < 0 && button("pay_out", "pay_out_gift_card"),
-        may("print_statement") && h(Action, { class: "quiet", run: () => printStatement(userId) }, t("statement")),
-        may("report_debts") && h("a", { class: "button quiet", href: href("customers", "debts") }, t("debts")),
-      ),
-      lines.length > 0 &&
-        table({
-          label: t("account"),
-          rows: showsAll ? lines : lines.slice(0, FIRST_LINES),
-          columns: [
-            { title: t("what"), cell: (line) => describeLine(line, actionsOf(line)) },
-            { title: t("amount"), isNumber: true, cell: (line) => money(line.amount) },
-            { title: t("debt"), isNumber: true, isWide: true, cell: (line) => money(line.debt) },
-          ],
-        }),
-      !showsAll && lines.length > FIRST_LINES && opener(texts("points")("show_all"), () => setShowsAll(true)),
+      ActionMenu,
+      { name: texts("list")("actions_of", { name: `${nameLine(line)}, ${dateTime(line.at)}` }) },
+      entries,
     );
   }
 
-  return loaded(load, (account) => [
-    isInUse(account) || account.lines.length > 0 ? draw(account) : h("div", null, button("open", "set_account")),
-    (dialog === "open" || dialog === "terms") && h(Terms, { account, onClose }),
-    dialog === "take_payment" && h(PaymentDialog, { account, unpaid: unpaidOf(account), onClose }),
-    wrong && h(Correction, { userId, payment: wrong, onClose }),
-    dialog === "write_off" && h(WriteOff, { account, onClose }),
-    dialog === "pay_out" && h(Payout, { id: account.card_id, balance: unpaidOf(account).replace("-", ""), onClose }),
-  ]);
+  return (
+    account.lines.length > 0 &&
+    h(
+      Section,
+      { title: records("account_history") },
+      list({
+        label: records("account_history"),
+        rows,
+        wraps: true,
+        empty: null,
+        linkTo: ({ order_id }) => (order_id ? href("sales", order_id) : false),
+        columns: [
+          { title: t("what"), isLong: true, cell: nameLine, note: (line) => dateTime(line.at) },
+          { title: t("amount"), isNumber: true, place: "figure", cell: (line) => money(line.amount) },
+          {
+            title: t("debt"),
+            isNumber: true,
+            place: "mark",
+            cell: (line) => money(line.debt),
+            brief: (line) => `${t("debt")} ${money(line.debt)}`,
+          },
+          { title: texts("ui")("more_actions"), place: "action", cell: menuOf },
+        ],
+      }),
+      wrong && h(Correction, { userId, payment: wrong, onClose: () => reload().then(() => setWrong(null)) }),
+    )
+  );
 }
 
-/** @param {Schema<"StatementLine">} line @param {import("../../ui/preact.js").ComponentChildren} actions */
-const describeLine = ({ kind, at, order_id, order_number, invoice_number, method, note }, actions) =>
-  h(
-    "div",
-    { class: "named" },
-    h(
-      "span",
-      null,
-      [t(kind), method && methodName(method), invoice_number && t("invoice", { number: invoice_number }), note]
-        .filter(Boolean)
-        .join(" · "),
-      " ",
-      order_id && h("a", { class: "number", href: href("sales", order_id) }, order_number),
-      actions,
-    ),
-    h("span", { class: "soft small" }, dateTime(at)),
-  );
+/** @param {Schema<"StatementLine">} line */
+const nameLine = ({ kind, order_number, invoice_number, method, note }) =>
+  [
+    order_number ? `${t(kind)} ${order_number}` : t(kind),
+    method && methodName(method),
+    invoice_number && t("invoice", { number: invoice_number }),
+    note,
+  ]
+    .filter(Boolean)
+    .join(" · ");
 
 /** @param {{ userId: string, payment: Schema<"StatementLine">, onClose: () => unknown }} props */
 function Correction({ userId, payment, onClose }) {

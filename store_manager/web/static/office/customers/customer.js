@@ -3,23 +3,29 @@
 import { CustomerForm } from "../../shared/customer-form.js";
 import { noteErased } from "../../shared/erasures.js";
 import { ADDRESS } from "../../shared/invoices.js";
-import { OrderList } from "../../shared/orders/list.js";
+import { isSale } from "../../shared/orders/labels.js";
+import { isOpen } from "../../shared/orders/readiness.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { date, money } from "../../ui/formats.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Empty, notify } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { useLoad, usePages } from "../../ui/loading.js";
+import { Action, notify } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Account } from "./account.js";
-import { describePoints, PointsHistory } from "./points.js";
+import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
+import { Section } from "../section.js";
+import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";
+import { PointsHistory, pointsOf, voiding } from "./points.js";
 
 /** @import { User } from "../../shared/customer-form.js" */
+/** @import { Pages } from "../../ui/loading.js" */
+/** @typedef {import("../../ui/api.js").Schema<"OrderSummary">} Order */
 
 const t = texts("customers");
+const records = texts("records");
 
 /** Return a customer's store credit, or null if there never was any. @param {string} user_id */
 async function findCredit(user_id) {
@@ -33,86 +39,136 @@ async function findCredit(user_id) {
   }
 }
 
+const toList = () => [href("customers"), t("title")];
+
 /** @param {{ id: string }} props */
 export function Customer({ id }) {
-  const path = { user_id: id };
-  const findPoints = () => (may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null);
-  const load = useLoad(
-    () => Promise.all([call("GET", "/users/{user_id}", { path }), findCredit(id), findPoints()]),
-    [id],
-  );
-  const [isEditing, setEditing] = useState(false);
-  const [user, credit, points] = load.data ?? [];
-  const balance = credit?.balance ?? "0";
+  const load = useLoad(() => call("GET", "/users/{user_id}", { path: { user_id: id } }), [id]);
+  return loadedRecord(load, toList(), (user) => h(CustomerPage, { user, reload: load.reload }));
+}
 
-  /** @param {User} shown */
-  async function erase(shown) {
+/** Each part loads by itself, so that one that fails leaves the others. @param {{ user: User, reload: () => Promise<void> }} props */
+function CustomerPage({ user, reload }) {
+  const { user_id } = user;
+  const path = { user_id };
+  const orders = usePages(async (cursor) => {
+    const page = may("list_orders") && (await call("GET", "/orders", { query: { user_id, cursor, limit: 100 } }));
+    return page ? { rows: page.orders.map((order) => ({ order })), next: page.next } : { rows: [] };
+  }, []);
+  const account = useLoad(
+    async () => (may("get_statement") ? call("GET", "/users/{user_id}/account/statement", { path }) : null),
+    [],
+  );
+  const points = useLoad(async () => (may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null), []);
+  const credit = useLoad(() => findCredit(user_id), []);
+  const hasPoints = Boolean(points.data?.points || points.error || shop()?.loyalty);
+
+  async function erase() {
+    // The warnings must not depend on what has loaded so far.
+    const [card, balance] = await Promise.all([
+      findCredit(user_id),
+      may("get_points") ? call("GET", "/users/{user_id}/points", { path }) : null,
+    ]);
     const text = [
       t("erase_text"),
-      Number(balance) > 0 && t("erase_credit", { amount: money(balance) }),
-      points?.points && texts("points")("erase"),
+      card && Number(card.balance) > 0 && t("erase_credit", { amount: money(card.balance) }),
+      balance?.points && texts("points")("erase"),
     ];
-    const question = { title: t("erase_title", { name: shown.name }), text: text.filter(Boolean).join(" ") };
+    const question = { title: t("erase_title", { name: user.name }), text: text.filter(Boolean).join(" ") };
     if (await confirm({ ...question, action: t("erase_now"), isDanger: true })) {
-      await call("DELETE", "/users/{user_id}", { path, version: versionOf(shown) }).catch((error) => {
-        load.reload();
+      await call("DELETE", "/users/{user_id}", { path, version: versionOf(user) }).catch((error) => {
+        reload();
         throw error;
       });
-      noteErased(path.user_id);
+      noteErased(user_id);
       notify(t("erased"));
       go("customers");
     }
   }
 
-  async function closeForm() {
-    await load.reload();
-    setEditing(false);
+  /** @param {() => void} close */
+  function editor(close) {
+    const onClose = () => reload().then(close);
+    return h(CustomerForm, { user, onSaved: onClose, onClose });
   }
 
-  /** @param {string} name @param {import("../../ui/preact.js").ComponentChildren} value */
-  const fact = (name, value) =>
-    value && h("div", null, h("dt", { class: "soft small" }, t(name)), h("dd", null, value));
-  const creditLink =
-    credit && Number(balance) > 0 && h("a", { href: href("gift-cards", credit.card_id) }, money(balance));
-  return [
-    h(
-      Heading,
-      { title: user?.name ?? t("customer"), back: [href("customers"), t("title")] },
-      user && may("delete_user") && h(Action, { class: "danger", run: () => erase(user) }, t("erase")),
-      user &&
-        may("change_user") &&
-        h("button", { type: "button", onClick: () => setEditing(true) }, texts("ui")("edit")),
-    ),
-    loaded(load, ([shown]) => [
-      h(
-        "dl",
-        { class: "card columns facts" },
-        fact("phone", shown.phone),
-        fact("email", shown.email),
-        shown.street &&
-          fact(
-            "address",
-            ADDRESS.map((name) => shown[name])
-              .filter(Boolean)
-              .join(", "),
-          ),
-        fact("exempt", shown.tax_exemption && [shown.tax_exemption, shown.exempt_from && ` (${shown.exempt_from})`]),
-        may("find_gift_card") && fact("credit", creditLink || money(balance)),
-        points && Boolean(points.points || shop()?.loyalty) && fact("points", describePoints(points)),
-        fact("since", date(shown.created_at)),
-      ),
-      may("get_statement") && h(Account, { userId: id }),
-      points && may("list_point_changes") && h(PointsHistory, { userId: id, balance: points, onVoided: load.reload }),
-      may("list_orders") && [
-        h("h2", null, t("orders")),
-        h(OrderList, {
-          label: t("orders"),
-          query: { user_id: id },
-          linkTo: (orderId) => href("sales", orderId),
-          empty: h(Empty, { title: t("no_orders") }),
-        }),
+  const accountProps = account.data && { account: account.data, reload: account.reload };
+  return h(
+    RecordPage,
+    {
+      back: toList(),
+      title: user.name ?? t("customer"),
+      marks: user.tax_exemption && h("span", { class: "mark" }, t("exempt")),
+      note: records("customer_since", { day: date(user.created_at) }),
+      actions: [
+        may("change_user") && h(DialogButton, { label: texts("ui")("edit"), dialog: editor }),
+        accountProps && h(TakePayment, accountProps),
       ],
-    ]),
-    isEditing && h(CustomerForm, { user, onSaved: closeForm, onClose: closeForm }),
-  ];
+      menu: [
+        accountProps && accountEntries(accountProps),
+        points.data && voiding(points.data, points.reload),
+        may("delete_user") && h(Action, { class: "danger", run: erase }, t("erase")),
+      ],
+      figures: [
+        may("list_orders") && figureOf(orders, records("purchases"), (rows) => purchasesOf(rows, !orders.hasMore)),
+        may("get_statement") && figureOf(account, texts("accounts")("debt"), (data) => data && debtOf(data)),
+        may("get_points") && hasPoints && figureOf(points, t("points"), (data) => data && pointsOf(data)),
+        may("find_gift_card") && figureOf(credit, t("credit"), creditOf),
+      ],
+    },
+    columns(
+      [
+        may("list_orders") && h(Orders, { orders }),
+        accountProps && h(AccountHistory, accountProps),
+        points.data && may("list_point_changes") && h(PointsHistory, { userId: user_id, balance: points.data }),
+      ],
+      [contact(user), may("get_statement") && h(AccountTerms, { load: account })],
+    ),
+  );
+}
+
+/** Count the sales and orders that were not cancelled. @param {{ order: Order }[]} rows @param {boolean} isComplete */
+function purchasesOf(rows, isComplete) {
+  const purchases = rows.filter(({ order }) => order.lines.length > 0 && (isSale(order) || isOpen(order)));
+  return {
+    value: showCount(purchases.length, isComplete),
+    note: purchases.length > 0 && records("last_on", { day: date(purchases[0].order.created_at) }),
+  };
+}
+
+/** @param {Awaited<ReturnType<typeof findCredit>>} card */
+const creditOf = (card) => ({ value: money(card?.balance ?? 0), href: card && href("gift-cards", card.card_id) });
+
+/** @param {{ orders: Pages<{ order: Order }> }} props */
+const Orders = ({ orders }) =>
+  h(
+    Section,
+    { title: t("orders") },
+    orderRows({
+      label: t("orders"),
+      rows: useFirstRows(orders),
+      describe: ({ order }) => order.lines.map((line) => line.name).join(", "),
+      figureTitle: texts("orders")("total"),
+      figureOf: ({ order }) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency),
+      empty: nothing(t("no_orders")),
+    }),
+  );
+
+/** @param {User} user */
+function contact(user) {
+  const address = ADDRESS.map((name) => user[name]).filter(Boolean);
+  const exemption = user.tax_exemption && [user.tax_exemption, user.exempt_from && ` (${user.exempt_from})`];
+  return h(
+    Section,
+    { title: records("contact") },
+    factList(
+      [
+        [t("phone"), phoneLink(user.phone)],
+        [t("email"), mailLink(user.email)],
+        [t("address"), user.street && address.join(", ")],
+        [t("exempt"), exemption],
+      ],
+      nothing(records("no_contact")),
+    ),
+  );
 }

@@ -7,17 +7,19 @@ import { printPayout } from "../../shared/orders/printing.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { dateTime, decimalInput, money } from "../../ui/formats.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { date, dateTime, decimalInput, money } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
 import { MAIN, worksAt } from "../../ui/locations.js";
-import { Action, Empty, Notice } from "../../ui/notice.js";
+import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
-import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { loadedRecord, RecordPage } from "../record.js";
+import { nothing } from "../record-lists.js";
+import { Section } from "../section.js";
 import { Lookup, nameOfCard } from "./list.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -29,22 +31,39 @@ const t = texts("gift-cards");
 /** @param {Route} route */
 export const View = ({ parts: [id] }) => (id ? h(Card, { key: id, id }) : h(Lookup, null));
 
-/** @param {string} id @param {Schema<"GiftCardOperation">} operation */
-function describe(id, { kind, order_id, payout_id, amount, held, note }) {
+/** @param {Schema<"GiftCardOperation">} operation */
+function nameOperation({ kind, payout_id, amount, held }) {
   if (payout_id) {
-    const print = h(Action, { class: "bare", run: () => printPayout(id, payout_id) }, texts("orders")("print"));
-    return [t("payout"), " ", print];
+    return t("payout");
   }
   const isCredit = Number(amount) > 0;
   const ofOrder = Number(held) ? (Number(held) > 0 ? "loaded_unpaid" : "released") : isCredit ? "credited" : "spent";
   const names = { OPENING: isCredit ? "opened" : "opening_undone", VOID: "voided", NEW_CODE: "code_replaced" };
   const own = /** @type {Record<string, string>} */ ({ ...names, ORDER: ofOrder, PAYOUT: "payout" })[kind];
-  const name = own ? t(own, { amount: money(held) }) : texts("accounts")(kind);
-  return [order_id ? h("a", { href: href("sales", order_id) }, name) : name, note && ` · ${note}`];
+  return own ? t(own, { amount: money(held) }) : texts("accounts")(kind);
 }
 
-/** @param {string} name @param {string} amount */
-const tile = (name, amount) => h("div", { class: "card" }, h("dt", null, t(name)), h("dd", null, money(amount)));
+/** @param {string} id @param {Schema<"GiftCardOperation">[]} operations */
+const history = (id, operations) =>
+  list({
+    label: t("history"),
+    rows: operations,
+    wraps: true,
+    empty: nothing(t("unused")),
+    linkTo: ({ order_id }) => (order_id ? href("sales", order_id) : false),
+    columns: [
+      { title: t("what"), isLong: true, cell: nameOperation, note: (one) => one.note },
+      { title: t("when"), place: "note", cell: (one) => dateTime(one.at) },
+      { title: t("who"), cell: (one) => signedBy(one.made_by) },
+      { title: t("amount"), isNumber: true, place: "figure", cell: (one) => money(one.amount) },
+      operations.some((one) => one.payout_id) && {
+        title: texts("orders")("receipt"),
+        place: "action",
+        cell: ({ payout_id }) =>
+          payout_id && h(Action, { class: "bare", run: () => printPayout(id, payout_id) }, texts("orders")("print")),
+      },
+    ],
+  });
 
 /** @param {{ id: string }} props */
 function Card({ id }) {
@@ -67,42 +86,49 @@ function Card({ id }) {
     }
   }
   /** @param {string} name */
-  const opens = (name) => h("button", { type: "button", class: "quiet", onClick: () => setDialog(name) }, t(name));
-  const card = load.data;
-  const hasBalance = Number(card?.balance) > 0;
-  const hasHeld = Number(card?.held) > 0;
-  return [
-    h(
-      Heading,
-      { title: card ? nameOfCard(card) : t("title"), back: [href("gift-cards"), t("title")] },
-      may("replace_gift_card_code") &&
-        card?.kind === "GIFT_CARD" &&
-        h(Action, { class: "quiet", run: replaceCode }, t("replace")),
-      may("void_gift_card") && worksAt(MAIN) && (hasBalance || hasHeld) && opens("void"),
-      may("pay_out_gift_card") && hasBalance && opens("pay_out"),
-    ),
-    code && h(Notice, { kind: "good" }, t("new_code", { code })),
-    card?.needs_new_code && h(Notice, { kind: "warn" }, t("needs_new_code")),
-    payout &&
-      h(Notice, { kind: "good" }, t("paid_out", { amount: money(payout.paid_out), method: methodName(payout.method) })),
-    loaded(load, ({ balance, held, operations }) => [
-      h("dl", { class: "tiles" }, tile("balance", balance), hasHeld && tile("held", held)),
-      operations.length === 0
-        ? h(Empty, { title: t("unused") })
-        : table({
-            label: t("history"),
-            rows: operations,
-            columns: [
-              { title: t("when"), cell: (one) => dateTime(one.at) },
-              { title: t("what"), cell: (one) => describe(id, one) },
-              { title: t("who"), isWide: true, cell: (one) => signedBy(one.made_by) },
-              { title: t("amount"), isNumber: true, cell: (one) => money(one.amount) },
-            ],
-          }),
+  const opens = (name, look = "quiet") =>
+    h("button", { type: "button", class: look, onClick: () => setDialog(name) }, t(name));
+  const back = [href("gift-cards"), t("title")];
+  return loadedRecord(load, back, (card) => {
+    const { balance, held, operations } = card;
+    const hasBalance = Number(balance) > 0;
+    const hasHeld = Number(held) > 0;
+    const lastChange = operations
+      .map((one) => one.at)
+      .sort()
+      .at(-1);
+    const replacing =
+      may("replace_gift_card_code") && card.kind === "GIFT_CARD" && h(Action, { run: replaceCode }, t("replace"));
+    const payingOut = may("pay_out_gift_card") && hasBalance && opens("pay_out");
+    return h(
+      RecordPage,
+      {
+        back,
+        title: nameOfCard(card),
+        actions: card.needs_new_code ? replacing : payingOut,
+        menu: [
+          card.needs_new_code ? payingOut : replacing,
+          may("void_gift_card") && worksAt(MAIN) && (hasBalance || hasHeld) && opens("void", "danger"),
+        ],
+        figures: [
+          { label: t("balance"), value: money(balance) },
+          hasHeld && { label: t("held"), value: money(held) },
+          { label: texts("records")("last_change"), value: lastChange && date(lastChange) },
+        ],
+      },
+      code && h(Notice, { kind: "good" }, t("new_code", { code })),
+      card.needs_new_code && h(Notice, { kind: "warn" }, t("needs_new_code")),
+      payout &&
+        h(
+          Notice,
+          { kind: "good" },
+          t("paid_out", { amount: money(payout.paid_out), method: methodName(payout.method) }),
+        ),
+      h(Section, { title: t("history") }, history(id, operations)),
       dialog === "pay_out" && h(Payout, { id, balance, onClose: close }),
       dialog === "void" && h(Void, { id, onClose: () => close() }),
-    ]),
-  ];
+    );
+  });
 }
 
 /** @param {{ id: string, onClose: () => unknown }} props */

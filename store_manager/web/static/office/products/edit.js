@@ -81,11 +81,8 @@ export function EditForm({ product, onSaved }) {
     }
   }
 
-  return h(
-    Form,
-    { form, submit: texts("ui")("save"), onSubmit },
-    h(ProductFields, { values: form.values, measured: product, isNew: false }),
-  );
+  const fields = h(ProductFields, { values: form.values, measured: product, isNew: false });
+  return h("div", { class: "long-form" }, h(Form, { form, submit: texts("ui")("save"), onSubmit }, fields));
 }
 
 /** Ask before a product leaves the category of a promotion. @param {string} sku @param {string | null} category */

@@ -5,7 +5,6 @@ import { call, newKey, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { decimalInput } from "../../ui/formats.js";
-import { Heading } from "../../ui/heading.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useDebounced, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationName, worksAt } from "../../ui/locations.js";
@@ -20,6 +19,8 @@ import { categoriesOf, useCatalogue } from "../goods/catalogue-copy.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
 import { BATCH_LINES } from "../import/batches.js";
+import { columns, RecordPage } from "../record.js";
+import { Section } from "../section.js";
 import { combine, keyOf, makeSkus, optionsOf, parseValues } from "./combinations.js";
 import { REFERENCE } from "./edits.js";
 import { ignoreEnter, minimumField, taxClassOptions } from "./fields.js";
@@ -46,11 +47,12 @@ const readVariants = async (family) =>
 /** `name` is that of a family that gets more variants. @param {{ name: string | null }} props */
 export function Family({ name }) {
   const load = useLoad(() => readVariants(name ?? ""), []);
-  return [
-    h(Heading, { title: name ? t("add_to", { name }) : label("new"), back: [href("products"), label("title")] }),
+  return h(
+    RecordPage,
+    { title: name ? t("add_to", { name }) : label("new"), back: [href("products"), label("title")] },
     !name && h(KindTabs, { isFamily: true }),
     loaded(load, (variants) => h(FamilyForm, { name: name ?? "", variants })),
-  ];
+  );
 }
 
 /** @param {string} name @param {Product[]} variants @returns {Values} */
@@ -215,9 +217,23 @@ function FamilyForm({ name, variants }) {
     shared("tracked", { kind: "checkbox" }),
     values.tracked && h("div", { class: "columns" }, minimumField(like)),
   ];
+  const isNew = variants.length === 0;
+  const sharedCard = h(
+    Section,
+    { title: isNew ? texts("records")("details") : t("new_ones") },
+    isNew && shared("name", { required: true, maxLength: 150 }),
+    sharedFields,
+  );
+  const optionsCard = h(
+    Section,
+    { title: label("variant") },
+    Array.from({ length: values.optionCount }, (_, place) => optionFields(place)),
+    h("p", { class: "soft small" }, t(isNew ? "values_hint" : "add_hint")),
+    isNew && values.optionCount < MAX_OPTIONS && h("button", addOption, t("add_option")),
+  );
   return h(
     "div",
-    { class: "card product-form family-form" },
+    { class: "long-form family-form" },
     h(
       Form,
       {
@@ -226,23 +242,20 @@ function FamilyForm({ name, variants }) {
         onSubmit,
         onCancel: () => go("products"),
       },
-      variants.length === 0 && shared("name", { required: true, maxLength: 150 }),
-      variants.length === 0 && [sharedFields, h("h2", { class: "section" }, label("variant"))],
-      h("p", { class: "soft small" }, t(variants.length ? "add_hint" : "values_hint")),
-      Array.from({ length: values.optionCount }, (_, place) => optionFields(place)),
-      variants.length === 0 && values.optionCount < MAX_OPTIONS && h("button", addOption, t("add_option")),
-      variants.length > 0 && [h("h2", { class: "section" }, t("new_ones")), sharedFields],
-      variants.length === 0 &&
-        existing.length > 0 &&
-        h(Notice, null, t("existing", { name: family, count: existing.length })),
+      isNew ? columns(sharedCard, optionsCard, "neither") : columns(optionsCard, sharedCard, "neither"),
+      isNew && existing.length > 0 && h(Notice, null, t("existing", { name: family, count: existing.length })),
       isTooMany && h(Notice, { kind: "warn" }, t("too_many", { count: BATCH_LINES })),
       offered.length > 0 &&
         h(
-          "ul",
-          { class: "new-variants", "aria-label": label("variants") },
-          offered.map((variant) => variantFields(variant, form, hasStock ? like : null)),
+          Section,
+          { title: label("variants") },
+          h(
+            "ul",
+            { class: "new-variants", "aria-label": label("variants") },
+            offered.map((variant) => variantFields(variant, form, hasStock ? like : null)),
+          ),
+          chosen.some(unitsOf) && originField(values),
         ),
-      chosen.some(unitsOf) && originField(values),
     ),
   );
 }

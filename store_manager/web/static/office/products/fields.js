@@ -9,6 +9,8 @@ import { taxClassName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { useCategories } from "../goods/catalogue-copy.js";
 import { COST_PLACES, parseUnits, priceUnitOf, unitsField, unitsInput } from "../goods/units.js";
+import { columns as recordColumns } from "../record.js";
+import { Section } from "../section.js";
 import { listSuppliers } from "../suppliers/form.js";
 import { originField } from "./first-units.js";
 import { LossWarning } from "./losses.js";
@@ -44,14 +46,14 @@ export function ProductFields({ values, measured, isNew }) {
   const columns = (...children) => h("div", { class: "columns" }, ...children);
   /** @param {string} name @param {string[]} names @param {...ComponentChildren} children */
   const section = (name, names, ...children) =>
-    h(Section, { title: t(name), startsOpen: names.some((one) => values[one]) }, ...children);
+    h(Folded, { title: t(name), startsOpen: names.some((one) => values[one]) }, ...children);
   /** @param {string} map @param {{ location: string, name: string }} place */
   const level = (map, { location, name }) =>
     h(Field, { name: `${map}.${location}`, ...unitsField(isChain() ? `${t(map)}, ${name}` : t(map), measured) });
   const quantityLabel = isChain() ? `${t("quantity")}, ${locationName(currentLocation())}` : t("quantity");
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
   const isPack = Boolean(values.pack_of);
-  return [
+  const basics = [
     field("name", { required: true, maxLength: 200 }),
     columns(
       amount("price", { required: true }),
@@ -74,12 +76,16 @@ export function ProductFields({ values, measured, isNew }) {
       }),
       !isPack && taxClasses.length > 0 && field("tax_class", { kind: "select", options: taxClassOptions() }),
     ),
+  ];
+  const stock = [
     columns(
       isNew && field("unit", { kind: "select", options: units }),
       isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
-      (isNew || values.tracked) && minimumField(measured),
+      minimumField(measured),
     ),
     isNew && Boolean(parseUnits(values.quantity, measured)) && originField(values),
+  ];
+  const folded = [
     branches.length > 0 &&
       section(
         "prices",
@@ -152,6 +158,11 @@ export function ProductFields({ values, measured, isNew }) {
       field("description", { kind: "textarea", maxLength: 4000 }),
     ),
   ];
+  const title = texts("records")("details");
+  const foldedCard = h("div", { class: "card" }, folded);
+  return isNew
+    ? recordColumns(h(Section, { title }, basics), [h(Section, { title: t("stock") }, stock), foldedCard], "neither")
+    : [h(Section, { title }, basics, values.tracked && stock), foldedCard];
 }
 
 /** The field for a product's minimum, which names the one that applies without it. @param {Measured} measured */
@@ -194,7 +205,7 @@ function checkLevels(form, values, location) {
 }
 
 /** @param {{ title: string, startsOpen: boolean, children?: ComponentChildren }} props */
-function Section({ title, startsOpen, children }) {
+function Folded({ title, startsOpen, children }) {
   const [open] = useState(startsOpen);
   return h("details", { class: "section", open }, h("summary", null, title), h("div", { class: "stack" }, children));
 }

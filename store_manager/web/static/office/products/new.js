@@ -1,6 +1,5 @@
 import { call, callOnce, newKey } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
-import { Heading } from "../../ui/heading.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
@@ -11,6 +10,7 @@ import { texts } from "../../ui/texts.js";
 import { noteOf } from "../goods/batches.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
+import { RecordPage } from "../record.js";
 import { fitTogether, ProductFields } from "./fields.js";
 import { bookFirstUnits } from "./first-units.js";
 import { changedNames, makeSku, toBody, toForm, toMaps } from "./values.js";
@@ -26,8 +26,9 @@ export function NewProduct({ likeId, barcode }) {
     async () => (likeId ? call("GET", "/products/{product_id}", { path: { product_id: likeId } }) : {}),
     [],
   );
-  return [
-    h(Heading, { title: t("new"), back: [href("products"), t("title")] }),
+  return h(
+    RecordPage,
+    { title: t("new"), back: [href("products"), t("title")] },
     !likeId && may("batch_products") && h(KindTabs, { isFamily: false }),
     loaded(like, (product) =>
       h(NewForm, {
@@ -42,7 +43,7 @@ export function NewProduct({ likeId, barcode }) {
         },
       }),
     ),
-  ];
+  );
 }
 
 /** Leads between the two forms for a new product. @param {{ isFamily: boolean }} props */
@@ -97,7 +98,7 @@ function NewForm({ like }) {
 
   return h(
     "div",
-    { class: "card product-form" },
+    { class: "long-form" },
     h(
       Form,
       { form, submit: t("create"), onSubmit, onCancel: () => go("products") },

@@ -1,139 +1,166 @@
-import { call } from "../../ui/api.js";
+// One product: its figures, what happens to it, and its form.
+
+import { pricedAt } from "../../shared/at-location.js";
+import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { isChain, locationName, useLocation } from "../../ui/locations.js";
+import { number } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { isChain, LocationSelect, useLocation } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { listAll, nameOf } from "../goods/catalogue.js";
-import { readStock, Units } from "../stock/one.js";
-import { priceCell } from "./cells.js";
+import { linkButton } from "../consignments/parts.js";
+import { nameOf, salePriceOf } from "../goods/catalogue.js";
+import { showPrice, showUnits } from "../goods/units.js";
+import { columns, factList, figureOf, loadedRecord, RecordPage } from "../record.js";
+import { Section } from "../section.js";
+import { availableOf, readStock, stockMark } from "../stock/one.js";
+import { Everywhere } from "../stock/value.js";
+import { hasOwnStock, OnOrder, OpenOrders, RecentSales, useSales, Variants } from "./activity-cards.js";
 import { familyUrl } from "./combinations.js";
 import { EditForm } from "./edit.js";
+import { figuresAt } from "./figures.js";
 import { mayHavePacks, PackContent } from "./pack.js";
-import { Photo } from "./photo.js";
-import { byOptions } from "./rows.js";
+import { usePhoto } from "./photo.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
+/** @import { KeyFigure } from "../record.js" */
+/** @import { Sold } from "./activity.js" */
 
 const t = texts("products");
+const records = texts("records");
+
+/** Somebody who has just created a product often has further ones to enter. */
+const FRESH_MS = 60_000;
+
+const toList = () => [href("products"), t("title")];
 
 /** @param {{ productId: string }} props */
 export function OneProduct({ productId }) {
-  const path = { product_id: productId };
-  const load = useLoad(() => call("GET", "/products/{product_id}", { path }), []);
-  const name = load.data ? nameOf(load.data) : t("title");
+  const load = useLoad(() => call("GET", "/products/{product_id}", { path: { product_id: productId } }), []);
+  return loadedRecord(load, toList(), (product) => h(ProductPage, { product, reload: load.reload }));
+}
 
-  async function retire() {
-    if (
-      await confirm({
-        title: t("retire_question", { name }),
-        text: t("retire_text"),
-        action: t("retire"),
-        isDanger: true,
-      })
-    ) {
-      await call("DELETE", "/products/{product_id}", { path });
+/** In a chain, the figures and the sales are those of the chosen location. @param {{ product: Product, reload: () => Promise<void> }} props */
+function ProductPage({ product, reload }) {
+  const { product_id } = product;
+  const location = useLocation();
+  const showsStock = (product.tracked !== false || Boolean(product.pack_of)) && may("get_stock");
+  const stock = useLoad(async () => (showsStock ? readStock(product_id, location) : null), [location, showsStock]);
+  const sales = useSales(product, location);
+  const photo = usePhoto(product, reload);
+  const { price, margin } = figuresAt(location, new Map());
+  const stockPage = may("report_low_stock") && href("stock", product.pack_of ?? product_id);
+  const labels = may("draw_barcode") && linkButton(href("labels", product_id), t("print_label"));
+  const another = may("create_product") && linkButton(href("products", "new"), t("add_another"));
+  const [isFresh] = useState(serverNow() - Date.parse(product.created_at) < FRESH_MS);
+  return h(
+    RecordPage,
+    {
+      back: toList(),
+      title: nameOf(product),
+      picture: photo.tile,
+      marks: stock.data && stockMark(product, stock.data),
+      note: [`${t("sku")} ${product.sku}`, product.category].filter(Boolean).join(" · "),
+      actions: [h(LocationSelect, null), isFresh && another],
+      menu: [
+        labels,
+        ...menuOf(product),
+        !isFresh && another,
+        photo.removal,
+        may("retire_product") && retirement(product),
+      ],
+      figures: [
+        priceFigure(pricedAt(product, location)),
+        may("report_margins") && !product.pack_of && marginFigure(product, margin(product)),
+        showsStock && { ...figureOf(stock, t("stock"), (data) => availableOf(product, data)), href: stockPage },
+        hasOwnStock(product) &&
+          may("list_movements") && {
+            ...figureOf(sales, records("sold"), ({ sold }) => (sold ? soldOf(product, sold) : null)),
+            href: stockPage,
+          },
+      ],
+    },
+    photo.failure,
+    columns(
+      [
+        product.pack_of && h(PackContent, { pack: product }),
+        isChain() && hasOwnStock(product) && may("list_stock_locations") && h(Everywhere, { product, location }),
+        may("list_orders") && h(OpenOrders, { product }),
+        hasOwnStock(product) && may("list_purchase_orders") && h(OnOrder, { product }),
+        may("list_orders") && h(RecentSales, { product, sales }),
+        product.family && h(Variants, { product, priceOf: price }),
+      ],
+      may("change_product") ? h(EditForm, { product, onSaved: reload }) : facts(product),
+      "second",
+    ),
+  );
+}
+
+/** Return the links that make further products. @param {Product} product */
+function menuOf(product) {
+  const { product_id, family } = product;
+  const mayCreate = may("create_product");
+  return [
+    family && may("batch_products") && linkButton(familyUrl(family), t("add_variant")),
+    mayCreate && !family && !product.pack_of && linkButton(`${href("products", "new")}?like=${product_id}`, t("copy")),
+    mayCreate && mayHavePacks(product) && linkButton(`${href("products", "pack")}?of=${product_id}`, t("add_pack")),
+  ];
+}
+
+/** @param {Product} product */
+function retirement(product) {
+  const name = nameOf(product);
+  async function run() {
+    const question = { title: t("retire_question", { name }), text: t("retire_text"), action: t("retire") };
+    if (await confirm({ ...question, isDanger: true })) {
+      await call("DELETE", "/products/{product_id}", { path: { product_id: product.product_id } });
       notify(t("was_retired", { name }));
       go("products");
     }
   }
-
-  /** @param {Product} product */
-  const actions = (product) =>
-    h(
-      "div",
-      { class: "buttons" },
-      h("a", { class: "button quiet", href: href("labels", productId) }, t("print_label")),
-      product.family
-        ? may("batch_products") && h("a", { class: "button quiet", href: familyUrl(product.family) }, t("add_variant"))
-        : may("create_product") &&
-            !product.pack_of &&
-            h("a", { class: "button quiet", href: `${href("products", "new")}?like=${productId}` }, t("copy")),
-      may("create_product") &&
-        mayHavePacks(product) &&
-        h("a", { class: "button quiet", href: `${href("products", "pack")}?of=${productId}` }, t("add_pack")),
-      may("retire_product") && h(Action, { run: retire, class: "danger" }, t("retire")),
-    );
-
-  return [
-    h(
-      Heading,
-      { title: name, back: [href("products"), t("title")] },
-      may("create_product") && h("a", { class: "button quiet", href: href("products", "new") }, t("add_another")),
-    ),
-    loaded(load, (product) => [
-      h("p", { class: "soft" }, `${t("sku")} ${product.sku}`),
-      h(
-        "div",
-        { class: "product" },
-        h(
-          "div",
-          { class: "card" },
-          may("change_product") ? h(EditForm, { product, onSaved: load.reload }) : facts(product),
-        ),
-        h(
-          "div",
-          { class: "stack" },
-          (product.tracked !== false || product.pack_of) && h(Stock, { product }),
-          product.pack_of && h(PackContent, { pack: product }),
-          h(Photo, { product, onChange: load.reload }),
-          product.family && h(Variants, { product }),
-          actions(product),
-        ),
-      ),
-    ]),
-  ];
+  return h(Action, { run, class: "danger" }, t("retire"));
 }
+
+/** @param {Product} product With the price of the location. @returns {KeyFigure} */
+function priceFigure(product) {
+  const figure = { label: t("price"), target: may("change_product") && "[name=price]" };
+  if (product.open_price) {
+    return { ...figure, value: null, note: t("price_is_open") };
+  }
+  const regular = showPrice(product.price, product);
+  const salePrice = salePriceOf(product);
+  return salePrice
+    ? { ...figure, value: showPrice(salePrice, product), note: records("instead_of", { price: regular }) }
+    : { ...figure, value: regular };
+}
+
+/** @param {Product} product @param {number | null} percent @returns {KeyFigure} */
+const marginFigure = (product, percent) => ({
+  label: t("margin"),
+  value: percent === null ? null : t("percent", { value: number(percent, 0) }),
+  note: product.cost ? records("cost_is", { cost: showPrice(product.cost, product) }) : records("no_cost"),
+  isAlarming: Number(percent) < 0,
+  target: may("change_product") && "[name=cost]",
+});
+
+/** @param {Product} product @param {Sold} sold */
+const soldOf = (product, { units, days, isComplete }) => ({
+  value: showUnits(units, product) + (isComplete ? "" : "+"),
+  note: records("in_days", { count: days }),
+});
 
 /** What a role sees that may not change the product. @param {Product} product */
-function facts(product) {
-  const { category, barcode, description } = product;
-  const shown = Object.entries({ price: priceCell(product), category, barcode, description }).filter(
-    ([, value]) => value,
+const facts = ({ sku, category, barcode, description }) =>
+  h(
+    Section,
+    { title: records("details") },
+    factList([
+      [t("sku"), sku],
+      [t("barcode"), barcode],
+      [t("category"), category],
+      [t("description"), description],
+    ]),
   );
-  return h(
-    "dl",
-    { class: "product-facts" },
-    shown.map(([name, value]) => [h("dt", null, t(name)), h("dd", null, value)]),
-  );
-}
-
-/** @param {{ product: Product }} props */
-function Stock({ product }) {
-  const location = useLocation();
-  const load = useLoad(() => readStock(product.product_id), [location]);
-  return h(
-    "section",
-    { class: "card stack" },
-    h("h2", null, isChain() ? `${t("stock")}, ${locationName(location)}` : t("stock")),
-    loaded(load, (stock) => h(Units, { product, stock })),
-    h("a", { href: href("stock", product.pack_of ?? product.product_id) }, t("to_stock")),
-  );
-}
-
-/** @param {{ product: Product }} props */
-function Variants({ product }) {
-  const load = useLoad(() => listAll({ family: product.family ?? "" }), [product]);
-  /** @param {Product} variant */
-  function optionsCell({ product_id, options }) {
-    const text = Object.values(options ?? {}).join(", ");
-    return product_id === product.product_id
-      ? h("strong", null, text)
-      : h("a", { href: href("products", product_id) }, text);
-  }
-  const columns = [
-    { title: t("options"), cell: optionsCell },
-    { title: t("price"), isNumber: true, cell: priceCell },
-  ];
-  return h(
-    "section",
-    { class: "card stack" },
-    h("h2", null, t("variants")),
-    loaded(load, (rows) => table({ label: t("variants"), rows: rows.sort(byOptions), columns })),
-  );
-}

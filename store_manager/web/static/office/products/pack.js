@@ -2,13 +2,14 @@
 
 import { call, callOnce, newKey } from "../../ui/api.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
+import { RecordPage } from "../record.js";
+import { Section } from "../section.js";
 import { ignoreEnter } from "./fields.js";
 import { makeSku } from "./values.js";
 
@@ -27,7 +28,11 @@ const useProduct = (product_id) => useLoad(() => call("GET", "/products/{product
 export function NewPack({ baseId }) {
   const load = useProduct(baseId);
   const title = load.data ? t("new_pack", { name: nameOf(load.data) }) : t("add_pack");
-  return [h(Heading, { title, back: [href("products"), t("title")] }), loaded(load, (base) => h(PackForm, { base }))];
+  return h(
+    RecordPage,
+    { title, back: [href("products"), t("title")], note: t("pack_text") },
+    loaded(load, (base) => h(PackForm, { base })),
+  );
 }
 
 /** @param {{ base: Product }} props */
@@ -47,12 +52,11 @@ function PackForm({ base }) {
   }
 
   return h(
-    "div",
-    { class: "card product-form" },
+    Form,
+    { form, submit: t("create"), onSubmit, onCancel: () => go("products", base.product_id) },
     h(
-      Form,
-      { form, submit: t("create"), onSubmit, onCancel: () => go("products", base.product_id) },
-      h("p", { class: "soft" }, t("pack_text")),
+      Section,
+      { title: texts("records")("details") },
       h(
         "div",
         { class: "columns" },
@@ -69,9 +73,8 @@ function PackForm({ base }) {
 export function PackContent({ pack }) {
   const load = useProduct(pack.pack_of ?? "");
   return h(
-    "section",
-    { class: "card stack" },
-    h("h2", null, t("pack_content")),
+    Section,
+    { title: t("pack_content") },
     loaded(load, (base) =>
       h(
         "a",

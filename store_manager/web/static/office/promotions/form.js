@@ -3,12 +3,14 @@
 import { call, callOnce } from "../../ui/api.js";
 import { Field, Form, readField, useForm } from "../../ui/form.js";
 import { decimalInput, fromShopClock } from "../../ui/formats.js";
+import { useLeaveQuestion } from "../../ui/leaving.js";
 import { allLocations, isChain, openLocations, worksAt } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { columns } from "../record.js";
 import { opener, Section } from "../section.js";
 import { Chosen, GoodsDialog } from "./goods.js";
 import { ALL_GOODS, dealOf, firstParts, goodsOf, SORTS, termsOf } from "./sorts.js";
@@ -116,8 +118,11 @@ function findContradiction(values) {
 /** @param {{ promotion: Promotion | undefined }} props */
 export function PromotionForm({ promotion }) {
   const stored = promotion && dealOf(promotion);
-  const form = useForm(valuesOf(promotion, stored));
-  const [parts, setParts] = useState(stored?.parts ?? firstParts("each", ALL_GOODS));
+  const [initial] = useState(() => valuesOf(promotion, stored));
+  const form = useForm(initial);
+  const [initialParts] = useState(stored?.parts ?? firstParts("each", ALL_GOODS));
+  const [parts, setParts] = useState(initialParts);
+  useLeaveQuestion(form.values !== initial || parts !== initialParts);
   const [choosing, setChoosing] = useState(/** @type {number | null} */ (null));
   useProductNames(parts.flatMap((part) => part.products));
   const { sort, by } = form.values;
@@ -207,7 +212,7 @@ export function PromotionForm({ promotion }) {
   const [deal, limits] = [readDeal(form.values, parts), readLimits(form.values, promotion)];
   const preview = h(
     "p",
-    { class: "notice deal-preview", role: "status" },
+    { class: "deal-preview", role: "status" },
     deal ? [h("strong", null, describe(deal)), ` ${describeDates(limits)}. ${describeLimits(limits)}`] : t("preview"),
   );
   const submit = promotion ? texts("ui")("save") : t("create");
@@ -217,35 +222,37 @@ export function PromotionForm({ promotion }) {
     h(
       Form,
       { form, submit, onSubmit, onCancel: () => go("promotions"), summary: preview },
-      h(
-        Section,
-        { title: t("what") },
-        field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
-        field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
-        parts.map(drawPart),
-        sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
-        h("div", { class: "columns deal-numbers" }, numbers),
-      ),
-      h(
-        Section,
-        { title: t(isChain() ? "when_where" : "when") },
+      columns(
         h(
-          "div",
-          { class: "columns" },
-          field("first_day", { kind: "date", hint: t("first_day_hint") }),
-          field("last_day", { kind: "date", hint: t("last_day_hint") }),
-          field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
-          field("exclusion_group", { maxLength: 60, hint: t("exclusion_group_hint") }),
+          Section,
+          { title: t("what") },
+          field("name", { required: true, maxLength: 60, hint: t("name_hint") }),
+          field("sort", { kind: "radio", options: SORTS.map((one) => [one, t(`sort_${one}`)]), onInput: changeSort }),
+          parts.map(drawPart),
+          sort === "bundle" && parts.length < MAX_PARTS && h("div", null, opener(t("add_part"), addPart)),
+          h("div", { class: "columns deal-numbers" }, numbers),
         ),
-        isChain() &&
+        h(
+          Section,
+          { title: t(isChain() ? "when_where" : "when") },
           h(
-            "fieldset",
-            { class: "deal-part" },
-            h("legend", null, t("locations")),
-            openLocations().map(({ location, name }) =>
-              h(Field, { name: `at_${location}`, label: name || location, kind: "checkbox" }),
-            ),
+            "div",
+            { class: "columns" },
+            field("first_day", { kind: "date", hint: t("first_day_hint") }),
+            field("last_day", { kind: "date", hint: t("last_day_hint") }),
+            field("code", { maxLength: 32, autocapitalize: "characters", hint: t("code_hint") }),
+            field("exclusion_group", { maxLength: 60, hint: t("exclusion_group_hint") }),
           ),
+          isChain() &&
+            h(
+              "fieldset",
+              { class: "deal-part" },
+              h("legend", null, t("locations")),
+              openLocations().map(({ location, name }) =>
+                h(Field, { name: `at_${location}`, label: name || location, kind: "checkbox" }),
+              ),
+            ),
+        ),
       ),
     ),
     choosing !== null &&

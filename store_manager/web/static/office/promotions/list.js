@@ -16,13 +16,12 @@ import { linkButton } from "../consignments/parts.js";
 import { Report } from "./report.js";
 import { Rules } from "./rules.js";
 import { dealOf } from "./sorts.js";
-import { describe, describeDates, describeLimits, MAX_NAMED, useProductNames } from "./words.js";
+import { describe, describeDates, describeLimits, MAX_NAMED, statusMark, useProductNames } from "./words.js";
 
 /** @import { Promotion } from "./form.js" */
 
 const t = texts("promotions");
 
-const MARKS = { RUNNING: "mark good", SCHEDULED: "mark warn", ENDED: "mark" };
 const STATUSES = ["open", "ended"];
 
 export function Overview() {
@@ -74,7 +73,7 @@ export function Overview() {
       columns: [
         { title: t("promotion"), isLong: true, cell: (one) => one.name, note: (one) => describe(dealOf(one)) },
         { title: t("when"), isLong: true, cell: describeDates, note: describeLimits },
-        { title: t("status"), place: "figure", cell: ({ status }) => h("span", { class: MARKS[status] }, t(status)) },
+        { title: t("status"), place: "figure", cell: statusMark },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },
       ],
     }),

@@ -2,25 +2,30 @@
 
 import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { money, number, today } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { isLimited } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { figureOf, loadedRecord, RecordPage } from "../record.js";
+import { ALL, named } from "../scope.js";
 import { PromotionForm } from "./form.js";
 import { Overview } from "./list.js";
+import { statusMark } from "./words.js";
 
 const t = texts("promotions");
+
+const REPORT_DAYS = 30;
+
+const toList = () => [href("promotions"), t("title")];
 
 /** @param {import("../../ui/routes.js").Route} route */
 export function View({ parts: [id] }) {
   if (id === "new") {
-    return [
-      h(Heading, { title: t("new"), back: [href("promotions"), t("title")] }),
-      h(PromotionForm, { promotion: undefined }),
-    ];
+    return h(RecordPage, { title: t("new"), back: toList() }, h(PromotionForm, { promotion: undefined }));
   }
   return id ? h(OnePromotion, { key: id, id }) : h(Overview, null);
 }
@@ -29,6 +34,7 @@ export function View({ parts: [id] }) {
 function OnePromotion({ id }) {
   const path = { promotion_id: id };
   const load = useLoad(() => call("GET", "/promotions/{promotion_id}", { path }), []);
+  const usage = useLoad(() => readUsage(id), []);
   const name = load.data?.name ?? t("title");
 
   async function endNow() {
@@ -47,13 +53,40 @@ function OnePromotion({ id }) {
     }
   }
 
-  return [
+  const period = { note: texts("records")("in_days", { count: REPORT_DAYS }), href: href("reports", "promotions") };
+  return loadedRecord(load, toList(), (promotion) =>
     h(
-      Heading,
-      { title: name, back: [href("promotions"), t("title")] },
-      load.data?.status === "RUNNING" && h(Action, { run: endNow, class: "quiet" }, t("end")),
-      load.data && may("delete_promotion") && h(Action, { run: remove, class: "danger" }, t("delete")),
+      RecordPage,
+      {
+        back: toList(),
+        title: name,
+        marks: statusMark(promotion),
+        menu: [
+          promotion.status === "RUNNING" && h(Action, { run: endNow }, t("end")),
+          may("delete_promotion") && h(Action, { run: remove, class: "danger" }, t("delete")),
+        ],
+        figures: maySeeUsage()
+          ? [
+              figureOf(usage, t("orders"), (sums) => ({ ...period, value: number(sums?.orders ?? 0) })),
+              figureOf(usage, t("sales"), (sums) => ({ ...period, value: money(sums?.sales ?? 0) })),
+              figureOf(usage, t("cost"), (sums) => ({ ...period, value: money(sums?.cost ?? 0) })),
+            ]
+          : [],
+      },
+      h(PromotionForm, { promotion }),
     ),
-    loaded(load, (promotion) => h(PromotionForm, { promotion })),
-  ];
+  );
+}
+
+/** The sales of some locations would pass for those of all. */
+const maySeeUsage = () => may("report_promotions") && !isLimited();
+
+/** Return what a promotion has sold and cost lately, or null. @param {string} id */
+async function readUsage(id) {
+  if (!maySeeUsage()) {
+    return null;
+  }
+  const query = { from: today(1 - REPORT_DAYS), to: today(), location: named(ALL) };
+  const { promotions } = await call("GET", "/orders/reports/promotions", { query, timeoutMs: 60000 });
+  return promotions.find((one) => one.promotion_id === id) ?? null;
 }

@@ -5,6 +5,7 @@ import { call } from "../../ui/api.js";
 import { date, money, number, shopClock } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { locationName } from "../../ui/locations.js";
+import { h } from "../../ui/preact.js";
 import { shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
@@ -91,3 +92,8 @@ export const describeLimits = ({ locations, code }) =>
   [locations.length > 0 && t("only_at", { names: join(locations.map(locationName)) }), code && t("only_with", { code })]
     .filter(Boolean)
     .join(" ");
+
+const MARKS = { RUNNING: "mark good", SCHEDULED: "mark warn", ENDED: "mark" };
+
+/** @param {{ status: keyof typeof MARKS }} promotion */
+export const statusMark = ({ status }) => h("span", { class: MARKS[status] }, t(status));

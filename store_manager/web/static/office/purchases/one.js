@@ -19,14 +19,17 @@ import {
   AskOne,
   ClosingDialog,
   changeDay,
-  facts,
+  details,
+  figuresOf,
   history,
   linkButton,
   requireOpen,
+  stageMark,
   useSteps,
 } from "../consignments/parts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { priceUnitOf, showUnits } from "../goods/units.js";
+import { columns, RecordPage } from "../record.js";
 import { CorrectCosts } from "./costs.js";
 import { partiesOf } from "./list.js";
 
@@ -115,35 +118,62 @@ export function OneOrder({ order, reload }) {
   const supplier = may("create_supplier")
     ? h("a", { href: href("suppliers", String(order.supplier_id)) }, order.supplier_name)
     : order.supplier_name;
-  return [
-    h(
-      "div",
-      { class: "card stack" },
-      facts("purchases", order, [
-        [t("supplier"), supplier],
-        [t("deliver_to"), isChain() && locationName(order.location)],
-        [t("total"), total && t("before_taxes", { amount: money(total) })],
-        [t("arrived_value"), arrivedValue && money(arrivedValue)],
-        [t("returned_value"), returnedValue && money(returnedValue)],
-        [t("waiting_freight"), waitingFreight && Number(waitingFreight) > 0 && money(waitingFreight)],
-      ]),
-      notice,
-      h(
-        "div",
-        { class: "buttons" },
-        isDraft && may("dispatch_purchase_order") && h(Action, { run: dispatch }, t("dispatch")),
+  const isSent = status === "SENT";
+  const receiving =
+    takesGoods &&
+    linkButton(
+      href("purchases", id, "receive"),
+      isSent ? shared("receive_title") : t(items.some((line) => line.lacking) ? "receive_rest" : "receive_more"),
+      isSent,
+    );
+  const lines = table({
+    label: shared("lines"),
+    rows: items,
+    columns: [
+      { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
+      items.some((line) => line.supplier_sku) && {
+        title: t("supplier_sku"),
+        isWide: true,
+        cell: (line) => line.supplier_sku,
+      },
+      {
+        title: t("ordered"),
+        isNumber: true,
+        isWide: has("ARRIVAL") && status === "SENT",
+        cell: (line) => packsCell(Number(line.quantity), line.packs, { ...itemOf(line), pack_size: line.pack_size }),
+      },
+      has("ARRIVAL") && column("arrived"),
+      items.some((line) => line.free) && column("free"),
+      items.some((line) => line.damaged) && column("damaged"),
+      has("RETURN") && column("returned"),
+      has("ARRIVAL") && status === "SENT" && column("outstanding"),
+      seesCosts && {
+        title: texts("goods")("unit_cost"),
+        isNumber: true,
+        isWide: true,
+        cell: (line) => showCost(line.unit_cost, itemOf(line)),
+      },
+      seesCosts && {
+        title: t("amount"),
+        isNumber: true,
+        isWide: has("ARRIVAL"),
+        cell: ({ value }) => value && money(value),
+      },
+    ],
+  });
+  return h(
+    RecordPage,
+    {
+      back: [href("purchases"), t("title")],
+      title: t("one", { number: order.number }),
+      marks: stageMark("purchases", order),
+      note: partiesOf(order),
+      actions: [isDraft && may("dispatch_purchase_order") && h(Action, { run: dispatch }, t("dispatch")), receiving],
+      menu: [
         isDraft && may("change_purchase_order") && linkButton(href("purchases", id, "edit"), shared("edit_title")),
-        takesGoods &&
-          linkButton(
-            href("purchases", id, "receive"),
-            status === "SENT"
-              ? shared("receive_title")
-              : t(items.some((line) => line.lacking) ? "receive_rest" : "receive_more"),
-            status === "SENT",
-          ),
         seesCosts &&
           may("print_purchase_order") &&
-          h(Action, { class: "quiet", run: () => printPurchaseOrder(id, language) }, t("print")),
+          h(Action, { run: () => printPurchaseOrder(id, language) }, t("print")),
         may("return_to_supplier") && hasGoods && linkButton(href("purchases", id, "return"), shared("return_title")),
         may("correct_arrival") && hasGoods && linkButton(href("purchases", id, "correct"), shared("correct_title")),
         may("add_freight") &&
@@ -172,45 +202,28 @@ export function OneOrder({ order, reload }) {
         status !== "CLOSED" &&
           may("close_purchase_order") &&
           h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
-      ),
-      has("DISPATCH") && h(MailPurchaseOrder, { order }),
-    ),
-    table({
-      label: shared("lines"),
-      rows: items,
-      columns: [
-        { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
-        items.some((line) => line.supplier_sku) && {
-          title: t("supplier_sku"),
-          isWide: true,
-          cell: (line) => line.supplier_sku,
-        },
-        {
-          title: t("ordered"),
-          isNumber: true,
-          isWide: has("ARRIVAL") && status === "SENT",
-          cell: (line) => packsCell(Number(line.quantity), line.packs, { ...itemOf(line), pack_size: line.pack_size }),
-        },
-        has("ARRIVAL") && column("arrived"),
-        items.some((line) => line.free) && column("free"),
-        items.some((line) => line.damaged) && column("damaged"),
-        has("RETURN") && column("returned"),
-        has("ARRIVAL") && status === "SENT" && column("outstanding"),
-        seesCosts && {
-          title: texts("goods")("unit_cost"),
-          isNumber: true,
-          isWide: true,
-          cell: (line) => showCost(line.unit_cost, itemOf(line)),
-        },
-        seesCosts && {
-          title: t("amount"),
-          isNumber: true,
-          isWide: has("ARRIVAL"),
-          cell: ({ value }) => value && money(value),
-        },
       ],
-    }),
-    history("purchases", order, (index) => costsOf(order.steps[index])),
+      figures: [
+        total ? { label: t("total"), value: money(total), note: texts("records")("before_taxes") } : null,
+        arrivedValue ? { label: t("arrived_value"), value: money(arrivedValue) } : null,
+        ...figuresOf(order),
+      ],
+    },
+    notice,
+    h("div", { class: "card record-table" }, lines),
+    columns(
+      history("purchases", order, (index) => costsOf(order.steps[index])),
+      details(
+        order,
+        [
+          [t("supplier"), supplier],
+          [t("deliver_to"), isChain() && locationName(order.location)],
+          [t("returned_value"), returnedValue && money(returnedValue)],
+          [t("waiting_freight"), waitingFreight && Number(waitingFreight) > 0 && money(waitingFreight)],
+        ],
+        has("DISPATCH") && h(MailPurchaseOrder, { order }),
+      ),
+    ),
     isClosing &&
       h(
         ClosingDialog,
@@ -222,7 +235,7 @@ export function OneOrder({ order, reload }) {
         },
         !isDraft && h("p", null, t("close_text")),
       ),
-  ];
+  );
 }
 
 /** Goods arrive, never came, or go back to the supplier. @param {{ order: Order, step: "receive" | "return" | "correct", reload: () => Promise<void> }} props */

@@ -8,6 +8,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
+import { loadedRecord } from "../record.js";
 import { NewOrder, OrderDraft } from "./draft.js";
 import { OrderList } from "./list.js";
 import { Counting, OneOrder } from "./one.js";
@@ -47,19 +48,13 @@ function Page({ id, step }) {
   const load = useLoad(() => call("GET", "/purchase-orders/{purchase_order_id}", { path }), []);
   const name = load.data ? t("one", { number: load.data.number }) : t("title");
   const isStep = step === "edit" || step === "receive" || step === "return" || step === "correct";
-  const heading = isStep
-    ? { title: texts("consignments")(`${step}_title`), back: [href("purchases", id), name] }
-    : { title: name, back: [href("purchases"), t("title")] };
+  if (!isStep) {
+    return loadedRecord(load, [href("purchases"), t("title")], (order) => h(OneOrder, { order, reload: load.reload }));
+  }
   return [
-    h(Heading, heading),
-    loaded(load, (order) => {
-      if (step === "edit") {
-        return h(OrderDraft, { draft: order });
-      }
-      const props = { order, reload: load.reload };
-      return step === "receive" || step === "return" || step === "correct"
-        ? h(Counting, { ...props, step })
-        : h(OneOrder, props);
-    }),
+    h(Heading, { title: texts("consignments")(`${step}_title`), back: [href("purchases", id), name] }),
+    loaded(load, (order) =>
+      step === "edit" ? h(OrderDraft, { draft: order }) : h(Counting, { order, reload: load.reload, step }),
+    ),
   ];
 }

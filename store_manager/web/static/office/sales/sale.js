@@ -1,52 +1,103 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
 import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
-import { dateTime } from "../../ui/formats.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { dateTime, money } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
+import { signedBy, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { linkButton } from "../consignments/parts.js";
+import { columns, factList, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { nothing } from "../record-lists.js";
+import { Section } from "../section.js";
 import { Flags } from "./flags.js";
 
+/** @import { Order } from "../../shared/orders/refunds.js" */
+
 const t = texts("sales");
+const orders = texts("orders");
+const records = texts("records");
 
 /** @param {{ id: string }} props */
 export function Sale({ id }) {
   const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
   const isFlagged = Boolean(load.data?.flags.length) && may("list_flagged_sales");
-  return [
+  const back = isFlagged ? [href("sales", "flagged"), t("flagged")] : [href("sales"), t("title")];
+  return loadedRecord(load, back, (order) =>
     h(
-      Heading,
+      RecordPage,
       {
-        title: load.data ? orderTitle(load.data) : t("sale"),
-        back: isFlagged ? [href("sales", "flagged"), t("flagged")] : [href("sales"), t("title")],
+        back,
+        title: orderTitle(order),
+        marks: statusMark(order),
+        note: dateTime(order.created_at),
+        actions: may("make_sale") && linkButton(pageUrl("/counter") + href("orders", id), t("open_at_counter")),
+        figures: figuresOf(order),
       },
-      may("make_sale") &&
-        h("a", { class: "button quiet", href: pageUrl("/counter") + href("orders", id) }, t("open_at_counter")),
-    ),
-    loaded(load, (order) => [
-      h(
-        "p",
-        { class: "order-facts" },
-        statusMark(order),
-        locationMark(order),
-        h("span", { class: "soft" }, dateTime(order.created_at)),
-        order.user_id &&
-          may("get_user") &&
-          h(
-            "a",
-            { href: href("customers", order.user_id) },
-            h(CustomerName, { id: order.user_id, name: order.customer_name }),
-          ),
-        may("get_gift_card") &&
-          order.lines.map(({ card_id, name }) => card_id && h("a", { href: href("gift-cards", card_id) }, name)),
-      ),
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
-      h(OrderDetails, { order }),
-    ]),
+      columns(h(OrderDetails, { order }), [h(Buyer, { order }), details(order)]),
+    ),
+  );
+}
+
+/** @param {Order} order */
+function figuresOf({ lines, status, total, paid, paid_back, due, currency }) {
+  /** @param {string} label @param {string} amount */
+  const figure = (label, amount) => ({ label, value: money(amount, currency) });
+  return [
+    lines.length > 0 && figure(orders("total"), total),
+    lines.length > 0 && figure(records("paid"), paid),
+    status === "CONFIRMED" && figure(orders("due"), due),
+    Number(paid_back) > 0 && figure(orders("paid_back"), paid_back),
   ];
+}
+
+/** The contact is left out if it can't be read, as that of an erased customer. @param {{ order: Order }} props */
+function Buyer({ order: { user_id, customer_name } }) {
+  const readableId = may("get_user") ? user_id : null;
+  const { data: user } = useLoad(
+    async () => (readableId ? call("GET", "/users/{user_id}", { path: { user_id: readableId }, quiet: true }) : null),
+    [readableId],
+  );
+  const name = h(CustomerName, { id: user_id, name: customer_name });
+  const customers = texts("customers");
+  return (
+    (!user_id || readableId || customer_name) &&
+    h(
+      Section,
+      { title: orders("customer") },
+      user_id
+        ? factList([
+            [customers("name"), readableId ? h("a", { href: href("customers", readableId) }, name) : name],
+            [customers("phone"), user && phoneLink(user.phone)],
+            [customers("email"), user && mailLink(user.email)],
+          ])
+        : nothing(records("no_customer")),
+    )
+  );
+}
+
+/** @param {Order} order */
+function details({ location, history, entries, reference, lines, created_at }) {
+  const till = entries[0]?.till;
+  const cards = lines.flatMap(({ card_id, name }) =>
+    card_id && may("get_gift_card") ? h("div", null, h("a", { href: href("gift-cards", card_id) }, name)) : [],
+  );
+  return h(
+    Section,
+    { title: records("details") },
+    factList([
+      [orders("placed"), dateTime(created_at)],
+      [texts("ui")("location"), isChain() && locationName(location)],
+      [texts("accounts")("till"), till && tillName(till)],
+      [records("served_by"), signedBy(history[0]?.by)],
+      [records("reference"), reference],
+      [texts("gift-cards")("title"), cards.length > 0 && cards],
+    ]),
+  );
 }

@@ -5,27 +5,31 @@ import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad, usePages } from "../../ui/loading.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad, usePages } from "../../ui/loading.js";
 import { currentLocation, isChain, LocationSelect, locationName } from "../../ui/locations.js";
-import { Empty, notify } from "../../ui/notice.js";
+import { Empty, Notice, notify } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
-import { pagedTable } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
+import { columns, loadedRecord, RecordPage } from "../record.js";
+import { nothing } from "../record-lists.js";
 import { named } from "../scope.js";
-import { costField, Everywhere, Revaluation, StockValue } from "./value.js";
+import { Section } from "../section.js";
+import { minimumOf } from "./urgency.js";
+import { costField, Everywhere, Revaluation, valueFigure } from "./value.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
 /** @typedef {"receive" | "write_off" | "recount" | "revalue"} Kind */
 
 const t = texts("stock");
+const records = texts("records");
 
 /** Return the stock of a product, or null if it was never counted. @param {string} product_id */
 export const readStock = (product_id, location = currentLocation()) =>
@@ -67,59 +71,75 @@ export function OneStock({ productId, location }) {
     load.reload();
   }
   /** @param {Kind} one */
-  const button = (one) => h("button", { type: "button", class: "quiet", onClick: () => setKind(one) }, t(one));
-  return [
-    h(
-      Heading,
-      { title: load.data ? nameOf(load.data.product) : t("title"), back: [href("stock"), t("title")] },
-      h("a", { href: href("products", productId) }, t("to_product")),
-    ),
-    h(LocationSelect, null),
-    loaded(load, ({ product, stock }) =>
-      product.tracked === false && !stock?.quantity
-        ? h(Empty, { title: texts("goods")("untracked") })
-        : [
-            h(
-              "div",
-              { class: "card stack" },
-              h(Units, { product, stock }),
-              product.tracked === false ? h("p", null, t("left_over")) : stock && h(StockValue, { product, stock }),
-              h(
-                "div",
-                { class: "buttons" },
-                may("adjust_stock") && [product.tracked !== false && button("receive"), stock && button("write_off")],
-                product.tracked !== false && [
-                  may("batch_counts") && button("recount"),
-                  may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
-                ],
-              ),
-            ),
-            isChain() && h(Everywhere, { product, location, version: stock?.version }),
-            stock && h(Movements, { product, location, version: Number(stock.version) }),
-            kind === "revalue"
-              ? h(Revaluation, { product, location, onClose })
-              : kind && h(Booking, { kind, product, location, onClose }),
-          ],
-    ),
-  ];
+  const button = (one, look = "quiet") =>
+    h("button", { type: "button", class: look, onClick: () => setKind(one) }, t(one));
+  const back = [href("stock"), t("title")];
+  return loadedRecord(load, back, ({ product, stock }) => {
+    const isTracked = product.tracked !== false;
+    const productLink = h("a", { href: href("products", productId) }, t("to_product"));
+    const head = { back, title: nameOf(product), note: [`${texts("products")("sku")} ${product.sku} · `, productLink] };
+    if (!isTracked && !stock?.quantity) {
+      const empty = h(Empty, { title: texts("goods")("untracked") });
+      return h(RecordPage, { ...head, actions: h(LocationSelect, null) }, empty);
+    }
+    const mayWriteOff = may("adjust_stock") && Boolean(stock);
+    return h(
+      RecordPage,
+      {
+        ...head,
+        marks: isTracked && stock && stockMark(product, stock),
+        actions: [
+          h(LocationSelect, null),
+          isTracked ? may("adjust_stock") && button("receive", "") : mayWriteOff && button("write_off", ""),
+        ],
+        menu: isTracked && [
+          may("batch_counts") && button("recount"),
+          mayWriteOff && button("write_off"),
+          may("revalue_stock") && Boolean(stock?.quantity) && button("revalue"),
+        ],
+        figures: [
+          {
+            label: t("title"),
+            ...availableOf(product, stock),
+            href: isTracked && Boolean(stock?.reserved) && href("products", productId),
+          },
+          stock && { label: records("on_hand"), value: showUnits(stock.quantity ?? 0, product) },
+          isTracked && { label: t("minimum"), value: showUnits(minimumOf(product), product) },
+          isTracked && stock && valueFigure(product, stock),
+        ],
+      },
+      isTracked ? shortageNotice(stock, (units) => showUnits(units, product)) : h(Notice, null, t("left_over")),
+      columns(
+        stock && h(Movements, { product, location, version: Number(stock.version) }),
+        isChain() && h(Everywhere, { product, location, version: stock?.version, isDetailed: true }),
+      ),
+      kind === "revalue"
+        ? h(Revaluation, { product, location, onClose })
+        : kind && h(Booking, { kind, product, location, onClose }),
+    );
+  });
 }
 
-/** @param {{ product: Product, stock: Schema<"Stock"> | null }} props */
-export function Units({ product, stock }) {
+/** Return the figure of the available units. @param {Product} product @param {Schema<"Stock"> | null} stock */
+export function availableOf(product, stock) {
   if (!stock) {
-    return h("p", null, t("state_uncounted"));
+    return { value: null, note: t("state_uncounted") };
   }
-  const values = {
-    quantity: showUnits(stock.quantity ?? 0, product),
-    reserved: showUnits(stock.reserved ?? 0, product),
+  const short = stock.short > 0 && t("units_short", { units: showUnits(stock.short, product) });
+  const reserved = stock.reserved && records("reserved", { units: showUnits(stock.reserved, product) });
+  return {
+    value: showUnits(stock.available, product),
+    note: [t("units_available"), short || reserved].filter(Boolean).join(" · "),
+    isAlarming: stock.short > 0,
   };
-  return h(
-    "div",
-    null,
-    h("p", null, h("strong", { class: "figure" }, showUnits(stock.available, product)), " ", t("units_available")),
-    Boolean(stock.reserved) && h("p", { class: "soft" }, t("units_reserved", values)),
-    shortageNotice(stock, (units) => showUnits(units, product)),
-  );
+}
+
+/** Mark a stock that is sold out or low. A pack has no minimum. @param {Product} product @param {Schema<"Stock">} stock */
+export function stockMark(product, { available }) {
+  if (available <= 0) {
+    return h("span", { class: "mark bad" }, t("state_out"));
+  }
+  return !product.pack_of && available < minimumOf(product) && h("span", { class: "mark warn" }, t("state_low"));
 }
 
 /** @param {{ kind: Kind, product: Product, location: string, onClose: () => void }} props */
@@ -208,31 +228,29 @@ function Movements({ product, location, version }) {
     [version],
   );
   /** @param {Schema<"Movement">} movement */
-  const reasonCell = ({ reason, note }) =>
-    h(
-      "div",
-      { class: "named" },
-      hasText("stock", `reason_${reason}`) ? t(`reason_${reason}`) : reason,
-      note && h("span", { class: "soft small" }, note),
-    );
-  return [
-    h("h2", null, t("movements")),
-    pagedTable({
+  const reasonOf = ({ reason }) => (hasText("stock", `reason_${reason}`) ? t(`reason_${reason}`) : reason);
+  return h(
+    Section,
+    { title: t("movements") },
+    list({
       label: t("movements"),
-      pages,
-      empty: h(Empty, { title: t("no_movements") }),
+      rows: pages,
+      wraps: true,
+      empty: nothing(t("no_movements")),
+      keyOf: (one) => one.movement_id,
+      linkTo: ({ order_id }) => Boolean(order_id) && may("list_orders") && href("sales", String(order_id)),
       columns: [
-        { title: t("when"), cell: (one) => one.created_at && dateTime(one.created_at) },
-        { title: t("reason"), cell: reasonCell },
-        { title: t("who"), isWide: true, cell: (one) => signedBy(one.created_by) },
-        { title: t("change"), isNumber: true, cell: (one) => showChange(one.delta, product) },
+        { title: t("reason"), isLong: true, cell: reasonOf, note: (one) => one.note },
+        { title: t("when"), place: "note", cell: (one) => one.created_at && dateTime(one.created_at) },
+        { title: t("who"), place: "note", cell: (one) => signedBy(one.created_by) },
+        { title: t("change"), isNumber: true, place: "figure", cell: (one) => showChange(one.delta, product) },
         may("report_margins") && {
           title: t("value"),
           isNumber: true,
-          isWide: true,
+          place: "mark",
           cell: (one) => one.value_delta !== null && money(one.value_delta),
         },
       ],
     }),
-  ];
+  );
 }

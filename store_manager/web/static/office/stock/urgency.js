@@ -5,7 +5,7 @@
 /** The API's minimum for a product without its own: 10 pieces, or 10 of the unit of its price. */
 const USUAL_MINIMUM = 10;
 
-/** @param {Line} line */
+/** @param {{ low_stock_at?: number | null, price_per?: number | null }} line */
 export const minimumOf = (line) => line.low_stock_at ?? USUAL_MINIMUM * (line.price_per ?? 1);
 
 /** @param {Line} line */

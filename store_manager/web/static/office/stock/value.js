@@ -4,22 +4,25 @@ import { call, callOnce } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money, preciseMoney } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
+import { list } from "../../ui/list/list.js";
+import { useLoad } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
-import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { priceUnitOf, showUnits } from "../goods/units.js";
+import { useFirstRows } from "../record-lists.js";
 import { named } from "../scope.js";
+import { Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Product } from "../goods/catalogue.js" */
 
 const t = texts("stock");
+const records = texts("records");
 
 /** A cost is for as many units as the price. @param {Product} product */
 const costUnitOf = (product) => priceUnitOf(product) || t("piece");
@@ -34,16 +37,17 @@ export const costField = (product, options) =>
     ...options,
   });
 
-/** @param {{ product: Product, stock: Schema<"Stock"> }} props */
-export function StockValue({ product, stock: { value, quantity } }) {
+/** @param {Product} product @param {Schema<"Stock">} stock */
+export function valueFigure(product, { value, quantity }) {
+  const label = records("value_at_cost");
   if (!may("report_margins") || !quantity) {
     return null;
   }
   if (value === null) {
-    return h("p", { class: "soft" }, t("value_unknown"));
+    return { label, value, note: records("no_cost") };
   }
   const cost = preciseMoney((Number(value) * (product.price_per ?? 1)) / quantity);
-  return h("p", null, t("worth", { value: money(value), cost, unit: costUnitOf(product) }));
+  return { label, value: money(value), note: records("average_cost", { cost, unit: costUnitOf(product) }) };
 }
 
 /** @param {{ product: Product, location: string, onClose: () => void }} props */
@@ -72,38 +76,45 @@ export function Revaluation({ product, location, onClose }) {
   );
 }
 
-/** @param {{ product: Product, location: string, version: unknown }} props `version` is that of the stock at `location`. */
-export function Everywhere({ product, location, version }) {
+/** @param {{ product: Product, location: string, version?: unknown, isDetailed?: boolean }} props `version` is that of the stock at `location`. */
+export function Everywhere({ product, location, version, isDetailed }) {
   const { product_id } = product;
-  const load = useLoad(() => call("GET", "/stocks/{product_id}/locations", { path: { product_id } }), [version]);
+  const read = async () => (await call("GET", "/stocks/{product_id}/locations", { path: { product_id } })).stocks;
   /** @param {Schema<"LocatedStock">} stock */
   const transferLink = (stock) =>
     stock.location !== location &&
     stock.available > 0 &&
     h("a", { href: `${href("transfers", "new")}?product=${product_id}&from=${stock.location}` }, t("transfer_from"));
-  return [
-    h("h2", null, t("everywhere")),
-    loaded(load, ({ stocks }) =>
-      table({
-        label: t("everywhere"),
-        rows: stocks,
-        columns: [
-          { title: texts("ui")("location"), cell: (stock) => stock.name },
-          { title: t("available"), isNumber: true, cell: (stock) => showUnits(stock.available, product) },
+  return h(
+    Section,
+    { title: t("everywhere") },
+    list({
+      label: t("everywhere"),
+      rows: useFirstRows(useLoad(read, [version])),
+      wraps: true,
+      empty: null,
+      keyOf: (stock) => stock.location,
+      columns: [
+        {
+          title: texts("ui")("location"),
+          isLong: true,
+          cell: (stock) => stock.name,
+          note: (stock) => isDetailed && may("create_transfer") && transferLink(stock),
+        },
+        {
+          title: t("available"),
+          isNumber: true,
+          place: "figure",
+          cell: (stock) => showUnits(stock.available, product),
+        },
+        Boolean(isDetailed) &&
           may("report_margins") && {
             title: t("value"),
             isNumber: true,
-            isWide: true,
+            place: "mark",
             cell: ({ value }) => value !== null && money(value),
           },
-          may("create_transfer") && {
-            title: t("transfer_from"),
-            hasHiddenTitle: true,
-            isNumber: true,
-            cell: transferLink,
-          },
-        ],
-      }),
-    ),
-  ];
+      ],
+    }),
+  );
 }

@@ -2,23 +2,27 @@
 
 import { call, callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
-import { Heading } from "../../ui/heading.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { Action, Notice, notify } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { date } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
+import { Action, notify } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
 import { OrderList } from "../purchases/list.js";
-import { opener, Section } from "../section.js";
+import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { showCount } from "../record-lists.js";
+import { Section } from "../section.js";
 import { SupplierForm } from "./form.js";
 import { List } from "./list.js";
 import { Matches } from "./matches.js";
 
 /** @import { Supplier } from "./form.js" */
+/** @typedef {import("../../ui/api.js").Schema<"PurchaseOrderPage"> | null} OrderPage */
 
 const t = texts("suppliers");
+const records = texts("records");
 
 /** @param {import("../../ui/routes.js").Route} route */
 export const View = ({ parts: [id] }) => (id ? h(OneSupplier, { key: id, id }) : h(List, null));
@@ -27,7 +31,8 @@ export const View = ({ parts: [id] }) => (id ? h(OneSupplier, { key: id, id }) :
 function OneSupplier({ id }) {
   const path = { supplier_id: id };
   const load = useLoad(() => call("GET", "/suppliers/{supplier_id}", { path }), []);
-  const [isEditing, setEditing] = useState(false);
+  const open = useOrders({ supplier_id: id, status: "OPEN", limit: 100 });
+  const latest = useOrders({ supplier_id: id, limit: 1 });
   const name = load.data?.name ?? t("title");
 
   async function retire() {
@@ -54,40 +59,70 @@ function OneSupplier({ id }) {
     await load.reload();
   }
 
-  return [
-    h(Heading, { title: name, back: [href("suppliers"), t("title")] }),
-    loaded(load, (supplier) => [
-      supplier.retired_at && h(Notice, { kind: "warn" }, t("is_retired")),
-      h(
-        "div",
-        { class: "card stack" },
+  const back = [href("suppliers"), t("title")];
+  const newOrder = linkButton(`${href("purchases", "new")}?supplier=${id}`, texts("purchases")("new"), true);
+  /** @param {Supplier} supplier */
+  const editing = (supplier) =>
+    h(DialogButton, {
+      label: texts("ui")("edit"),
+      dialog: (onClose) => h(SupplierForm, { supplier, onSaved: load.reload, onClose }),
+    });
+  return loadedRecord(load, back, (supplier) =>
+    h(
+      RecordPage,
+      {
+        back,
+        title: name,
+        marks: supplier.retired_at && h("span", { class: "mark warn" }, records("archived")),
+        actions: supplier.retired_at
+          ? h(Action, { run: () => restore(supplier) }, t("restore"))
+          : may("create_purchase_order") && newOrder,
+        menu: !supplier.retired_at && [
+          may("change_supplier") && editing(supplier),
+          may("retire_supplier") && h(Action, { run: retire, class: "danger" }, t("retire")),
+        ],
+        figures: [
+          may("list_purchase_orders") && figureOf(open, records("open_orders"), openOrdersOf),
+          may("list_purchase_orders") && figureOf(latest, records("last_order"), latestOrderOf),
+          { label: records("lead_time"), value: records("days", { count: supplier.lead_days }) },
+        ],
+      },
+      columns(
+        may("list_purchase_orders") && h(Section, { title: t("orders") }, h(OrderList, { supplierId: id })),
         facts(supplier),
-        h(
-          "div",
-          { class: "buttons" },
-          supplier.retired_at
-            ? h(Action, { run: () => restore(supplier) }, t("restore"))
-            : [
-                may("create_purchase_order") &&
-                  linkButton(`${href("purchases", "new")}?supplier=${id}`, texts("purchases")("new"), true),
-                may("change_supplier") && opener(texts("ui")("edit"), () => setEditing(true)),
-                may("retire_supplier") && h(Action, { run: retire, class: "danger" }, t("retire")),
-              ],
-        ),
       ),
-      may("list_purchase_orders") && h(Section, { title: t("orders") }, h(OrderList, { supplierId: id })),
       may("list_supplier_matches") && h(Section, { title: t("matches") }, h(Matches, { supplier: supplier.name })),
-      isEditing && h(SupplierForm, { supplier, onSaved: load.reload, onClose: () => setEditing(false) }),
-    ]),
-  ];
+    ),
+  );
+}
+
+/** Load a page of a supplier's purchase orders, if the role may. @param {{ supplier_id: string, status?: "OPEN", limit: number }} query */
+const useOrders = (query) =>
+  useLoad(async () => (may("list_purchase_orders") ? call("GET", "/purchase-orders", { query }) : null), []);
+
+/** @param {OrderPage} page */
+const openOrdersOf = (page) => page && { value: showCount(page.purchase_orders.length, !page.next) };
+
+/** @param {OrderPage} page */
+function latestOrderOf(page) {
+  const order = page?.purchase_orders[0];
+  return order
+    ? { value: date(String(order.created_at)), note: order.number, href: href("purchases", order.purchase_order_id) }
+    : null;
 }
 
 /** @param {Supplier} supplier */
-function facts({ contact, email, phone, address, lead_days, safety_days, cover_days, note }) {
-  const shown = Object.entries({ contact, email, phone, address, lead_days, safety_days, cover_days, note });
-  return h(
-    "dl",
-    { class: "values" },
-    shown.filter(([, value]) => value !== null).map(([name, value]) => [h("dt", null, t(name)), h("dd", null, value)]),
+const facts = ({ contact, email, phone, address, safety_days, cover_days, note }) =>
+  h(
+    Section,
+    { title: records("details") },
+    factList([
+      [t("contact"), contact],
+      [t("phone"), phoneLink(phone)],
+      [t("email"), mailLink(email)],
+      [t("address"), address],
+      [t("safety_days"), String(safety_days)],
+      [t("cover_days"), String(cover_days)],
+      [t("note"), note],
+    ]),
   );
-}

@@ -12,9 +12,20 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { useCounting } from "../consignments/counting.js";
 import { itemOf, sumOf } from "../consignments/lines.js";
-import { ClosingDialog, changeDay, facts, history, linkButton, requireOpen, useSteps } from "../consignments/parts.js";
+import {
+  ClosingDialog,
+  changeDay,
+  details,
+  figuresOf,
+  history,
+  linkButton,
+  requireOpen,
+  stageMark,
+  useSteps,
+} from "../consignments/parts.js";
 import { nameCell } from "../goods/catalogue.js";
 import { showUnits } from "../goods/units.js";
+import { columns, RecordPage } from "../record.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Transfer">} Transfer */
@@ -66,60 +77,68 @@ export function OneTransfer({ transfer, reload }) {
   const closing = isDraft ? shared("give_up") : t("close");
   const [hasRecalls, hasLosses] = [items.some((line) => line.recalled), items.some((line) => line.lost)];
   const lostValue = totalOf("in_transit_value");
-  return [
-    h(
-      "div",
-      { class: "card stack" },
-      facts("transfers", transfer, [
-        [t("from"), names.from],
-        [t("to"), names.to],
-        [t("value"), totalOf("sent_value")],
-        [t("lost_value"), totalOf("lost_value")],
-      ]),
-      notice,
-      wasSent && items.some((line) => line.sent < Number(line.quantity)) && h(Notice, { kind: "warn" }, t("sent_less")),
-      isDraft && h("p", { class: "soft" }, t(maySend ? "draft_text" : "draft_waits", names)),
-      hasLosses &&
-        may("receive_transfer") &&
-        h(
-          "div",
-          { class: "buttons" },
-          worksAt(to) && linkButton(href("transfers", transfer_id, "receive"), t("turned_up")),
-          maySend && linkButton(href("transfers", transfer_id, "recall"), shared("recall_title")),
-        ),
-      status !== "CLOSED" &&
-        h(
-          "div",
-          { class: "buttons" },
-          isDraft && maySend && h(Action, { run: dispatch }, t("dispatch")),
-          isDraft && may("change_transfer") && linkButton(href("transfers", transfer_id, "edit"), shared("edit_title")),
-          !isDraft &&
-            may("receive_transfer") &&
-            worksAt(to) &&
-            linkButton(href("transfers", transfer_id, "receive"), shared("receive_title"), true),
-          !isDraft && maySend && linkButton(href("transfers", transfer_id, "recall"), shared("recall_title")),
-          !isDraft &&
-            may("change_transfer") &&
-            changeDay(transfer, (expected_on) =>
-              make(() => call("PATCH", "/transfers/{transfer_id}", { path, version, body: { expected_on } })),
-            ),
-          may("close_transfer") &&
-            h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
-        ),
-    ),
-    table({
-      label: shared("lines"),
-      rows: items,
-      columns: [
-        { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
-        wasSent ? column("sent", (line) => line.sent, hasRecalls) : column("quantity", (line) => Number(line.quantity)),
-        wasSent && column("arrived", (line) => line.arrived - line.recalled),
-        hasRecalls && column("recalled", (line) => line.recalled),
-        hasLosses && column("lost", (line) => line.lost),
-        status === "SENT" && column("in_transit", (line) => line.in_transit),
+  const isSent = status === "SENT";
+  const mayReceive = may("receive_transfer");
+  /** @param {string} step @param {string} text */
+  const link = (step, text, isMain = false) => linkButton(href("transfers", transfer_id, step), text, isMain);
+  /** @param {string} label @param {string | null} value */
+  const figure = (label, value) => (value ? { label, value } : null);
+  const lines = table({
+    label: shared("lines"),
+    rows: items,
+    columns: [
+      { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
+      wasSent ? column("sent", (line) => line.sent, hasRecalls) : column("quantity", (line) => Number(line.quantity)),
+      wasSent && column("arrived", (line) => line.arrived - line.recalled),
+      hasRecalls && column("recalled", (line) => line.recalled),
+      hasLosses && column("lost", (line) => line.lost),
+      status === "SENT" && column("in_transit", (line) => line.in_transit),
+    ],
+  });
+  return h(
+    RecordPage,
+    {
+      back: [href("transfers"), t("title")],
+      title: t("one", { number: transfer.number }),
+      marks: stageMark("transfers", transfer),
+      note: routeOf(transfer),
+      actions: [
+        isDraft && maySend && h(Action, { run: dispatch }, t("dispatch")),
+        isSent && mayReceive && worksAt(to) && link("receive", shared("receive_title"), true),
+        hasLosses && mayReceive && worksAt(to) && link("receive", t("turned_up")),
       ],
-    }),
-    history("transfers", transfer),
+      menu: [
+        isDraft && may("change_transfer") && link("edit", shared("edit_title")),
+        (isSent || (hasLosses && mayReceive)) && maySend && link("recall", shared("recall_title")),
+        isSent &&
+          may("change_transfer") &&
+          changeDay(transfer, (expected_on) =>
+            make(() => call("PATCH", "/transfers/{transfer_id}", { path, version, body: { expected_on } })),
+          ),
+        status !== "CLOSED" &&
+          may("close_transfer") &&
+          h("button", { type: "button", class: "danger", onClick: () => setClosing(true) }, closing),
+      ],
+      figures: [
+        figure(t("value"), totalOf("sent_value")),
+        figure(t("lost_value"), totalOf("lost_value")),
+        ...figuresOf(transfer),
+      ],
+    },
+    notice,
+    wasSent && items.some((line) => line.sent < Number(line.quantity)) && h(Notice, { kind: "warn" }, t("sent_less")),
+    h("div", { class: "card record-table" }, lines),
+    columns(
+      history("transfers", transfer),
+      details(
+        transfer,
+        [
+          [t("from"), names.from],
+          [t("to"), names.to],
+        ],
+        isDraft && h("p", { class: "soft" }, t(maySend ? "draft_text" : "draft_waits", names)),
+      ),
+    ),
     isClosing &&
       h(
         ClosingDialog,
@@ -143,7 +162,7 @@ export function OneTransfer({ transfer, reload }) {
           lostValue && h("p", null, t("close_value", { amount: lostValue })),
         ],
       ),
-  ];
+  );
 }
 
 /** Goods reach the destination, or come back to the source. @param {{ transfer: Transfer, step: "receive" | "recall", reload: () => Promise<void> }} props */

@@ -9,6 +9,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { useList } from "../consignments/list.js";
 import { linkButton } from "../consignments/parts.js";
+import { loadedRecord } from "../record.js";
 import { NewTransfer, TransferDraft } from "./draft.js";
 import { Arrival, OneTransfer, routeOf } from "./one.js";
 
@@ -42,17 +43,14 @@ function Page({ id, step }) {
   const load = useLoad(() => call("GET", "/transfers/{transfer_id}", { path: { transfer_id: id } }), []);
   const name = load.data ? t("one", { number: load.data.number }) : t("title");
   const isStep = step === "edit" || step === "receive" || step === "recall";
-  const heading = isStep
-    ? { title: texts("consignments")(`${step}_title`), back: [href("transfers", id), name] }
-    : { title: name, back: [href("transfers"), t("title")] };
+  if (!isStep) {
+    const back = [href("transfers"), t("title")];
+    return loadedRecord(load, back, (transfer) => h(OneTransfer, { transfer, reload: load.reload }));
+  }
   return [
-    h(Heading, heading),
-    loaded(load, (transfer) => {
-      if (step === "edit") {
-        return h(TransferDraft, { draft: transfer });
-      }
-      const props = { transfer, reload: load.reload };
-      return step === "receive" || step === "recall" ? h(Arrival, { ...props, step }) : h(OneTransfer, props);
-    }),
+    h(Heading, { title: texts("consignments")(`${step}_title`), back: [href("transfers", id), name] }),
+    loaded(load, (transfer) =>
+      step === "edit" ? h(TransferDraft, { draft: transfer }) : h(Arrival, { transfer, reload: load.reload, step }),
+    ),
   ];
 }
