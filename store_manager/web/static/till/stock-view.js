@@ -9,7 +9,7 @@ import { explain, Mistake } from "../ui/errors.js";
 import { dateTime, money, quantity } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
 import { loaded, useLoad } from "../ui/loading.js";
-import { Notice } from "../ui/notice.js";
+import { Empty, Notice } from "../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { go, href } from "../ui/routes.js";
 import { signedBy } from "../ui/shop-names.js";
@@ -17,6 +17,7 @@ import { table } from "../ui/table.js";
 import { hasText, texts } from "../ui/texts.js";
 import { focusField } from "./input-guards.js";
 import { otherLocations, StockElsewhere } from "./other-shops.js";
+import { PaneHead } from "./panes.js";
 import { NumberInput } from "./scan/number-input.js";
 import { useScanField } from "./scan/scan-field.js";
 
@@ -47,10 +48,10 @@ function LowStock({ till }) {
   const low = useLoad(() => call("GET", "/stocks/reports/low-stock", { query }), []);
   return h(
     "section",
-    { class: "low stack" },
-    h("h2", null, t("low")),
-    loaded(low, ({ stocks, next }) => [
-      h("p", { class: "soft" }, t(next ? "low_more" : stocks.length ? "low_text" : "nothing_low")),
+    { class: "stack" },
+    h(PaneHead, { title: t("low"), note: t(low.data?.next ? "low_more" : "low_text") }),
+    loaded(low, ({ stocks }) => [
+      stocks.length === 0 && h(Empty, { title: t("nothing_low") }),
       h(
         "ul",
         { class: "products" },
@@ -134,7 +135,9 @@ function OneStock({ till, id }) {
                 otherLocations(till).length > 0 && h(StockElsewhere, { till, product }),
               ],
         ),
-        page?.movements.length ? h("div", { class: "card" }, movementsTable(page.movements, units)) : null,
+        page?.movements.length
+          ? h("div", { class: "card" }, h("h3", null, t("movements")), movementsTable(page.movements, units))
+          : null,
       );
     }),
   );
@@ -149,7 +152,6 @@ const movementsTable = (rows, units) =>
     label: t("movements"),
     rows,
     columns: [
-      { title: t("units"), isNumber: true, cell: (one) => signed(one.delta || one.reserved_delta || 0, units) },
       {
         title: t("reason"),
         cell: ({ reason, note }) =>
@@ -159,6 +161,7 @@ const movementsTable = (rows, units) =>
         title: t("when"),
         cell: (one) => [dateTime(one.created_at ?? 0), signedBy(one.created_by)].filter(Boolean).join(", "),
       },
+      { title: t("units"), isNumber: true, cell: (one) => signed(one.delta || one.reserved_delta || 0, units) },
     ],
   });
 

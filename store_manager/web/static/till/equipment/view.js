@@ -15,6 +15,7 @@ import { Select } from "../../ui/select.js";
 import { shop } from "../../ui/session.js";
 import { language, texts } from "../../ui/texts.js";
 import { figure } from "../last-sale.js";
+import { PaneHead } from "../panes.js";
 
 /**
  * @import {Choices} from "../../shared/equipment/choices.js"
@@ -103,8 +104,7 @@ export function EquipmentView({ till }) {
     h(
       "div",
       { class: "stack equipment" },
-      h("a", { class: "back", href: href("shift") }, h("span", { "aria-hidden": "true" }, "‹ "), t("to_shift")),
-      h("h2", null, t("title")),
+      h(PaneHead, { title: t("title"), back: [href("shift"), t("to_shift")] }),
       Object.entries({ printer, drawer, display }).map(([name, content]) =>
         h("section", { class: "card stack" }, h("h3", null, t(name)), content),
       ),

@@ -94,10 +94,12 @@ function Report({ code, shift }) {
     () => call("GET", "/tills/{till}/shifts/{shift}", { path: { till: code, shift } }),
     [code, shift],
   );
-  return [
+  return h(
+    "div",
+    { class: "report-page" },
     h(PaneHead, { title: t("shift_number", { shift }), back: [href("shift"), t("to_open_shift")] }),
     loaded(load, (report) => h(ShiftReport, { shift: report, reload: load.reload })),
-  ];
+  );
 }
 
 /** @param {{ till: Till, code: string }} props */
