@@ -24,8 +24,10 @@ NO_BOOKING = ""
 EXEMPTION_KINDS = {"INTRA_EU": "K", "EXPORT": "G", "REVERSE_CHARGE": "AE"}
 """The exemptions that have a category of their own in EN 16931."""
 
-EDITION = 2
+EDITION = 3
 """The form of the page and the XML of new invoices. What would change that of an issued one needs a new edition."""
+SECOND_EDITION = 2
+"""That of versions 1.3.0 and 1.4.0. It has the same columns and XML as the third, and the page of the first."""
 
 _MAX_ENTRIES = 100_000
 _WRITER = "store_manager.services.orders.invoices"

@@ -22,6 +22,44 @@ _STYLES = {
     ".shop": "font-size:20px;font-weight:bold",
     ".total": "font-weight:bold",
 }
+"""For a receipt, and an invoice of the first two editions."""
+
+_SOFT = "color:#565a64"
+_RULE = "1px solid #d5d7dc"
+_SHEET_CELL = "font-weight:inherit;text-align:right;vertical-align:top"
+_SHEET_STYLES = {
+    "body": "max-width:600px;margin:0 auto;padding:24px 16px;background:#fff;color:#1b1e24;"
+    "font:14px/1.45 -apple-system,Segoe UI,Roboto,Helvetica,Arial,sans-serif;overflow-wrap:break-word",
+    "p": "margin:0",
+    "h1": f"margin:20px 0 0;padding-top:20px;border-top:{_RULE};font-size:24px",
+    "h2": f"margin:20px 0 2px;font-size:13px;font-weight:normal;{_SOFT}",
+    "table": "width:100%;border-collapse:collapse",
+    "th": _SHEET_CELL,
+    "td": _SHEET_CELL,
+    "small": f"display:block;font-size:12px;{_SOFT}",
+    ".logo": "display:block;max-width:180px;max-height:68px;margin-bottom:12px",
+    ".sender": _SOFT,
+    ".shop": "color:#1b1e24;font-size:20px;font-weight:bold",
+    ".number": f"font-size:16px;font-weight:normal;white-space:nowrap;{_SOFT}",
+    ".who": "font-weight:bold",
+    ".facts": "width:auto;margin:16px 0 24px",
+    ".fact th": f"padding:1px 24px 1px 0;text-align:left;{_SOFT}",
+    ".fact td": "padding:1px 0;text-align:left",
+    ".headline": "font-size:20px;font-weight:bold",
+    ".stamp": "margin-bottom:12px;padding:8px 12px;border:2px solid",
+    ".lines": "margin-top:16px",
+    ".heads th": f"padding:8px 0 8px 10px;border-bottom:1px solid #1b1e24;font-size:12px;vertical-align:bottom;{_SOFT}",
+    ".line th": f"padding:8px 0;border-bottom:{_RULE};font-size:13px",
+    ".line td": f"padding:8px 0 8px 10px;border-bottom:{_RULE};font-size:13px",
+    ".name": "padding-left:0;text-align:left;word-break:break-word",
+    ".sum th": "padding-top:8px",
+    ".sum td": "padding:8px 0 0 10px;white-space:nowrap",
+    ".total": "font-weight:bold",
+    ".foot td": "padding:0;text-align:left",
+    ".mentions": f"margin-top:20px;padding-top:16px;border-top:{_RULE};font-size:12px;{_SOFT}",
+}
+"""For the layout of `web/templates/papers`, in one column, which every mail program and phone can show."""
+
 _AS_DIV = frozenset({"header", "main", "section", "footer"})
 _KEPT_ATTRIBUTES = frozenset({"lang", "charset", "name", "content", "scope", "colspan", "src", "alt"})
 _AFTER_EMPTY_LINE = frozenset({"h1", "h2", "table"})
@@ -37,7 +75,7 @@ class Bodies(NamedTuple):
 
 
 def convert(page: str) -> Bodies:
-    """Return the parts of a mail for a receipt or a purchase order."""
+    """Return the parts of a mail for a receipt or another paper."""
     converter = _Converter()
     converter.feed(page)
     converter.close()
@@ -52,9 +90,16 @@ class _Converter(HTMLParser):
         self.lines: list[str] = []
         self._cells = [""]
         self._tag = ""
+        self._styles = _STYLES
+        self._row_classes: list[str] = []
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        selectors = [tag, *(f".{name}" for name in (dict(attrs).get("class") or "").split())]
+        classes = (dict(attrs).get("class") or "").split()
+        if tag == "body" and "sheet" in classes:
+            self._styles = _SHEET_STYLES
+        elif tag == "tr":
+            self._row_classes = classes
+        selectors = [tag, *(f".{name} {tag}" for name in self._row_classes), *(f".{name}" for name in classes)]
         if tag in ("link", "img") and ".logo" not in selectors:
             return
         if tag in _LINES:
@@ -67,7 +112,7 @@ class _Converter(HTMLParser):
         if tag in _AFTER_EMPTY_LINE:
             self.lines.append("")
         kept = {name: value or "" for name, value in attrs if name in _KEPT_ATTRIBUTES}
-        if style := ";".join(_STYLES[one] for one in selectors if one in _STYLES):
+        if style := ";".join(self._styles[one] for one in selectors if one in self._styles):
             kept["style"] = style
         attributes = "".join(f' {name}="{escape(value)}"' for name, value in kept.items())
         self.html.append(f"<{'div' if tag in _AS_DIV else tag}{attributes}>")
@@ -80,6 +125,8 @@ class _Converter(HTMLParser):
             self.lines.append(" | ".join(filter(None, (_squeeze(cell).rstrip(",") for cell in self._cells))))
         elif tag == "table":
             self.lines.append("")
+        if tag in _LINES:  # a row that holds paragraphs must not repeat the last one
+            self._cells = [""]
         self.html.append(f"</{'div' if tag in _AS_DIV else tag}>")
         self._tag = ""
 

@@ -9,16 +9,18 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask import render_template
 
 from store_manager import money
+from store_manager.controllers.money import papers
+from store_manager.controllers.money.paper_formats import Formats
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.errors import Conflict
 from store_manager.http.html import read_texts
 from store_manager.http.shared_fields import write_rate
-from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE
+from store_manager.models.invoices import CREDIT_NOTE, EXEMPTION_KINDS, QUOTE, SECOND_EDITION
 from store_manager.services.orders import invoices
 
 if TYPE_CHECKING:
@@ -60,8 +62,25 @@ class _VatSum:
 
 
 def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None) -> str:
-    """Return the page. By default it has the invoice's language, and the paper of the seller's country."""
+    """Return the page in the layout of the invoice's edition. By default it has the invoice's language."""
     language = language or invoice.language
+    notes = _list_notes(invoice, language)
+    if invoice.kind == CREDIT_NOTE or invoice.is_cancellation:  # France demands these notes only of their XML
+        notes = [(subject, text) for subject, text in notes if subject not in _FRENCH_NOTES]
+    contents = {
+        "invoice": invoice,
+        "notes": notes,
+        "cancellation": None if invoice.kind == QUOTE else invoices.find_cancellation(invoice),
+        "tax_name": lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
+    }
+    if invoice.edition in (None, SECOND_EDITION):
+        return _render_former_page(invoice, language, paper, contents)
+    formats = Formats(language, invoice.currency, invoice.seller.country)
+    return papers.render("invoice", formats, TEXTS[language], paper, **contents)
+
+
+def _render_former_page(invoice: Invoice, language: str, paper: str | None, contents: dict[str, Any]) -> str:
+    """Return the page of the first two editions. By default it has the paper of the seller's country."""
     texts, places = TEXTS[language], money.decimal_places(invoice.currency)
     separators = FRENCH_NUMBERS if language == "fr" else {}
 
@@ -69,22 +88,16 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
         exact = max(places, -int(value.normalize().as_tuple().exponent))
         return f"{value:,.{exact}f}".translate(separators)
 
-    notes = _list_notes(invoice, language)
-    if invoice.kind == CREDIT_NOTE or invoice.is_cancellation:  # France demands these notes only of their XML
-        notes = [(subject, text) for subject, text in notes if subject not in _FRENCH_NOTES]
     return render_template(
         "invoice.html",
-        invoice=invoice,
+        **contents,
         language=language,
         paper=paper or ("letter" if invoice.seller.country in _LETTER_COUNTRIES else "a4"),
         texts=texts,
-        notes=notes,
-        cancellation=None if invoice.kind == QUOTE else invoices.find_cancellation(invoice),
         large_units=LARGE_UNITS,
         money=write_amount,
         quantity=partial(write_quantity, language=language),
         percent=lambda rate: texts["percent"].format(rate=write_rate(rate).translate(separators)),
-        tax_name=lambda tax: (language == "fr" and tax.name_fr) or tax.name or tax.code,
     )
 
 

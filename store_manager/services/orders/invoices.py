@@ -27,7 +27,16 @@ from store_manager.errors import Conflict, Contended, InvoiceExists, NotFound, O
 from store_manager.models.claims import ResourceState
 from store_manager.models.handovers import HandoverKind
 from store_manager.models.intents import Scope
-from store_manager.models.invoices import CREDIT_NOTE, EDITION, INVOICE, NO_BOOKING, QUOTE, Invoice, InvoicePin
+from store_manager.models.invoices import (
+    CREDIT_NOTE,
+    EDITION,
+    INVOICE,
+    NO_BOOKING,
+    QUOTE,
+    SECOND_EDITION,
+    Invoice,
+    InvoicePin,
+)
 from store_manager.models.order_money import EntryKind
 from store_manager.models.orders import OrderStatus
 from store_manager.models.parties import Party
@@ -64,7 +73,7 @@ def issue(
     `InvoiceExists` if it has other details, `OperationNotAllowed` and `UpgradeUnfinished`.
     """
     upgrades.TO_1_2.require_finished("An invoice")
-    is_first_edition = not upgrades.TO_1_3.is_finished_by_now()  # a server of version 1.2.0 knows no later one
+    edition = _choose_edition()
     order = lifecycle.get(order_id, serial=True)
     booking = receipts.choose_booking(order, entry)
     locations.require_allowed(order.location, booking.figures.location)
@@ -73,7 +82,7 @@ def issue(
     invoice = latest.get(booking.entries[0].number)
     is_new = False
     if invoice is None or invoice.is_cancellation:
-        draft = _draft(order, booking, details, latest, timezone, is_first_edition=is_first_edition)
+        draft = _draft(order, booking, details, latest, timezone, edition)
         revision = invoice.revision + 1 if invoice else None
         invoice, is_new = _number(draft.replace(revision=revision), timezone)
     if details.list_differences(invoice):
@@ -95,6 +104,7 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     draft = wrong.replace(
         kind=CREDIT_NOTE if wrong.kind == INVOICE else INVOICE,
         revision=(wrong.revision or 0) + 1,
+        edition=_choose_edition() if wrong.edition else None,  # the first edition lacks columns of the later ones
         corrects=wrong.number,
         corrects_issued_on=wrong.issued_on,
         due_on=None,
@@ -103,6 +113,13 @@ def cancel(number: str, timezone: tzinfo) -> tuple[Invoice, bool]:
     )
     _require_in_turn(draft)
     return _number(draft, timezone)
+
+
+def _choose_edition() -> int | None:
+    """Return the latest edition that every running server can show. None is the first."""
+    if upgrades.TO_1_5.is_finished_by_now():
+        return EDITION
+    return SECOND_EDITION if upgrades.TO_1_3.is_finished() else None
 
 
 def _require_in_turn(draft: Invoice) -> None:
@@ -121,8 +138,7 @@ def _draft(
     details: ChosenDetails,
     latest: dict[int, Invoice],
     timezone: tzinfo,
-    *,
-    is_first_edition: bool,
+    edition: int | None,
 ) -> Invoice:
     """Return the invoice of a sale or the credit note of a refund, without what `_number` adds.
 
@@ -156,10 +172,10 @@ def _draft(
         draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
     if is_sale and settlement.on_account:
         draft = draft.replace(due_on=booked_on + timedelta(days=accounts.due_days_of(order)))
-    if is_first_edition:
+    if edition is None:
         draft = _as_first_edition(draft)
     else:
-        draft = _as_present_edition(draft, order, settlement, settings, timezone)
+        draft = _as_later_edition(draft.replace(edition=edition), order, settlement, settings, timezone)
     invoice_contents.require_complete(draft)
     return draft
 
@@ -216,7 +232,7 @@ def _as_first_edition(draft: Invoice) -> Invoice:
     return draft.replace(on_account=min(draft.on_account, draft.total))
 
 
-def _as_present_edition(
+def _as_later_edition(
     draft: Invoice, order: Order, settlement: _Settlement, settings: Shop, timezone: tzinfo
 ) -> Invoice:
     """Return a draft with its letterhead, its days of delivery and payment, and what a till took beyond its total.
@@ -228,7 +244,6 @@ def _as_present_edition(
     delivered_at = _find_delivery(order)
     return draft.replace(
         **invoice_contents.describe_letterhead(draft.seller, draft.buyer, settings),
-        edition=EDITION,
         delivered_on=_day_at(order.location, delivered_at, timezone) if delivered_at else None,
         difference=difference or None,
         paid_on=_day_at(draft.location, settlement.paid_at, timezone) if is_paid else None,
@@ -307,7 +322,7 @@ def quote(basket: baskets.Basket) -> Invoice:
     return Invoice(
         **invoice_contents.describe(order, items, settings),
         **invoice_contents.describe_letterhead(invoice_contents.seller_of(settings), buyer, settings),
-        edition=EDITION,
+        edition=_choose_edition() or SECOND_EDITION,
         kind=QUOTE,
         issued_on=_day_at(order.location, clocks.now(), basket.timezone),
         buyer=buyer,

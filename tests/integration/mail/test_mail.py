@@ -78,7 +78,7 @@ def test_a_purchase_order_reaches_its_supplier(api, post, monkeypatch):
     post.sender.send_due()
     [message] = post.inbox.of(to)
     assert message["Subject"].startswith(f"Purchase order {order['number']}")
-    assert "| 12 | 2.50 | 30.00" in message.get_body(["plain"]).get_content()
+    assert "| 12 | $2.50 | $30.00" in message.get_body(["plain"]).get_content()
     limit_caller(monkeypatch, "north")
     post.read(mail, 403)
     assert post.listed({"order_id": order["purchase_order_id"]}) == []

@@ -8,6 +8,7 @@ from uuid import uuid4
 import pytest
 from PIL import Image
 
+from store_manager.controllers.mail.bodies import convert
 from store_manager.services.mail.sending import Sender
 from tests.support.servers.mail_servers import mail_server, with_settings
 from tests.support.shop.invoices import BUYER, GERMAN, invoicing_shop
@@ -93,6 +94,23 @@ def test_an_address_has_the_form_of_its_country_which_is_named_only_abroad(api, 
     page = invoice_of(api, api.sell(item), buyer=BUYER | buyer)
     assert f"\n{lines}</p>" in page
     assert ("Montréal QC H0H 0H0\nCanada</p>" in page) == (buyer["country"] != "CA")
+
+
+def test_a_statement_has_the_address_and_each_balance_and_outlasts_an_erasure(api, item):
+    user_id = api.call("POST", "/users", **GERMAN)["user_id"]
+    account = f"/users/{user_id}/account"
+    api.call("PUT", account, limit=100)
+    api.sell(item, user_id=user_id, payments=[{"method": "STORE_ACCOUNT"}])
+    api.call("POST", f"{account}/payments", amount=10, method="CARD")
+
+    def read():
+        return convert(api.request("GET", f"{account}/statement.html?lang=en").text).text
+
+    parts = ("10115 Berlin\nGermany", "$26.00 to pay", "| $36.00 | $36.00", "| \N{MINUS SIGN}$10.00 | $26.00")
+    assert [part for part in (*parts, "Balance due (CAD) | $26.00") if part not in read()] == []
+    api.call("POST", f"{account}/payments", amount=26, method="CARD")
+    api.request("DELETE", f"/users/{user_id}")
+    assert [part in read() for part in ("Nothing to pay", "Berlin", "Roy")] == [True, False, False]
 
 
 def test_a_receipt_has_the_address_of_invoices_unless_the_shop_wrote_another(api, item):

@@ -78,8 +78,10 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_without_moving_money_or_s
     assert pick(right, "kind on_account corrects") == ("INVOICE", "120.00", None)
     assert (cancel(api, wrong, 200), api.on(sale, "invoices", status=200)) == (note, right)
     assert "is itself a cancellation" in cancel(api, note, 409)["detail"]
-    mark = f'<p class="cancelled"><strong>CANCELLED on {note["issued_on"]} by {note["number"]}</strong></p>'
-    assert ([api.get(path) for path in books], text_of(api, wrong)) == (before, page.replace("</h1>", f"</h1>{mark}"))
+    day = date.fromisoformat(note["issued_on"])
+    mark = f'<p class="stamp"><strong>CANCELLED on {day.day} {day:%B %Y} by {note["number"]}</strong></p>'
+    assert ([api.get(path) for path in books], text_of(api, wrong).partition(mark)[1]) == (before, mark)
+    assert text_of(api, wrong).replace(mark, "") == page
     assert "CANCELLED" not in text_of(api, right)
     assert InvoiceCheck(GracePeriod(timedelta(0))).inspect(note["series"]) == []
 
@@ -189,8 +191,8 @@ def test_an_invoice_says_what_an_offline_till_charged(api, item, payments, amoun
     invoice = issue(api, sale)
     assert in_xml(api, invoice, "RoundingAmount", "TotalPrepaidAmount", "DuePayableAmount") == amounts
     page = text_of(api, invoice)
-    assert f"Difference at the till</th><td>{amounts[0]}<" in page
-    assert re.findall(r"Paid</th><td>(.*?)<", page) == ([] if amounts[1] == "0.00" else [amounts[1]])
+    assert f"Difference at the till</th><td>{amounts[0]}<" in page.replace("$", "").replace("\N{MINUS SIGN}", "-")
+    assert re.findall(r"Paid</th><td>\$(.*?)<", page) == ([] if amounts[1] == "0.00" else [amounts[1]])
     api.on(sale, "review")
     assert api.get(f"/users/{user_id}/account")["debt"] == invoice["on_account"] == amounts[2]
 
@@ -394,3 +396,18 @@ def test_an_invoice_has_the_second_edition_as_soon_as_another_process_has_finish
     metadata_rows.record(upgrades.TO_1_3.fact, clocks.now().isoformat())
     stored = invoices.get(issue(api, sale, buyer_order_number="7")["number"])
     assert (stored.edition, stored.buyer_order_number) == (2, "7")
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_the_third_edition_waits_for_the_last_server_of_1_4_and_changes_no_issued_invoice(api, item):
+    def quote():
+        return api.request("POST", "/orders/quote.html", {"items": [item]}).text
+
+    kept, wrong = issue(api, api.sell(item)), issue(api, api.sell(item))
+    early = [kept, cancel(api, issue(api, api.sell(item)))]
+    page, early_quote = text_of(api, kept), quote()
+    metadata_rows.record(upgrades.TO_1_5.fact, clocks.now().isoformat())
+    late = [issue(api, api.sell(item)), cancel(api, wrong)]
+    assert [invoices.get(each["number"]).edition for each in early + late] == [2, 2, 3, 3]
+    assert text_of(api, kept) == page
+    assert ["paper-3.css" in each for each in (page, early_quote, quote())] == [False, False, True]

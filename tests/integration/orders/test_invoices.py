@@ -142,8 +142,8 @@ def test_packs_and_weights_are_shown_as_they_were_sold(api, item):
     packs = {"product_id": api.post("/products", values)["product_id"], "quantity": 2}
     weighed = new_item("24.00", 350, on_hand=999, unit="g", price_per=1000) | {"unit": "g"}
     page = " ".join(page_of(api, issue(api, api.sell(packs, weighed))).split())
-    assert "<td>2</td> <td>8.00</td> <td>16.00</td>" in page
-    assert "<td>350 g</td> <td>20.00 / kg</td> <td>7.00</td>" in page
+    assert "<td>2</td> <td>$8.00</td> <td>$16.00</td>" in page
+    assert "<td>350 g</td> <td>$20.00 / kg</td> <td>$7.00</td>" in page
 
 
 @pytest.mark.usefixtures("france")
@@ -160,7 +160,7 @@ def test_what_went_on_account_is_due_after_the_days_to_pay(api, item):
     invoice = api.on(sale, "invoices")
     due_on = date.fromisoformat(invoice["booked_on"]) + timedelta(days=45)
     assert pick(invoice, "on_account due_on") == ("30.00", str(due_on))
-    assert f"To pay by {due_on}" in page_of(api, invoice)
+    assert f"To pay by {due_on.day} {due_on:%B %Y}" in page_of(api, invoice)
     api.on(sale, "returns", items=[item])
     assert pick(api.on(sale, "invoices", entry=3), "total on_account due_on") == ("36.00", "30.00", None)
     api.sell(item, user_id=user_id, payments=[{"method": "STORE_ACCOUNT"}])
@@ -185,7 +185,7 @@ def test_two_taxes_on_a_line_give_only_the_page(api):
         invoice = issue(api, api.sell(new_item("100.00")))
         assert not invoice["has_xml"]
         assert "one VAT" in api.get(f"/invoices/{invoice['number']}.xml", status=409)["detail"]
-        assert all(text in page_of(api, invoice) for text in ("paper-letter", "QST 9.975% on 100.00", "114.98"))
+        assert all(text in page_of(api, invoice) for text in ("QST 9.975% on $100.00", "$114.98"))
 
 
 def test_callers_at_once_share_no_number_and_leave_no_gap(api, item):
@@ -282,7 +282,7 @@ def test_an_invoice_is_mailed_with_its_xml_and_a_quote_reserves_nothing(api, ite
     [attached] = invoice.iter_attachments()
     assert invoice["Subject"].startswith(f"Facture {number}")
     assert attached.get_content() == api.request("GET", f"/invoices/{number}.xml").data
-    assert "Total CAD | 36.00" in quote.get_body(["plain"]).get_content()
+    assert "Total (CAD) | $36.00" in quote.get_body(["plain"]).get_content()
     assert "36,00" in api.request("POST", "/orders/quote.html", basket).text
     assert api.get(f"/stocks/{item['product_id']}") == stock
 

@@ -25,6 +25,8 @@ async function printFrame(source) {
   if (!frame.contentDocument?.querySelector("html[class^=paper-], link[href*=purchase-order]")) {
     throw new Unanswered();
   }
+  // The typeface of a paper may come later than the paper. If it fails, the device's own is printed.
+  await frame.contentDocument.fonts.load("1em Inter").catch(() => {});
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
   frame.contentWindow?.print();
   focused?.focus();
