@@ -5,6 +5,10 @@ from tests.support.shop.tills import configured_shop
 
 CUT_OFF = """
 return [...document.querySelectorAll("main select")].filter((one) => one.checkVisibility()).flatMap((one) => {
+  const chip = one.closest(".list-chip")?.firstChild;
+  if (chip) {
+    return chip.scrollWidth > chip.clientWidth ? [chip.textContent] : [];
+  }
   const copy = one.cloneNode(false);
   copy.append(new Option(one.selectedOptions[0]?.text));
   copy.style = "position: absolute; width: auto; min-width: 0; max-width: none";

@@ -79,6 +79,7 @@ function Customers() {
           place: "figure",
           isNumber: true,
           cell: (user) => debts.get(user.user_id),
+          brief: (user) => debts.has(user.user_id) && t("debt_of", { debt: debts.get(user.user_id) }),
         },
       ],
     }),

@@ -1,7 +1,7 @@
 // All invoices and credit notes, newest first. They are issued and cancelled from their sale.
 
 import { InvoiceButtons, noteOf, titleOf } from "../../shared/invoices.js";
-import { plain } from "../../shared/plain-text.js";
+import { hasWords } from "../../shared/plain-text.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call, Refused } from "../../ui/api.js";
 import { date, money, today } from "../../ui/formats.js";
@@ -56,7 +56,11 @@ export function View() {
           title: texts("list")("actions"),
           place: "action",
           cell: (invoice) =>
-            h(ActionMenu, { name: t("actions_for", { number: invoice.number }) }, h(InvoiceButtons, { invoice })),
+            h(
+              ActionMenu,
+              { name: texts("list")("actions_of", { name: invoice.number }) },
+              h(InvoiceButtons, { invoice }),
+            ),
         },
       ],
     }),
@@ -73,12 +77,9 @@ async function findPage(search, month, cursor) {
     return { rows: [numbered] };
   }
   const { invoices, next } = await call("GET", "/invoices", { query: { month, cursor, limit: search ? 100 : 25 } });
-  const words = plain(search).split(" ");
   /** @param {Invoice} invoice */
-  function matches({ number, order_number, buyer, buyer_order_number }) {
-    const text = plain([number, order_number, buyer.name, buyer_order_number].join(" "));
-    return words.every((word) => text.includes(word));
-  }
+  const matches = ({ number, order_number, buyer, buyer_order_number }) =>
+    hasWords(search, [number, order_number, buyer.name, buyer_order_number]);
   return { rows: invoices.filter(matches), next };
 }
 

@@ -83,7 +83,8 @@ export function List() {
         mayEdit && h("a", { href: href("products", "edits") }, t("edits")),
         may("restore_product") && may("list_changes") && h("a", { href: href("products", "retired") }, t("retired")),
       ),
-      may("create_product") && h("a", { class: "button", href: href("products", "new") }, t("new")),
+      may("create_product") &&
+        h("a", { class: selected.size > 0 ? "button quiet" : "button", href: href("products", "new") }, t("new")),
     ),
     list({
       label: t("title"),

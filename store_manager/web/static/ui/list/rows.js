@@ -54,7 +54,7 @@ function drawHead({ columns, selection, state, isNarrow }) {
   const all = selection && h("td", { class: "list-pick" }, checkbox(selection, selection.allIds, t("select_all")));
   if (isNarrow) {
     const title = h("th", { scope: "col" }, t("select_all"));
-    return selection && selection.selected.size > 0 && h("thead", null, h("tr", null, all, title));
+    return selection && h("thead", null, h("tr", null, all, title));
   }
   const order = readSort(state?.values.sort ?? "");
   const titles = columns.map((column) => {
