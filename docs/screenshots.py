@@ -66,7 +66,9 @@ def show_dashboard(page: Visitor, language: str) -> None:
     """Show today's sales."""
     open_on_tablet(page, "/office", language)
     page.see(*{"en": (" sold", "reminders"), "fr": ("Vendu :", "rappels")}[language])  # these parts load last
-    page.wait(lambda: page.driver.find_elements(By.CSS_SELECTOR, "main svg rect"), "the chart")
+    page.wait(
+        lambda: not page.driver.find_elements(By.CSS_SELECTOR, ".loading, [aria-busy=true]"), "the tasks and the chart"
+    )
 
 
 def show_ring(page: Visitor, language: str) -> None:

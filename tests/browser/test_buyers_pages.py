@@ -16,7 +16,7 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
         seller.sell(product, 2)
     seller.sell(product, 3)
     page.open("/office#/reports/margins")
-    page.fill("For each", "Supplier")
+    page.fill("Grouping", "By supplier")
     page.see("Purchases", "Orchard $30.00 $12.00 $18.00", "the supplier of its latest delivery")
     page.check("margins-by-supplier")
 
@@ -28,12 +28,12 @@ def test_a_buyer_compares_suppliers_and_years_and_sees_a_long_report_advance(pag
         return compare(*arguments)
 
     monkeypatch.setattr(last_year, "compare", compare_slowly)
-    page.fill("Report", "Compare with last year")
+    page.fill("All reports", "Compare with last year")
     page.see("Adding up the sales: 40%")
     page.check("report-progress")
     is_ready.set()
-    page.fill("For each", "Supplier")
-    page.see("Orchard $30.00 $20.00 50")
+    page.fill("Grouping", "By supplier")
+    page.see("Orchard $30.00 $20.00 +50%")
     page.wait(lambda: "Adding up" not in page.text(), "the end of the progress")
     page.check("last-year")
     assert "Orchard,,30.00,20.00,50" in save_file(page, tmp_path, "Save as CSV", "*.csv").read_text()
@@ -51,5 +51,5 @@ def test_a_part_of_a_month_is_named_by_its_days(page, site, seller):
         page.open(f"/office#/reports/{report}")
         for label, value in (("Period", "Other days"), ("From", "2024-01-10"), ("To", "2024-03-20")):
             page.fill(label, value)
-        page.fill("For each", "Month")
+        page.fill("Grouping", "By month")
         page.see("Jan 10 – 31, 2024 $10.00", "Feb 2024 $20.00", "Mar 1 – 20, 2024 $30.00")  # noqa: RUF001

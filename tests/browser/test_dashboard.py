@@ -43,6 +43,22 @@ def section(page, title):
     return " ".join(page.driver.execute_script(script, title).text.split())
 
 
+def follow_a_week_into_the_reports(page, buyer):
+    """The period, the location and the comparison stay through a reload, and from page to page."""
+    # Of the seven days before, the last one counts only until this time of day.
+    page.fill("Period", "Last 7 days")
+    page.driver.refresh()
+    page.see("Revenue $60.00 +50% vs $40.00", "Revenue over time", "Card $50.00")
+    page.click("Revenue over time")
+    page.click("\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK} Reports")
+    page.fill("Comparison", "vs the year before")
+    page.see("Revenue $60.00 No earlier sales", "$60.00 60% margin", f"{buyer['name']} $10.00 1 sale", "at cost, now")
+    page.check("overview")
+    page.click("Clear the filter “Comparison”")
+    page.click("By clerk")
+    page.see("Ada 1 $50.00 $30.00 $50.00", "Revenue $60.00 \N{MINUS SIGN}33% vs $90.00", "Today is not over.")
+
+
 def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, branch, monkeypatch):
     tea = site.product(price="10.00", cost="4.00")
     site.put(f"/stocks/{tea['product_id']}?location={branch}", {"quantity": 17})
@@ -63,18 +79,18 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.open("/office")
     page.click("Harbour")
     page.see("Revenue $60.00 +50% vs $40.00", "Number of sales 2 +100% vs 1", "Margin $36.00 +50% vs $24.00")
-    page.see("Average sale $30.00 \N{MINUS SIGN}25% vs $40.00", buyer["name"])
+    page.see("Average sale $30.00 \N{MINUS SIGN}25% vs $40.00")
     page.see_no("Loading")
     assert "Card $50.00" in section(page, "Payments")
     assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
     assert "Ada $50.00 1 sale No clerk $10.00 1 sale" in section(page, "By clerk")
-    assert f"{tea['name']} {tea['sku']} 2 left" in section(page, "Low stock")
-    assert f"{order['number']} Pick-up · Harbour Late" in section(page, "Due and expected")
-    assert f"{flagged['number']} · $50.00 The till “gone” is unknown" in section(page, "Sales to review")
+    page.click("1 offline sale to check")
+    assert "The till “gone” is unknown" in page.row(f"{flagged['number']} · $50.00")
+    page.click("1 order to hand over 1 late")
+    page.see(f"{order['number']} Pick-up · Harbour Late")
     assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
     page.check("dashboard")
-    page.click("By clerk")
-    page.see("Ada 1 $50.00 $50.00 $30.00")
+    follow_a_week_into_the_reports(page, buyer)
 
     def fail(*_):
         raise ReportNotReady("No time.")
@@ -83,7 +99,10 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
         failing.setattr(breakdowns, "sum_by_hour", fail)
         page.click("Home")
         page.see("Try again", "Ada $50.00")
-    page.click(tea["name"], row="2 left")
+    page.fill("Location", "Harbour")
+    page.see_no("By location")
+    page.click("1 product running low")
+    page.click(tea["name"], row=f"{tea['sku']} 2 left")
     page.wait(lambda: page.driver.current_url.endswith(f"#/stock/{tea['product_id']}"), "the product's stock")
     page.click("Activity log")
     page.see("Quantity (Harbour): 0 → 17")
@@ -93,8 +112,10 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     cookie = {"name": "store_session", "value": session.secret, "url": site.address}
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     page.open("/office", language="fr", width=390, dark=True)
-    page.see("Nora", "affaires 60,00 $", flagged["number"], order["number"], "Reste 2")
-    assert not re.search("Toute la chaîne|Par magasin|Réessayer|pas pu être vérifié", page.text())
+    page.see("Nora", "affaires 60,00 $", "1 vente hors ligne à vérifier", "1 commande à remettre")
+    page.click("1 produit en stock faible")
+    page.see("Reste 2")
+    assert not re.search("Toute la chaîne|Par magasin|Réessayer|échec du chargement|pas pu être vérifié", page.text())
     page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})
     site.delete(f"/orders/{order['order_id']}")
@@ -122,7 +143,8 @@ def test_a_debtor_is_named_on_home_among_the_customers_and_in_who_did_what(page,
         site.post("/promotions", {"name": "Later", "kind": "each", "percent": 5, "starts_at": "2099-11-30T13:58:09Z"})
         site.patch(f"/products/{tea['product_id']}", {"sale_price": "4.00", "sale_from": "2099-12-01T09:30:00Z"})
         page.open("/office")
-        page.see("Customers owe $11.50", f"{name} $11.50")
+        page.click("Customers owe $11.50")
+        page.see(f"{name} $11.50")
         page.check("home-debts")
         page.click("Customers")
         page.wait(lambda: page.row(f"{name} roy@example.ca").endswith("$11.50"), "the debt in the list")

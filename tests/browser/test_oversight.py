@@ -65,7 +65,7 @@ def test_reports_show_write_offs_and_untaxed_sales(page, site, seller):
     page.see("Written-off returns")
     assert page.row(product["name"]).endswith("$7.35")
     page.check("report-write-offs")
-    page.fill("Report", "Taxes")
+    page.fill("All reports", "Taxes")
     assert f"${untaxed:,}" in page.row("Untaxed sales")
     page.check("report-untaxed")
 

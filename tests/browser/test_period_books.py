@@ -12,7 +12,9 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     line = {"product_id": product["product_id"], "quantity": 7, "counted_at": f"{today - timedelta(days=2)}T12:00:00Z"}
     site.post("/batches/counts", {"lines": [line]})
     page.open("/office#/reports/period")
-    page.see("Gross profit")
+    page.see("Gross profit $12.00 $0.00 Losses -$12.00 $0.00")
+    page.fill("Comparison", "No comparison")
+    page.see("Gross profit $12.00 Losses")
     shown = " ".join(page.driver.find_element("css selector", "main").text.split())
     assert "Gross profit $12.00 Losses -$12.00 Result before other expenses $0.00" in shown
     assert "Stock brought in (first counts and their corrections) $40.00" in shown
@@ -20,7 +22,7 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     assert "stock,closing_stock,20.00" in save_file(page, tmp_path, "Save as CSV", "*.csv").read_text()
     page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
     page.check("period-printed")
-    assert not page.driver.find_element("css selector", ".report-tools").is_displayed()
+    assert not page.driver.find_element("css selector", ".report-bar .list-chips").is_displayed()
     page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": ""})
     page.open("/office?lang=fr#/reports/period", width=390)
     page.see("Marge brute")
@@ -33,7 +35,7 @@ def test_a_late_count_is_on_the_accountants_page_and_in_its_own_export(page, sit
     page.see("booked late")
     page.check("roll-forward-late")
     page.open("/office?lang=en#/reports/margins")
-    page.fill("For each", "Supplier")
+    page.fill("Grouping", "By supplier")
     page.see("No purchase order tells the supplier of $20.00")
     page.check("margins-assumed")
 

@@ -58,7 +58,7 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     page.see("Tea time 1 3 $8.00 $4.00")
     page.check()
     page.open("/office#/reports/promotions")
-    page.see("Tea time 1 3 $8.00 $4.00")
+    page.see("Cost of promotions $4.00", "Tea time 1 3 $4.00 $8.00")
     site.post("/promotions", {"name": "Half", "kind": "each", "percent": 50})
     page.open("/office#/promotions")
     page.click("Move Half up")

@@ -170,20 +170,22 @@ def test_a_months_sales_are_saved_whole(page, site, monkeypatch, tmp_path):
     )
     monkeypatch.setattr(tables, "MAX_PAGES", 1)
     monkeypatch.setattr(tables, "MAX_ENTRIES", 2)
-    page.open("/office#/reports")
+    page.open("/office#/reports/sales")
     page.fill("Period", "Other days")
     page.fill("To", "2018-03-31")
     page.fill("From", "2018-03-01")
-    page.see("Revenue $15.00 Number of sales 3")
+    page.see("Revenue $15.00 +200% vs $5.00 Number of sales 3", "compared with Feb 1")
+    assert "Highest: " in page.driver.find_element("css selector", "svg[role=img]").get_attribute("aria-label")
     page.check("report-sales")
     rows = save_table(page, tmp_path, "Save every sale as CSV")
     assert [row["day"] for row in rows] == ["2018-03-01", "2018-03-15", "2018-03-31"]
     assert [row["revenue"] for row in save_table(page, tmp_path, "Save as CSV")] == ["5.00"] * 3
 
 
-def test_a_period_of_orders_is_refused_if_it_is_empty_or_said_twice(site):
+def test_a_period_of_orders_or_takings_is_refused_if_it_is_empty_or_said_twice(site):
     for query, param in (("from=2026-02-02&to=2026-02-01", "to"), ("day=2026-02-02&from=2026-02-01", "day")):
-        assert site.app.test_client().get(f"/orders?{query}").json["errors"][0]["param"] == param
+        for path in ("/orders", "/orders/reports/takings"):
+            assert site.app.test_client().get(f"{path}?{query}").json["errors"][0]["param"] == param
 
 
 def test_the_stock_value_names_what_has_no_cost(page, site):
@@ -202,18 +204,17 @@ def test_the_margin_is_shown_by_product_and_category(page, site, seller):
     seller.sell(tea, 2)
     page.open("/office#/reports/margins")
     assert "$10,000.00 $4,000.00 $6,000.00 60%" in page.row(tea["name"])
-    page.fill("For each", "Category")
+    page.fill("Grouping", "By category")
     assert "$6,000.00 60%" in page.row(category)
     page.check("report-margins")
 
 
-def test_the_best_sellers_are_plotted_and_saved(page, site, seller, tmp_path):
+def test_the_best_sellers_are_ranked_and_saved(page, site, seller, tmp_path):
     tea = site.product(quantity=90_000, price="1.00")
     seller.sell(tea, 90_000)
     page.open("/office#/reports/best-sellers", width=390, dark=True)
-    assert page.row(tea["name"]).endswith("90,000 $90,000.00")
+    assert "90,000 $90,000.00" in page.row(tea["name"])
     page.check("report-best-sellers")
-    assert "Highest: " in page.driver.find_element("css selector", "svg[role=img]").get_attribute("aria-label")
     assert len(save_table(page, tmp_path, "Save as CSV")) >= len(page.driver.find_elements("css selector", "tbody tr"))
 
 
@@ -223,15 +224,15 @@ def test_the_accountant_gets_takings_taxes_the_journal_and_closings_in_french(pa
     site.post(f"/tills/{seller.till}/shifts/1/closing", {"counted": "1.00"})
     page.open("/office#/reports/takings", language="fr", width=390)
     assert "11,50" in page.row(method)
-    page.fill("Rapport", "Taxes")
+    page.fill("Tous les rapports", "Taxes")
     page.see("TVQ 9,975 %")
-    page.fill("Rapport", "Journal")
+    page.fill("Tous les rapports", "Journal")
     page.fill("Période", "Aujourd\N{RIGHT SINGLE QUOTATION MARK}hui")
-    page.fill("Par", "Pièce")
+    page.fill("Regroupement", "Par pièce")
     page.see("Débit")
     assert f"payments:{method}" in save_file(page, tmp_path, "Enregistrer en CSV").read_text()
     page.check("report-journal")
-    page.fill("Rapport", "Fermetures de caisse")
+    page.fill("Tous les rapports", "Fermetures de caisse")
     assert "1,00 $ en trop" in page.row("Quart 1")
     page.click("Quart 1")
     page.see("Compté 1,00 $")

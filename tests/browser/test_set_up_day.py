@@ -18,6 +18,7 @@ def _restored(site):  # noqa: ARG001
 def test_home_leads_an_owner_to_the_day_and_the_activity_log_shows_it(page, site, today):
     page.sign_in("owner")
     page.open("/office")
+    page.click("Choose when set-up ends")
     page.see(QUESTION)
     page.check("set-up-home")
     page.click("Choose the day")
@@ -35,6 +36,7 @@ def test_home_leads_an_owner_to_the_day_and_the_activity_log_shows_it(page, site
 
     site.post("/locations", {"location": "east", "name": "Rive Est"})
     page.open("/office", language="fr", width=375)
+    page.click("Choisir la fin de la mise en place")
     page.see("Choisir le jour pour Rive Est")
     assert page.text().count("Choisir le jour") == 1
     page.check("set-up-home-fr")

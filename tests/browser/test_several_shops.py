@@ -195,8 +195,8 @@ def test_an_owner_compares_the_shops_and_looks_at_one(page, site, tills, tmp_pat
     assert float(north["revenue"]) >= 10_800
     assert f"${float(north['revenue']):,.2f}" in page.row("North")
     page.check("report-comparison")
-    page.fill("Report", "Best sellers")
-    assert page.row(tea["name"]).endswith("901 $10,810.00")
+    page.fill("All reports", "Best sellers")
+    assert "901 $10,810.00" in page.row(tea["name"])
     page.fill("Location", "North")
     page.see("900 $10,800.00")
     assert [row["quantity"] for row in save_table(page, tmp_path, "Save as CSV") if row["sku"] == tea["sku"]] == ["900"]
@@ -226,10 +226,10 @@ def test_a_cost_is_booked_and_the_stock_is_valued_at_a_past_day(page, site):
     site.post(f"/stocks/{tea['product_id']}/adjustments", {"delta": -1, "reason": "DAMAGED"})
 
     page.click("Reports")
-    page.fill("Report", "Write-offs and losses")
+    page.click("Write-offs and losses")
     assert page.row(tea["name"]).endswith("1 $9,000.00")
     page.check("report-losses")
-    page.fill("Report", "Stock on a date")
+    page.fill("All reports", "Stock on a date")
     page.see("3 $27,000.00")
     page.check("report-inventory")
     page.fill("Day", f"{clocks.system_time() - timedelta(days=2):%Y-%m-%d}")

@@ -7,6 +7,7 @@ from decimal import Decimal
 import pytest
 
 from store_manager.services.system import backup_records
+from tests.support.browser.home_page import open_reminders
 from tests.support.browser.sites import unique_word
 from tests.support.shop.tills import configured_shop
 
@@ -19,10 +20,11 @@ def _settings_as_they_were(database):  # noqa: ARG001 - connects the DAOs
 
 def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site):
     page.open("/office", language="fr", width=390, dark=True)
+    open_reminders(page)
     page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")
     page.check("home-empty-phone")
     page.open("/office")
-    page.see("First steps", "Set up signing in")
+    page.see("First steps", "Everybody at this computer may do everything.")
     page.check("home-empty")
     page.click("Enter the details")
     page.fill("Country", "Canada")
@@ -49,7 +51,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site):
     page.open(f"/orders/{sale['order_id']}/receipt.html")
     page.see("Till Entrée 2")
     page.open("/office")
-    page.see("Librairie du Coin", "Set up signing in", " sale")
+    page.see("Librairie du Coin", "reminder", " sale")
     page.see_no("Loading")
     assert "First steps" not in page.text()
     page.check("home")

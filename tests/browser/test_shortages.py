@@ -63,6 +63,7 @@ def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_cou
     page.open("/office#/purchases/suggestions")
     assert "2 short, already sold or promised" in page.row(tea["name"])
     page.open("/office")
+    page.click("1 shortage")
     page.see(f"{tea['name']} Oversold: count it 2 short")
     page.check("home-short")
     page.open(f"/office#/stock/{tea['product_id']}")

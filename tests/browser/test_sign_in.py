@@ -6,6 +6,7 @@ import pytest
 from selenium.webdriver import Keys
 
 from store_manager.services.access import staff
+from tests.support.browser.home_page import open_reminders
 from tests.support.browser.order_pages import press
 from tests.support.browser.sites import unique_word
 from tests.support.shop.staff import OTHER_PIN, PIN, WRONG_PIN, Team, reopen, sign_in
@@ -341,6 +342,7 @@ def test_an_owner_unlocks_resets_and_removes_people_and_revokes_devices(page, te
         sign_in(till, ada, WRONG_PIN)
     become(page, team.owner)
     page.open("/office", width=390)
+    open_reminders(page)
     page.see("The PIN of Ada is locked")
     page.click("Unlock it")
     page.see("Enrolled on", "Locked")
@@ -388,6 +390,7 @@ def test_an_owner_unlocks_resets_and_removes_people_and_revokes_devices(page, te
 def test_an_owner_who_came_by_a_link_gets_a_pin_on_this_device(page):
     page.sign_in("owner", "Marie")
     page.open("/office")
+    open_reminders(page)
     page.click("Add yourself")
     page.see("No owner has a PIN yet")
     page.check("staff-empty")

@@ -131,6 +131,6 @@ def test_the_buyer_finds_the_goods_that_do_not_sell(page, site, travel):
         idle = site.product(quantity=7, cost="3.00")
     page.open("/office#/reports/unsold")
     page.see("All goods have sold, or arrived since.")
-    page.fill("Unsold for", "30 days")
+    page.fill("Unsold for", "Unsold for 30 days")
     assert "$21.00" in page.row(idle["name"])
     page.check("report-unsold")

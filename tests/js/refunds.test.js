@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ticksFor } from "../../store_manager/web/static/office/reports/plots.js";
 import { toDecimal } from "../../store_manager/web/static/shared/amounts.js";
 import { refundFor, splitByMethod } from "../../store_manager/web/static/shared/orders/refunds.js";
 
@@ -53,10 +52,4 @@ test("a refund goes to the newest payment first, by its corrected method", () =>
     CARD: 100n,
     CASH: 800n,
   });
-});
-
-test("the axis of a plot has round values that enclose zero and all data", () => {
-  assert.deepEqual(ticksFor([12, 370]), [0, 100, 200, 300, 400]);
-  assert.deepEqual(ticksFor([-30, 45]), [-40, -20, 0, 20, 40, 60]);
-  assert.equal(ticksFor([0]).length, 2);
 });

@@ -155,6 +155,10 @@ def test_old_takings_come_from_sums_and_a_late_sale_counts_on_its_own_day(counte
     assert (takings(counter, noon), takings(counter, tomorrow)) == (expected, [])
     with planted(journal_rows, "walk", None):
         assert takings(counter, noon) == expected
+    with at(tomorrow):
+        counter.sell_units(1, {"method": "Cheque"})
+    both_days = counter.get(f"/orders/reports/takings?from={noon.date()}&to={tomorrow.date()}")["methods"]
+    assert [pick(one, "method total") for one in both_days] == [["CASH", "46.00"], ["Cheque", "23.00"]]
     # Noon in UTC is already the next day on Kiritimati.
     days = DayRange(tomorrow.date(), tomorrow.date(), ZoneInfo("Pacific/Kiritimati"))
     assert accounting.summarise(days).sales == 50

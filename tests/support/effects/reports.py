@@ -50,7 +50,13 @@ def last_year(shop):
 @case("report_takings")
 def takings(shop):
     shop.order(shop.product(9), steps=["payment"])
-    return Call("/orders/reports/takings", vary={"?day": day(-3)}, ignore=("day",))
+    return Call("/orders/reports/takings", vary={"?day": day(-3), "?to": day(-3)}, ignore=("day",))
+
+
+@case("report_takings")
+def takings_of_several_days(shop):
+    shop.order(shop.product(9), steps=["payment"])
+    return Call(f"/orders/reports/takings?to={day(3)}", vary={"?from": day(-3)}, ignore=("day",))
 
 
 @case("list_changes")

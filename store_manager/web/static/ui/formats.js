@@ -29,6 +29,14 @@ export const preciseMoney = (amount, currency = shop()?.currency) =>
     maximumFractionDigits: 4,
   }).format(/** @type {number} */ (amount));
 
+/** Return a round amount for the axis of a chart: $1.5K. @param {number} amount */
+export const shortMoney = (amount, currency = shop()?.currency) =>
+  new Intl.NumberFormat(locale, {
+    ...(currency && { style: "currency", currency, currencyDisplay: "narrowSymbol" }),
+    notation: "compact",
+    maximumSignificantDigits: 3,
+  }).format(amount);
+
 /** @type {Intl.NumberFormat[]} By their decimal places. */
 const numberFormats = [];
 
@@ -69,13 +77,17 @@ function formatTime(moment, options, timezone = timezoneOf()) {
 export const date = (moment) => formatTime(moment, { dateStyle: "medium" });
 
 /** @param {string} day */
-export const longDate = (day) => formatTime(day, { weekday: "long", day: "numeric", month: "long" });
-
-/** @param {string} day */
 export const dayAndMonth = (day) => formatTime(day, { day: "numeric", month: "short" });
 
 /** @param {string} day */
-export const weekday = (day) => formatTime(day, { weekday: "long" });
+export const monthName = (day) => formatTime(day, { year: "numeric", month: "short" });
+
+/** Write days briefly: Nov 3 – 12, 2026. A single one gets its weekday. @param {{ from: string, to: string }} days */
+export function dayRange({ from, to }) {
+  const parts = /** @type {const} */ ({ day: "numeric", month: "short", year: "numeric", timeZone: "UTC" });
+  const format = new Intl.DateTimeFormat(locale, { ...parts, weekday: from === to ? "short" : undefined });
+  return format.formatRange(new Date(from), new Date(to));
+}
 
 /** Write what a clock shows, such as 14:15. @param {string} clock @param {Intl.DateTimeFormatOptions} [options] */
 export const timeOfDay = (clock, options = { timeStyle: "short" }) =>

@@ -6,10 +6,6 @@ import { h, useId } from "./preact.js";
  */
 export function Select({ label, value, options, onChange, disabled }) {
   const id = useId();
-  /** @param {string} [group] */
-  const optionsOf = (group) =>
-    options.filter((one) => one[2] === group).map(([one, text]) => h("option", { key: one, value: one }, text));
-  const groups = [...new Set(options.flatMap((one) => one.slice(2)))];
   return h(
     "div",
     { class: "field" },
@@ -22,8 +18,16 @@ export function Select({ label, value, options, onChange, disabled }) {
         disabled,
         onChange: (/** @type {Event} */ event) => onChange(/** @type {HTMLSelectElement} */ (event.target).value),
       },
-      optionsOf(),
-      groups.map((group) => h("optgroup", { key: group, label: group }, optionsOf(group))),
+      drawOptions(options),
     ),
   );
+}
+
+/** @param {string[][]} options Values with their labels, and with their groups if they have any. */
+export function drawOptions(options) {
+  /** @param {string} [group] */
+  const optionsOf = (group) =>
+    options.filter((one) => one[2] === group).map(([one, text]) => h("option", { key: one, value: one }, text));
+  const groups = [...new Set(options.flatMap((one) => one.slice(2)))];
+  return [optionsOf(), groups.map((group) => h("optgroup", { key: group, label: group }, optionsOf(group)))];
 }

@@ -1,4 +1,4 @@
-// What is low, due or flagged, by name. Each entry leads to where one acts on it.
+// What is flagged, short, low, due or owed. Each entry leads to where one acts on it.
 
 import { CustomerName } from "../../shared/orders/labels.js";
 import { splitPickup } from "../../shared/orders/pickup.js";
@@ -8,6 +8,7 @@ import { dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
 import { chooseLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { LATE, readDebtors } from "../customers/debts.js";
 import { nameOf } from "../goods/catalogue.js";
@@ -16,58 +17,77 @@ import { partiesOf } from "../purchases/list.js";
 import { total } from "../reports/parts.js";
 import { explainFlag } from "../sales/flags.js";
 import { named } from "../scope.js";
+import { maySetUp } from "../settings/set-up.js";
 import { byUrgency } from "../stock/urgency.js";
-import { card, MAX_ROWS, nothing, useFigures } from "./cards.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { ComponentChildren } from "../../ui/preact.js" */
-/** @import { Scope } from "./cards.js" */
-/** @typedef {{ name: ComponentChildren, address: string, note?: string, mark?: string[], onClick?: () => void }} Task `mark` is a text and its kind. */
-/** @typedef {{ tasks: Task[], isPartial: boolean }} Tasks They are partial if the store has more than was read. */
+/** @typedef {{ location?: string, today: string }} Place Without a location, it is all of them. */
+/** @typedef {{ name: ComponentChildren, address: string, note?: string, mark?: string[], onClick?: () => void }} Entry `mark` is a text and its kind. */
+/**
+ * @typedef {object} Task
+ * @property {string} title
+ * @property {string} [hint]
+ * @property {"warn" | "bad"} [tone]
+ * @property {ComponentChildren} [text] It stands above the entries.
+ * @property {Entry[]} [entries]
+ * @property {string} [all] The address of the whole list.
+ */
+/**
+ * @typedef {object} Kind
+ * @property {string} name
+ * @property {import("../icons.js").IconName} picture
+ * @property {import("../../ui/schema.js").Operation} needs
+ * @property {(place: Place) => Promise<Task | null>} read It gives null if there is nothing to do.
+ * @property {boolean} [isReadOnce] It is the same at each location, and is not repeated while Home is open.
+ */
 
 const t = texts("home");
 
 const PAGE = 100;
+const MAX_FLAGGED = 20;
 
-/** How many pages of low stock the card reads at each location. Beyond them, it says that it shows a part. */
+/** How many pages of low stock are read at each location. Beyond them, the count says that there are more. */
 const MAX_STOCK_PAGES = 10;
 
-/** @param {string} empty The name of the sentence for no tasks. @returns {(found: Tasks) => ComponentChildren} */
-const showTasks =
-  (empty) =>
-  ({ tasks, isPartial }) => {
-    const entries = tasks
-      .slice(0, MAX_ROWS)
-      .map(({ name, address, note, mark, onClick }) =>
-        h(
-          "li",
-          { key: address + note },
-          h("a", { href: address, onClick }, name),
-          h("span", { class: "soft small" }, note),
-          mark && h("span", { class: `mark ${mark[1]}` }, mark[0]),
-        ),
-      );
-    const count = tasks.length - MAX_ROWS;
-    return [
-      tasks.length > 0 ? h("ul", { class: "tasks" }, entries) : !isPartial && nothing(empty),
-      (count > 0 || isPartial) && h("p", { class: "soft small" }, isPartial ? t("partial") : t("more", { count })),
-    ];
-  };
+/**
+ * Return the task of these entries, with their number in its title.
+ * @param {string} name @param {Entry[]} entries @param {boolean} isPartial Whether the shop has more than was read.
+ * @param {Omit<Task, "title">} rest @returns {Task | null}
+ */
+function counted(name, entries, isPartial, rest) {
+  const count = isPartial ? `${entries.length}+` : entries.length;
+  return entries.length > 0 || isPartial ? { title: t(name, { count }), entries, ...rest } : null;
+}
 
-/** @param {Scope} scope */
+/** @param {{ name: string }[]} entries */
+const firstNames = (entries) => [...new Set(entries.slice(0, 3).map((entry) => entry.name))].join(", ");
+
+/** @param {Place} place */
 const locationsOf = ({ location }) =>
   (isChain() ? ownLocations().map((one) => one.location) : [MAIN]).filter((one) => !location || one === location);
 
-/** What was sold or promised, and is not there. A shop without a shortage has no such card. @param {Scope} props */
-export function Shortages(props) {
-  const load = useFigures(props, async () => {
-    const shown = locationsOf(props);
-    /** @type {Tasks} */
-    const found = { tasks: [], isPartial: false };
-    for (const location of shown) {
-      const query = { short: true, limit: PAGE, location: named(location) };
-      const { stocks, next } = await call("GET", "/stocks/reports/low-stock", { query });
-      const tasks = stocks.map((line) => ({
+/** @param {Place} place */
+async function readFlagged({ location }) {
+  const { orders, next } = await call("GET", "/sales/flagged", { query: { location, limit: MAX_FLAGGED } });
+  const entries = orders.map((order) => ({
+    name: `${order.number} · ${money(order.total, order.currency)}`,
+    address: href("sales", order.order_id),
+    note: order.flags[0] && explainFlag(order, order.flags[0]),
+  }));
+  const hint = entries[0]?.note;
+  return counted("flagged", entries, Boolean(next), { hint, tone: "warn", all: href("sales", "flagged") });
+}
+
+/** What was sold or promised, and is not there. @param {Place} place */
+async function readShortages(place) {
+  const shown = locationsOf(place);
+  const entries = [];
+  let isPartial = false;
+  for (const location of shown) {
+    const { stocks, next } = await readShortPage(location);
+    entries.push(
+      ...stocks.map((line) => ({
         name: nameOf(line),
         address: href("stock", line.product_id),
         note: [t(line.sold_ahead ? "count_it" : "orders_wait"), shown.length > 1 && locationName(location)]
@@ -75,36 +95,45 @@ export function Shortages(props) {
           .join(" · "),
         mark: [texts("stock")("units_short", { units: showUnits(line.short, line) }), "bad"],
         onClick: () => chooseLocation(location),
-      }));
-      found.tasks.push(...tasks);
-      found.isPartial ||= Boolean(next);
-    }
-    return found;
-  });
-  const isShown = load.error ? !needsUpgrade(load.error) : Boolean(load.data?.tasks.length);
-  return isShown && card({ title: t("short"), address: href("stock"), load, show: showTasks("") });
+      })),
+    );
+    isPartial ||= Boolean(next);
+  }
+  const rest = { hint: firstNames(entries), all: href("stock") };
+  return entries.length > 0 ? counted("short", entries, isPartial, { ...rest, tone: "bad" }) : null;
 }
 
-/** @param {Scope} props */
-export function LowStock(props) {
-  const load = useFigures(props, async () => {
-    const shown = locationsOf(props);
-    const found = [];
-    // One after the other, because the tills share the server.
-    for (const one of shown) {
-      found.push(await readLow(one));
+/** A shop has no shortages until its upgrade is finished. @param {string} location */
+async function readShortPage(location) {
+  const query = { short: true, limit: PAGE, location: named(location) };
+  try {
+    return await call("GET", "/stocks/reports/low-stock", { query });
+  } catch (error) {
+    if (needsUpgrade(error)) {
+      return { stocks: [], next: null };
     }
-    const lines = found.flatMap((one) => one.lines).sort(byUrgency);
-    const tasks = lines.map(({ location, ...line }) => ({
-      name: nameOf(line),
-      address: href("stock", line.product_id),
-      note: shown.length > 1 ? locationName(location) : line.sku,
-      mark: line.available > 0 ? [t("left", { units: showUnits(line.available, line) }), "warn"] : [t("out"), "bad"],
-      onClick: () => chooseLocation(location),
-    }));
-    return { tasks, isPartial: found.some((one) => one.isPartial) };
-  });
-  return card({ title: t("low"), address: href("stock"), load, show: showTasks("nothing_low") });
+    throw error;
+  }
+}
+
+/** @param {Place} place */
+async function readLowStock(place) {
+  const shown = locationsOf(place);
+  const found = [];
+  // One after the other, because the tills share the server.
+  for (const one of shown) {
+    found.push(await readLow(one));
+  }
+  const lines = found.flatMap((one) => one.lines).sort(byUrgency);
+  const entries = lines.map(({ location, ...line }) => ({
+    name: nameOf(line),
+    address: href("stock", line.product_id),
+    note: shown.length > 1 ? locationName(location) : line.sku,
+    mark: line.available > 0 ? [t("left", { units: showUnits(line.available, line) }), "warn"] : [t("out"), "bad"],
+    onClick: () => chooseLocation(location),
+  }));
+  const isPartial = found.some((one) => one.isPartial);
+  return counted("low", entries, isPartial, { hint: firstNames(entries), all: href("stock") });
 }
 
 /** A product that was never counted at a location is not running low there. @param {string} location */
@@ -139,51 +168,70 @@ async function readLowPage(location, cursor) {
   }
 }
 
-/** @param {Scope} props */
-export function Due(props) {
-  const load = useFigures(props, async () => {
-    const query = { location: props.location, limit: PAGE };
-    /** @param {"CONFIRMED" | "PAID"} status */
-    const readOrders = (status) => call("GET", "/orders", { query: { ...query, status, sort: "oldest" } });
-    const pages = await Promise.all([
-      readOrders("CONFIRMED"),
-      readOrders("PAID"),
-      call("GET", "/purchase-orders", { query: { ...query, status: "SENT" } }),
-      isChain() ? call("GET", "/transfers", { query: { ...query, status: "SENT" } }) : { transfers: [], next: null },
-    ]);
-    const [unpaid, paid, { purchase_orders }, { transfers }] = pages;
-    const all = [
-      ...[...unpaid.orders, ...paid.orders].map(({ order_id, number, pickup_at, location, waiting, ...order }) => ({
-        name: [
-          h(CustomerName, { id: order.user_id, name: order.customer_name }),
-          " ",
-          h("span", { class: "number" }, number),
-        ],
-        address: `${pageUrl("/counter")}${href("orders", order_id)}`,
-        note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(location)]
-          .filter(Boolean)
-          .join(" · "),
-        when: pickup_at && Object.values(splitPickup(pickup_at, location)).join("T"),
-      })),
-      ...purchase_orders.map((order) => ({
-        name: partiesOf(order),
-        address: href("purchases", order.purchase_order_id),
-        note: t("purchase", { number: order.number }),
-        when: order.expected_on,
-      })),
-      ...transfers.map(({ transfer_id, number, from, to, expected_on }) => ({
-        name: `${locationName(from)} → ${locationName(to)}`,
-        address: href("transfers", transfer_id),
-        note: t("transfer", { number }),
-        when: expected_on,
-      })),
-    ].sort((one, other) => (one.when ?? "9").localeCompare(other.when ?? "9"));
-    return {
-      tasks: all.map((task) => ({ ...task, mark: task.when ? dueMark(task.when, props.day) : undefined })),
-      isPartial: pages.some((page) => page.next),
-    };
-  });
-  return card({ title: t("due"), load, show: showTasks("nothing_due") });
+/** @param {Place} place */
+async function readOpenOrders({ location, today }) {
+  /** @param {"CONFIRMED" | "PAID"} status */
+  const read = (status) => call("GET", "/orders", { query: { location, limit: PAGE, status, sort: "oldest" } });
+  const pages = await Promise.all([read("CONFIRMED"), read("PAID")]);
+  const entries = pages
+    .flatMap((page) => page.orders)
+    .map(({ order_id, number, pickup_at, waiting, ...order }) => ({
+      name: [
+        h(CustomerName, { id: order.user_id, name: order.customer_name }),
+        " ",
+        h("span", { class: "number" }, number),
+      ],
+      address: `${pageUrl("/counter")}${href("orders", order_id)}`,
+      note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(order.location)]
+        .filter(Boolean)
+        .join(" · "),
+      when: pickup_at && Object.values(splitPickup(pickup_at, order.location)).join("T"),
+    }));
+  return byDueDay("orders", entries, pages, today, `${pageUrl("/counter")}${href("orders")}`);
+}
+
+/** @param {Place} place */
+async function readDeliveries({ location, today }) {
+  const query = /** @type {const} */ ({ location, limit: PAGE, status: "SENT" });
+  const pages = await Promise.all([
+    call("GET", "/purchase-orders", { query }),
+    isChain() && may("list_transfers") ? call("GET", "/transfers", { query }) : { transfers: [], next: null },
+  ]);
+  const [{ purchase_orders }, { transfers }] = pages;
+  const entries = [
+    ...purchase_orders.map((order) => ({
+      name: partiesOf(order),
+      address: href("purchases", order.purchase_order_id),
+      note: t("purchase", { number: order.number }),
+      when: order.expected_on,
+    })),
+    ...transfers.map(({ transfer_id, number, from, to, expected_on }) => ({
+      name: `${locationName(from)} → ${locationName(to)}`,
+      address: href("transfers", transfer_id),
+      note: t("transfer", { number }),
+      when: expected_on,
+    })),
+  ];
+  return byDueDay("deliveries", entries, pages, today, href(purchase_orders.length ? "purchases" : "transfers"));
+}
+
+/**
+ * Return the task of entries that are due on a day, the earliest first.
+ * @param {string} name @param {(Entry & { when: string | null })[]} found @param {{ next: string | null }[]} pages
+ * @param {string} today @param {string} all
+ */
+function byDueDay(name, found, pages, today, all) {
+  const entries = found
+    .sort((one, other) => (one.when ?? "9").localeCompare(other.when ?? "9"))
+    .map((entry) => ({ ...entry, mark: entry.when ? dueMark(entry.when, today) : undefined }));
+  const days = entries.flatMap((entry) => entry.when?.slice(0, 10) ?? []);
+  const late = days.filter((day) => day < today).length;
+  const isPartial = pages.some((page) => page.next);
+  if (late > 0) {
+    return counted(name, entries, isPartial, { hint: t("late_count", { count: late }), tone: "bad", all });
+  }
+  const next = days[0] === today ? t("next_today") : days[0] && t("next_on", { day: dayAndMonth(days[0]) });
+  return counted(name, entries, isPartial, { hint: next, all });
 }
 
 /** @param {string} when A day, or a day with a time. @param {string} today */
@@ -195,41 +243,58 @@ function dueMark(when, today) {
   return day < today ? [t("late"), "bad"] : [dayAndMonth(day), ""];
 }
 
-/** @param {Scope} props */
-export function Flagged(props) {
-  const load = useFigures(props, async () => {
-    const query = { location: props.location, limit: MAX_ROWS + 1 };
-    const { orders, next } = await call("GET", "/sales/flagged", { query });
-    const tasks = orders.map((order) => ({
-      name: `${order.number} · ${money(order.total, order.currency)}`,
-      address: href("sales", order.order_id),
-      note: order.flags[0] && explainFlag(order, order.flags[0]),
-    }));
-    return { tasks, isPartial: Boolean(next) };
-  });
-  return card({ title: t("to_review"), address: href("sales", "flagged"), load, show: showTasks("nothing_flagged") });
+/** Who owes most. @returns {Promise<Task | null>} */
+async function readDebts() {
+  const debtors = (await readDebtors())
+    .filter(({ debt }) => Number(debt) > 0)
+    .map((one) => ({ ...one, late: total(LATE, (age) => one[age]) }))
+    .sort((one, other) => Number(other.debt) - Number(one.debt));
+  const entries = debtors.map(({ name, user_id, debt, late }) => ({
+    name: name ?? texts("accounts")("erased"),
+    address: href("customers", name ? user_id : "debts"),
+    note: money(debt),
+    mark: Number(late) > 0 ? [t("overdue", { amount: money(late) }), "bad"] : undefined,
+  }));
+  const late = total(debtors, (one) => one.late);
+  const isLate = Number(late) > 0;
+  return entries.length === 0
+    ? null
+    : {
+        title: t("owed", { amount: money(total(debtors, (one) => one.debt)) }),
+        hint: isLate ? t("overdue", { amount: money(late) }) : firstNames(entries),
+        tone: isLate ? "bad" : undefined,
+        entries,
+        all: href("customers", "debts"),
+      };
 }
 
-/** Who owes most. A shop without debts has no such card. @param {Scope} props */
-export function Debtors(props) {
-  const accounts = texts("accounts");
-  // The report reads every card, so it is not repeated in each round.
-  const load = useFigures({ ...props, scope: undefined, round: 0 }, async () => {
-    const debtors = (await readDebtors()).filter(({ debt }) => Number(debt) > 0);
-    const tasks = debtors
-      .sort((one, other) => Number(other.debt) - Number(one.debt))
-      .map((one) => {
-        const late = total(LATE, (age) => one[age]);
-        return {
-          name: one.name ?? accounts("erased"),
-          address: href("customers", one.name ? one.user_id : "debts"),
-          note: money(one.debt),
-          mark: Number(late) > 0 ? [t("overdue", { amount: money(late) }), "bad"] : undefined,
-        };
-      });
-    return { tasks, isPartial: false, owed: total(debtors, (one) => one.debt) };
-  });
-  const title = load.data ? t("owed", { amount: money(load.data.owed) }) : accounts("debts");
-  const isShown = Boolean(load.error || load.data?.tasks.length);
-  return isShown && card({ title, address: href("customers", "debts"), load, show: showTasks("") });
+/** Ask the owner of a new shop or location for the last day of its set-up. @returns {Promise<Task | null>} */
+async function readSetUp() {
+  // A server of version 1.4.0 refuses the filter.
+  const found = await call("GET", "/locations", { query: { needs_set_up_until: true } }).catch(() => null);
+  const links = (found?.locations ?? [])
+    .filter(maySetUp)
+    .map(({ location, name }) =>
+      h(
+        "a",
+        { key: location, class: "button quiet", href: href("settings", "locations", location) },
+        isChain() ? t("set_up_link_of", { name }) : t("set_up_link"),
+      ),
+    );
+  const text = [
+    h("p", null, h("strong", null, t("set_up_question")), " ", t("set_up_text")),
+    h("div", { class: "buttons" }, links),
+  ];
+  return links.length > 0 ? { title: t("set_up"), text } : null;
 }
+
+/** In the order in which Home shows them. @type {Kind[]} */
+export const KINDS = [
+  { name: "flagged", picture: "sales", needs: "list_flagged_sales", read: readFlagged },
+  { name: "short", picture: "stock", needs: "report_low_stock", read: readShortages },
+  { name: "orders", picture: "bag", needs: "list_orders", read: readOpenOrders },
+  { name: "deliveries", picture: "truck", needs: "list_purchase_orders", read: readDeliveries },
+  { name: "low", picture: "products", needs: "report_low_stock", read: readLowStock },
+  { name: "debts", picture: "customers", needs: "report_debts", read: readDebts, isReadOnce: true },
+  { name: "set_up", picture: "setup", needs: "change_location", read: readSetUp, isReadOnce: true },
+];

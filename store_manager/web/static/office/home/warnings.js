@@ -2,12 +2,13 @@
 
 import { describeAlarms, listFaults } from "../../shared/health.js";
 import { call } from "../../ui/api.js";
+import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import { Operation } from "../../ui/schema.js" */
-/** @typedef {{ text: string, link: string, address: string, isUrgent?: boolean }} Warning An urgent one stands above the figures. */
+/** @typedef {{ text: string, link: string, address: string, isUrgent?: boolean }} Warning An urgent one stands above the tasks. */
 
 const t = texts("home");
 const state = texts("state");
@@ -65,3 +66,6 @@ export async function findWarnings() {
   const found = checked.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
   return checked.some((one) => one.status === "rejected") ? [...found, systemWarning(t("unchecked"))] : found;
 }
+
+/** @param {Warning} warning */
+export const sentenceOf = ({ text, link, address }) => [text, " ", h("a", { href: address }, link)];

@@ -9,11 +9,10 @@ import { Action } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { useReport } from "../reports/parts.js";
 import { useScope } from "../scope.js";
 import { Section } from "../section.js";
 
-/** @import { Days, ReportProps } from "../reports/parts.js" */
+/** @import { Days } from "../reports/parts.js" */
 
 const t = texts("promotions");
 
@@ -36,9 +35,6 @@ const draw = (rows) =>
       { title: t("cost"), isNumber: true, cell: (one) => money(one.cost) },
     ],
   });
-
-/** Among the reports, which choose the period. @param {ReportProps} props */
-export const SalesByPromotion = (props) => useReport(props, () => read(props.days), draw);
 
 /** Under the list of promotions. */
 export function Report() {

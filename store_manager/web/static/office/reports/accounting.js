@@ -1,50 +1,72 @@
 // The reports on money: takings, taxes, the journal, and the closings of tills.
 
 import { taxName } from "../../shared/orders/details.js";
-import { isRealMethod, methodName } from "../../shared/orders/labels.js";
+import { isRealMethod, methodKey, methodName } from "../../shared/orders/labels.js";
 import { differenceMark, ShiftReport } from "../../shared/shift-report.js";
 import { call } from "../../ui/api.js";
-import { date, dateTime, money, number } from "../../ui/formats.js";
+import { date, dateTime, money } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
 import { loaded, useLoad, usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { shop, useSession } from "../../ui/session.js";
 import { nameOfTax, signedBy } from "../../ui/shop-names.js";
-import { pagedTable, table } from "../../ui/table.js";
+import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { changeColumn, keyFigures } from "./figures.js";
 import { exportedNumberOf, JournalTools } from "./journal-file.js";
-import { cutNote, lateNote, moneyColumn, moneyPoint, tiles, total, useReport } from "./parts.js";
-import { barPlot } from "./plots.js";
+import {
+  countColumn,
+  cutNote,
+  lateNote,
+  moneyColumn,
+  rankedColumn,
+  total,
+  totalFigure,
+  useCompared,
+  useReport,
+} from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { ReportProps } from "./parts.js" */
+/** @import { Days, ReportProps } from "./parts.js" */
 
 const t = texts("reports");
 
 const MAX_JOURNAL_LINES = 500;
 
+/** A server of version 1.4.0 knows only `day`. @param {Days} days */
+export const takingsQuery = ({ from, to, location }) => (from === to ? { day: to, location } : { from, to, location });
+
+/** Return the takings of each method, the highest first. @param {Days} days */
+export async function readTakings(days) {
+  const { methods } = await call("GET", "/orders/reports/takings", { query: takingsQuery(days) });
+  return methods.filter(isRealMethod).sort((one, other) => Number(other.total) - Number(one.total));
+}
+
 /** @param {ReportProps} props */
 export function Takings(props) {
-  const load = async () =>
-    (
-      await call("GET", "/orders/reports/takings", { query: { day: props.days.to, location: props.days.location } })
-    ).methods.filter(isRealMethod);
-  return useReport(props, load, (rows) => [
-    tiles({ taken: money(total(rows, (row) => row.total)), paid_back: money(total(rows, (row) => row.refunded)) }),
-    barPlot(
-      t("taken"),
-      rows.map((row) => moneyPoint(methodName(row.method), row.total)),
+  const isCompared = Boolean(props.earlier);
+  /** @param {Schema<"MethodTakings">} row */
+  const takenBy = (row) => row.total;
+  return useReport(props, readTakings, (rows, before) => [
+    keyFigures(
+      [
+        totalFigure("taken", rows, before, takenBy),
+        { ...totalFigure("paid_back", rows, before, (row) => row.refunded), wish: "less" },
+      ],
+      isCompared,
     ),
     table({
       label: t("report_takings"),
       rows,
       columns: [
-        { title: t("method"), cell: (row) => methodName(row.method) },
-        { title: t("payments"), isNumber: true, isWide: true, cell: (row) => number(row.payments) },
+        rankedColumn(t("method"), rows, (row) => methodName(row.method), takenBy),
+        countColumn("payments", (row) => row.payments, true),
         moneyColumn("paid", (row) => row.paid, true),
         moneyColumn("paid_back", (row) => row.refunded),
-        moneyColumn("taken", (row) => row.total),
+        moneyColumn("taken", takenBy),
+        changeColumn(before, (row) => methodKey(row.method), takenBy, true),
       ],
     }),
   ]);
@@ -61,15 +83,18 @@ const untaxedRow = (taxable) => ({
 });
 
 /** @param {ReportProps} props */
-export function Taxes({ days }) {
-  const load = useLoad(() => call("GET", "/orders/reports/taxes", { query: days }), [days.from, days.to]);
-  return loaded(load, ({ taxes, untaxed, sales, returns, discounts, gift_cards_sold }) => [
-    tiles({
-      net_sales: money(sales),
-      returns: money(returns),
-      discounts: money(discounts),
-      gift_cards_sold: money(gift_cards_sold),
-    }),
+export function Taxes(props) {
+  const read = (/** @type {Days} */ query) => call("GET", "/orders/reports/taxes", { query });
+  return useCompared(props, read, ({ taxes, untaxed, ...sums }, before) => [
+    keyFigures(
+      [
+        { name: "net_sales", value: sums.sales, before: before?.sales },
+        { name: "returns", value: sums.returns, before: before?.returns, wish: "less" },
+        { name: "discounts", value: sums.discounts, before: before?.discounts, wish: "neither" },
+        { name: "gift_cards_sold", value: sums.gift_cards_sold, before: before?.gift_cards_sold },
+      ],
+      Boolean(props.earlier),
+    ),
     taxes.length === 0 && !Number(untaxed)
       ? h(Empty, { title: t("no_taxes") })
       : table({
@@ -123,7 +148,10 @@ export function Journal(props) {
   /** @param {string} amount */
   const unlessZero = (amount) => (Number(amount) ? money(amount) : "");
   return useReport(props, load, (rows) => [
-    tiles({ debit: money(total(rows, (row) => row.debit)), credit: money(total(rows, (row) => row.credit)) }),
+    keyFigures([
+      { name: "debit", value: total(rows, (row) => row.debit) },
+      { name: "credit", value: total(rows, (row) => row.credit) },
+    ]),
     h(JournalTools, { query, accounts: accountsOf(rows) }),
     table({
       label: t("report_journal"),
@@ -131,7 +159,11 @@ export function Journal(props) {
       columns: [
         {
           title: t("day"),
-          cell: (row) => h("div", { class: "named" }, date(row.date), row.booked_on && lateNote(row.booked_on)),
+          cell: (row) => {
+            const isRepeated = rows[rows.indexOf(row) - 1]?.date === row.date;
+            const day = h("span", { class: isRepeated ? "repeated number" : "number" }, date(row.date));
+            return h("div", { class: "named" }, day, row.booked_on && lateNote(row.booked_on));
+          },
         },
         query.per === "document" && { title: t("document"), isWide: true, cell: (row) => row.document },
         {
@@ -156,20 +188,22 @@ export function Closings({ option: till }) {
     [till],
   );
   const shifts = texts("shift");
-  return pagedTable({
+  return list({
     label: t("report_closings"),
-    pages,
+    rows: pages,
+    keyOf: (row) => String(row.shift),
+    linkTo: (row) => href("reports", "closings", till, String(row.shift)),
     empty: h(Empty, { title: shifts("no_tills"), text: shifts("no_tills_text") }),
     columns: [
+      { title: shifts("shift"), cell: ({ shift }) => shifts("shift_number", { shift }) },
       {
-        title: shifts("shift"),
-        cell: ({ shift }) =>
-          h("a", { href: href("reports", "closings", till, String(shift)) }, shifts("shift_number", { shift })),
+        title: shifts("closed"),
+        place: "note",
+        cell: (row) => (row.closed_at ? dateTime(row.closed_at) : shifts("still_open")),
       },
-      { title: shifts("closed"), cell: (row) => (row.closed_at ? dateTime(row.closed_at) : shifts("still_open")) },
-      { title: shifts("closed_by"), isWide: true, cell: (row) => signedBy(row.closed_by) },
-      moneyColumn("net_sales", (row) => row.sales, true),
-      { title: shifts("difference"), isNumber: true, cell: differenceMark },
+      { title: shifts("closed_by"), cell: (row) => signedBy(row.closed_by) },
+      { title: t("net_sales"), isNumber: true, place: "figure", cell: (row) => money(row.sales) },
+      { title: shifts("difference"), isNumber: true, place: "mark", cell: differenceMark },
     ],
   });
 }

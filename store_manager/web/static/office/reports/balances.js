@@ -11,7 +11,8 @@ import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { nameOfCard } from "../gift-cards/list.js";
-import { cutNote, tiles, total } from "./parts.js";
+import { keyFigures } from "./figures.js";
+import { cutNote, footnote, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 
@@ -40,22 +41,14 @@ export function Balances() {
       unitsOf(giftCards) === unitsOf(journal_gift_cards) && unitsOf(credit) === unitsOf(journal_store_credit);
     const journal = { gift_cards: money(journal_gift_cards), store_credit: money(journal_store_credit) };
     return [
-      tiles({
-        account_gift_cards: money(giftCards),
-        account_store_credit: money(credit),
-        ...(Number(points) !== 0 && { account_loyalty_points: money(points) }),
-      }),
+      keyFigures([
+        { name: "account_gift_cards", value: giftCards },
+        { name: "account_store_credit", value: credit },
+        Number(points) !== 0 && { name: "account_loyalty_points", value: points },
+      ]),
       unitsOf(points) !== unitsOf(journal_points) &&
         h(Notice, { kind: "warn" }, texts("points")("journal_differs", { amount: money(journal_points) })),
-      h(Notice, { kind: agrees ? "good" : "warn" }, t(agrees ? "journal_agrees" : "journal_differs", journal)),
-      Number(journal_receivables) !== 0 &&
-        may("report_debts") &&
-        h(
-          "p",
-          null,
-          `${texts("accounts")("total", { amount: money(journal_receivables) })} `,
-          h("a", { href: href("customers", "debts") }, texts("accounts")("debts")),
-        ),
+      !agrees && h(Notice, { kind: "warn" }, t("journal_differs", journal)),
       cards.length === 0
         ? h(Empty, { title: t("none_owed") })
         : table({
@@ -71,6 +64,13 @@ export function Balances() {
             ],
           }),
       cards.length > MAX_CARDS && cutNote(MAX_CARDS),
+      agrees && footnote(t("journal_agrees", journal)),
+      Number(journal_receivables) !== 0 &&
+        may("report_debts") &&
+        footnote([
+          `${texts("accounts")("total", { amount: money(journal_receivables) })} `,
+          h("a", { href: href("customers", "debts") }, texts("accounts")("debts")),
+        ]),
     ];
   });
 }

@@ -1,25 +1,26 @@
 // The reports on each stock: what it held at a moment, what it has lost, and whether it sells.
 
 import { call } from "../../ui/api.js";
-import { money } from "../../ui/formats.js";
+import { money, number } from "../../ui/formats.js";
 import { currentLocation, locationName } from "../../ui/locations.js";
-import { Empty, Notice } from "../../ui/notice.js";
+import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { showUnits } from "../goods/units.js";
 import { ALL } from "../scope.js";
+import { keyFigures } from "./figures.js";
 import { readPages, useLongLoad } from "./long-load.js";
-import { cutNote, tiles, total } from "./parts.js";
+import { cutNote, earlierQuery, emptyPeriod, footnote, MAX_ROWS, total, totalFigure } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
-/** @import { ReportProps } from "./parts.js" */
+/** @import { OnPage } from "./long-load.js" */
+/** @import { Days, ReportProps } from "./parts.js" */
 /** @typedef {Schema<"Holding"> | Schema<"WriteOff"> | Schema<"UnsoldStock">} Line */
 
 const t = texts("reports");
 
-export const MAX_ROWS = 400;
 export const PAGE_SIZE = 100;
 export const TIMEOUT_MS = 60000;
 const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected", "lost_in_transit", "lost_incoming"]);
@@ -29,7 +30,7 @@ const CAUSES = /** @type {const} */ (["damaged", "lost", "missing", "corrected",
  * @template {Line} Row
  * @param {(cursor: string | null) => Promise<{ rows: Row[], next: string | null, progress: number | null }>} readPage
  */
-const readAll = (readPage) => async (/** @type {import("./long-load.js").OnPage} */ onPage) => {
+const readAll = (readPage) => async (/** @type {OnPage} */ onPage) => {
   const all = (await readPages(onPage, readPage)).flatMap((page) => page.rows);
   return all.sort((one, other) => Number(other.value) - Number(one.value) || one.name.localeCompare(other.name));
 };
@@ -38,7 +39,10 @@ const readAll = (readPage) => async (/** @type {import("./long-load.js").OnPage}
 const unitsOf = (units, line) => showUnits(units, /** @type {import("../goods/units.js").Measured} */ (line));
 
 /** @template Row @param {Row[]} rows @param {(row: Row) => string | null} amountOf */
-const knownTotal = (rows, amountOf) => money(total(rows, (row) => amountOf(row) ?? "0"));
+const knownTotal = (rows, amountOf) => total(rows, (row) => amountOf(row) ?? "0");
+
+/** @param {Line[]} rows */
+const countProducts = (rows) => new Set(rows.map((row) => row.product_id)).size;
 
 /**
  * Return a stock's name above its SKU, and above its location in a report on the whole chain.
@@ -65,7 +69,6 @@ function drawLines(label, rows, scope, details) {
   /** @param {Line} row */
   const valueCell = ({ value, estimated }) => (value === null ? "–" : `${estimated ? "≈ " : ""}${money(value)}`);
   return [
-    rows.some((row) => row.estimated) && h(Notice, { kind: "warn" }, t("estimated")),
     table({
       label,
       rows: rows.slice(0, MAX_ROWS),
@@ -76,6 +79,7 @@ function drawLines(label, rows, scope, details) {
       ],
     }),
     rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+    rows.some((row) => row.estimated) && footnote(t("estimated")),
   ];
 }
 
@@ -87,15 +91,16 @@ export function Inventory({ moment }) {
     const { stocks, next, progress } = await call("GET", "/stocks/reports/inventory", { query, timeoutMs: TIMEOUT_MS });
     return { rows: stocks, next, progress };
   }
-  return useLongLoad(readAll(readPage), [moment.day, moment.at], (rows) => {
+  return useLongLoad(readAll(readPage), (rows) => {
     const hasTransit = rows.some((row) => row.in_transit);
     return rows.length === 0
       ? h(Empty, { title: t("no_stock") })
       : [
-          tiles({
-            at_cost: knownTotal(rows, (row) => row.value),
-            ...(hasTransit && { in_transit: knownTotal(rows, (row) => row.in_transit_value) }),
-          }),
+          keyFigures([
+            { name: "at_cost", value: knownTotal(rows, (row) => row.value) },
+            hasTransit && { name: "in_transit", value: knownTotal(rows, (row) => row.in_transit_value) },
+            { name: "products", value: countProducts(rows), write: number },
+          ]),
           drawLines(t("report_inventory"), rows, moment.location, [
             { title: t("on_hand"), isNumber: true, cell: (row) => unitsOf(row.quantity, row) },
             hasTransit && {
@@ -109,27 +114,36 @@ export function Inventory({ moment }) {
   });
 }
 
+/** @param {Days} days */
+const readWriteOffs = (days) =>
+  readAll(async (cursor) => {
+    const options = { query: { ...days, cursor, limit: PAGE_SIZE }, timeoutMs: TIMEOUT_MS };
+    const { write_offs, next, progress } = await call("GET", "/stocks/reports/write-offs", options);
+    return { rows: write_offs, next, progress };
+  });
+
 /** @param {ReportProps} props */
 export function WriteOffs(props) {
-  /** @param {string | null} cursor */
-  async function readPage(cursor) {
-    const query = { ...props.days, cursor, limit: PAGE_SIZE };
-    const { write_offs, next, progress } = await call("GET", "/stocks/reports/write-offs", {
-      query,
-      timeoutMs: TIMEOUT_MS,
-    });
-    return { rows: write_offs, next, progress };
+  const earlier = earlierQuery(props);
+  /** @param {OnPage} onPage */
+  async function read(onPage) {
+    const rows = await readWriteOffs(props.days)(onPage);
+    return { rows, before: earlier && rows.length > 0 ? await readWriteOffs(earlier)(onPage) : undefined };
   }
-  return useLongLoad(readAll(readPage), [props.days.from, props.days.to], (rows) => {
+  return useLongLoad(read, ({ rows, before }) => {
     if (rows.length === 0) {
-      return h(Empty, { title: t("empty"), text: t("empty_text") });
+      return emptyPeriod();
     }
     const causes = CAUSES.filter((cause) => rows.some((row) => row[cause]));
+    const figures = [
+      totalFigure("all_losses", rows, before, (row) => row.value ?? "0"),
+      ...causes.map((cause) => totalFigure(cause, rows, before, (row) => row[`${cause}_value`] ?? "0")),
+    ];
     return [
-      tiles({
-        all_losses: knownTotal(rows, (row) => row.value),
-        ...Object.fromEntries(causes.map((cause) => [cause, knownTotal(rows, (row) => row[`${cause}_value`])])),
-      }),
+      keyFigures(
+        figures.map((figure) => ({ ...figure, wish: "less" })),
+        Boolean(earlier),
+      ),
       drawLines(t("report_write-offs"), rows, props.days.location, [
         ...causes.map((cause) => ({
           title: t(cause),
@@ -151,13 +165,19 @@ export function Unsold({ days: { location }, option }) {
     const { stocks, next, progress } = await call("GET", "/stocks/reports/unsold", { query, timeoutMs: TIMEOUT_MS });
     return { rows: stocks, next, progress };
   }
-  return useLongLoad(readAll(readPage), [], (rows) => {
-    const count = new Set(rows.filter((row) => row.value === null).map((row) => row.product_id)).size;
+  return useLongLoad(readAll(readPage), (rows) => {
+    const count = countProducts(rows.filter((row) => row.value === null));
     return rows.length === 0
       ? h(Empty, { title: t("no_unsold") })
       : [
-          tiles({ at_cost: knownTotal(rows, (row) => row.value) }),
-          count > 0 && h(Notice, { kind: "warn" }, t("without_cost", { count })),
+          keyFigures([
+            {
+              name: "at_cost",
+              value: knownTotal(rows, (row) => row.value),
+              note: count > 0 && t("without_cost", { count }),
+            },
+            { name: "products", value: countProducts(rows), write: number },
+          ]),
           drawLines(t("report_unsold"), rows, location, [
             rows.some((row) => row.retired) && {
               title: t("on_sale"),

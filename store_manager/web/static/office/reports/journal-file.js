@@ -34,7 +34,7 @@ export function JournalTools({ query, accounts }) {
   return h(
     "div",
     { class: "buttons" },
-    may("export_journal") && h("button", { type: "button", class: "quiet", onClick: () => setOpen(true) }, t("export")),
+    may("export_journal") && h("button", { type: "button", onClick: () => setOpen(true) }, t("export")),
     h(NumbersButton, { accounts }),
     isOpen && h(ExportDialog, { query, onClose: () => setOpen(false) }),
   );

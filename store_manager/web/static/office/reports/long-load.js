@@ -1,8 +1,9 @@
 // Loads a report that comes in many pages, and shows how far it is.
 
-import { loaded, useLoad } from "../../ui/loading.js";
+import { useLoad } from "../../ui/loading.js";
 import { h, useEffect, useRef, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { outlined } from "./cards.js";
 
 /** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @typedef {(page: { next: string | null, progress: number | null }) => void} OnPage It throws once nobody waits for the report. */
@@ -24,9 +25,9 @@ export async function readPages(onPage, readPage) {
 
 /**
  * @template T
- * @param {(onPage: OnPage) => Promise<T>} read @param {unknown[]} dependencies @param {(data: T) => ComponentChildren} show
+ * @param {(onPage: OnPage) => Promise<T>} read @param {(data: T) => ComponentChildren} show
  */
-export function useLongLoad(read, dependencies, show) {
+export function useLongLoad(read, show) {
   const [percent, setPercent] = useState(/** @type {number | null} */ (null));
   const latest = useRef(0);
   useEffect(() => () => void latest.current++, []);
@@ -39,8 +40,8 @@ export function useLongLoad(read, dependencies, show) {
       }
       setPercent(next ? (progress ?? null) : null);
     });
-  }, dependencies);
+  }, []);
   return load.isLoading && percent !== null
-    ? h("p", { class: "soft", role: "status" }, t("stocks_read", { percent }))
-    : loaded(load, show);
+    ? h("p", { class: "loading soft", role: "status" }, t("stocks_read", { percent }))
+    : outlined(load, show);
 }

@@ -2,23 +2,22 @@
 
 import { taxName } from "../../shared/orders/details.js";
 import { call } from "../../ui/api.js";
-import { date, money } from "../../ui/formats.js";
-import { loaded, useLoad } from "../../ui/loading.js";
-import { locationName } from "../../ui/locations.js";
+import { dayRange, money } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { ALL } from "../scope.js";
+import { keyFigures } from "./figures.js";
 import { NumbersButton } from "./journal-file.js";
+import { footnote, total, useCompared } from "./parts.js";
 
+/** @import { Days, ReportProps, Span } from "./parts.js" */
 /** @typedef {import("../../ui/api.js").Schema<"PeriodBooks">} Books */
-/** @typedef {[name: string, amount: string, isTotal?: boolean]} Row */
+/** @typedef {{ name: string, amount: string, before?: string, isTotal?: boolean }} Row */
 
 const t = texts("period");
 const reports = texts("reports");
 
-/** `-` takes a line off. `=` marks a total, and `?` a line that is left out if it is zero. */
+/** `-` takes a line off. `=` marks a total, and `?` a line that is left out if it is zero in both periods. */
 const SECTIONS = {
   income:
     "revenue -cost_of_sales =gross_profit -losses ?surpluses ?revaluations ?-bad_debts ?-loyalty_costs ?-cash_differences ?voided_balances =result",
@@ -30,56 +29,74 @@ const SECTIONS = {
   notes: "not_handed_over late_revenue late_stock",
 };
 
-/** @param {Books} books @param {string} lines @returns {Row[]} */
-const rowsOf = (books, lines) =>
+/** @param {Books} books @param {Books | undefined} before @param {string} lines @returns {Row[]} */
+const rowsOf = (books, before, lines) =>
   lines.split(" ").flatMap((line) => {
     const name = /** @type {"revenue"} */ (line.replace(/^\W+/, ""));
-    const isZero = Number(books[name]) === 0;
-    const amount = line.includes("-") && !isZero ? `-${books[name]}`.replace("--", "") : books[name];
-    return isZero && line.includes("?") ? [] : [[t(name), amount, line.includes("=")]];
+    /** @param {string} amount */
+    const signed = (amount) => (line.includes("-") && Number(amount) ? `-${amount}`.replace("--", "") : amount);
+    const isZero = !Number(books[name]) && !Number(before?.[name]);
+    const row = { name: t(name), amount: signed(books[name]), before: before && signed(before[name]) };
+    return isZero && line.includes("?") ? [] : [{ ...row, isTotal: line.includes("=") }];
   });
 
-/** @param {string} title @param {Row[]} rows */
-const section = (title, rows) =>
-  rows.length > 0 &&
-  h(
-    "section",
+/** A tax that only one of the periods has is zero in the other. @param {Books} books @param {Books} [before] @returns {Row[]} */
+function taxRows(books, before) {
+  /** @param {Books} period @param {string} name */
+  const amountOf = (period, name) =>
+    total(
+      period.taxes.filter((tax) => taxName(tax) === name),
+      (tax) => tax.total,
+    );
+  const names = new Set([...books.taxes, ...(before?.taxes ?? [])].map((tax) => taxName(tax)));
+  return [...names].map((name) => ({ name, amount: amountOf(books, name), before: before && amountOf(before, name) }));
+}
+
+/** @param {string} title @param {Row[]} rows @param {Span} span */
+function section(title, rows, { days, earlier }) {
+  const head = h(
+    "tr",
     null,
-    h("h2", null, title),
+    h("th", { scope: "col" }, h("h2", null, title)),
+    h("th", { scope: "col", class: "number" }, dayRange(days)),
+    earlier && h("th", { scope: "col", class: "number wide" }, dayRange(earlier)),
+  );
+  const lines = rows.map(({ name, amount, before, isTotal }) =>
     h(
-      "dl",
-      null,
-      rows.map(([name, amount, isTotal]) =>
-        h("div", { class: isTotal ? "total" : undefined }, h("dt", null, name), h("dd", null, money(amount))),
-      ),
+      "tr",
+      { class: isTotal ? "total" : undefined },
+      h("td", null, name),
+      h("td", { class: "number" }, money(amount)),
+      earlier && h("td", { class: "number wide soft" }, before && money(before)),
     ),
   );
+  const table = h("table", null, h("thead", null, head), h("tbody", null, lines));
+  return rows.length > 0 && h("section", { class: "card period-books" }, table);
+}
 
-/** @param {import("./parts.js").ReportProps} props */
-export function Period({ days }) {
-  const load = useLoad(() => call("GET", "/journal/period", { query: days, timeoutMs: 60_000 }), [days.from, days.to]);
-  const place = days.location === ALL ? reports("whole_chain") : days.location && locationName(days.location);
-  return loaded(load, (books) => [
-    h(
-      "div",
-      { class: "heading" },
-      h("p", null, [shop()?.name, place, `${date(books.from)} – ${date(books.to)}`].filter(Boolean).join(" · ")),
-      h("button", { type: "button", class: "quiet", onClick: () => print() }, t("print")),
+/** @param {ReportProps} props */
+export function Period(props) {
+  const read = (/** @type {Days} */ query) => call("GET", "/journal/period", { query, timeoutMs: 60_000 });
+  return useCompared(props, read, (books, before, reload) => [
+    keyFigures(
+      [
+        { name: "revenue", value: books.revenue, before: before?.revenue },
+        { name: "gross_profit", value: books.gross_profit, before: before?.gross_profit },
+        { name: "result", value: books.result, before: before?.result },
+        { name: "figure_closing", value: books.closing_stock, before: before?.closing_stock, wish: "neither" },
+      ],
+      Boolean(props.earlier),
     ),
     !books.revenues_agree && h(Notice, { kind: "warn" }, t("revenues_differ")),
-    books.sold_ahead_lacks_number && [
-      h(Notice, { kind: "warn" }, t("sold_ahead_lacks_number")),
-      h(NumbersButton, { accounts: [["sold_ahead", reports("account_sold_ahead")]], onDone: load.reload }),
-    ],
-    books.unknown_units !== 0 && h(Notice, { kind: "warn" }, reports("unknown_units_text")),
-    h(
-      "div",
-      { class: "period-books" },
-      Object.entries(SECTIONS).map(([name, lines]) => section(t(name), rowsOf(books, lines))),
-      section(
-        t("taxes"),
-        books.taxes.map((tax) => [taxName(tax), tax.total]),
+    books.sold_ahead_lacks_number &&
+      h(
+        Notice,
+        { kind: "warn" },
+        h("p", null, t("sold_ahead_lacks_number")),
+        h(NumbersButton, { accounts: [["sold_ahead", reports("account_sold_ahead")]], onDone: reload }),
       ),
-    ),
+    Object.entries(SECTIONS).map(([name, lines]) => section(t(name), rowsOf(books, before, lines), props)),
+    section(t("taxes"), taxRows(books, before), props),
+    books.unknown_units !== 0 && footnote(reports("unknown_units_text")),
   ]);
 }

@@ -1,21 +1,29 @@
-// Plots in SVG. Their coordinates are percentages, so they fit any width while the text keeps its size.
+// The chart of amounts over time, in SVG. Its coordinates are percentages, so it fits any width while the text keeps its size.
 // A screen reader gets a summary; the table of the report has every value.
 
-import { number } from "../../ui/formats.js";
+import { dayAndMonth, dayRange, money, monthName, shortMoney, timeOfDay } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { total } from "./parts.js";
+import { cutIntoSlots, unitFor } from "./periods.js";
 
-/** @typedef {{ name: string, value: number, text: string }} Value `text` is the value as people read it. */
-/** @typedef {Value & { before?: Value }} Point `before` is drawn behind it, for comparison. */
+/** @import { Range, Unit } from "./periods.js" */
+/** @typedef {{ name: string, amount: string }} Value */
+/** @typedef {{ tick: string, now?: Value, before?: Value }} Slot `tick` is its short name on the axis. */
+/** @template Row @typedef {{ days: Range, rows: Row[] }} Series */
 
 const t = texts("reports");
 
-const TOP = 20;
-const HEIGHT = 170;
-const ROW_HEIGHT = 42;
-const MAX_BARS = 10;
-const MAX_NAME = 26;
-const MAX_AXIS_NAMES = 6;
+const TOP = 10;
+const HEIGHT = 160;
+const AXIS_HEIGHT = 26;
+const MIN_SLOTS = 7;
+
+/** A phone shows every second name. */
+const MAX_AXIS_NAMES = 8;
+
+/** A chart shows at least the hours of a usual day, so that one sale does not fill it. */
+const USUAL_HOURS = [9, 17];
 
 /** Return round values from 0 or below up to the highest value or above. @param {number[]} values */
 export function ticksFor(values) {
@@ -27,87 +35,101 @@ export function ticksFor(values) {
   return Array.from({ length: Math.max(Math.ceil(high / step) - first, 1) + 1 }, (_, index) => (first + index) * step);
 }
 
-/** @param {string} label @param {Point[]} points @param {number} height @param {import("../../ui/preact.js").ComponentChildren} content @param {string[]} [legend] */
-function figure(label, points, height, content, legend) {
-  const highest = points.reduce((best, point) => (point.value > best.value ? point : best));
-  const summary = t("plot_summary", { label, name: highest.name, value: highest.text });
-  return h(
-    "figure",
-    { class: "card plot" },
-    h("figcaption", null, label),
-    h("svg", { role: "img", "aria-label": summary, width: "100%", height }, content),
-    legend &&
-      h(
-        "p",
-        { class: "legend soft small" },
-        legend.map((name, place) =>
-          h("span", null, h("span", { class: place ? "swatch before" : "swatch" }), h("span", { class: "name" }, name)),
-        ),
-      ),
-  );
-}
+/** @param {number} hour */
+export const hourName = (hour) => timeOfDay(`${hour}:00`, { hour: "numeric" });
 
 /**
- * Amounts over time. Short names stand below their columns; of long ones, only the first and the last fit.
- * @param {string} label @param {Point[]} points @param {{ hasShortNames?: boolean, legend?: string[] }} [options]
+ * Draw the revenue of each hour of the day, with that of earlier days behind it.
+ * @param {Series<{ hour: number, revenue: string }>} now @param {Series<{ hour: number, revenue: string }>} [before]
  */
-export function columnPlot(label, points, { hasShortNames, legend } = {}) {
-  const ticks = ticksFor(points.flatMap((point) => [point.value, point.before?.value ?? 0]));
-  const [low, high] = [ticks[0], ticks[ticks.length - 1]];
-  const y = (/** @type {number} */ value) => TOP + (HEIGHT * (high - value)) / (high - low);
-  const slot = 100 / Math.max(points.length, 7);
-  /** @param {Value} point @param {number} start In slots. @param {number} width @param {string} [look] */
-  const column = ({ name, value, text }, start, width, look = value < 0 ? "negative" : "") =>
-    h(
-      "rect",
-      {
-        x: `${start * slot}%`,
-        width: `${width * slot}%`,
-        y: y(Math.max(value, 0)),
-        height: Math.abs(y(value) - y(0)),
-        rx: 3,
-        class: look,
-      },
-      h("title", null, `${name}: ${text}`),
-    );
-  const columns = points.map((point, index) =>
-    point.before
-      ? [column(point.before, index + 0.36, 0.52, "before"), column(point, index + 0.12, 0.52)]
-      : column(point, index + 0.15, 0.7),
-  );
-  const grid = ticks.map((tick) => [
-    h("line", { x1: 0, x2: "100%", y1: y(tick), y2: y(tick) }),
-    h("text", { x: -8, y: y(tick) + 4, "text-anchor": "end", class: "soft" }, number(tick)),
-  ]);
-  const bottom = TOP + HEIGHT + 20;
-  /** @param {number} index @param {number} percent @param {string} anchor */
-  const name = (index, percent, anchor) =>
-    h("text", { x: `${percent}%`, y: bottom, "text-anchor": anchor, class: "soft" }, points[index].name);
-  const every = Math.ceil(points.length / MAX_AXIS_NAMES);
-  const names = hasShortNames
-    ? points.map((_, index) => index % every === 0 && name(index, (index + 0.5) * slot, "middle"))
-    : [name(0, 0, "start"), points.length >= 7 && name(points.length - 1, 100, "end")];
-  return figure(label, points, bottom + 6, h("g", { class: "over-time" }, grid, columns, names), legend);
+export function hourPlot(now, before) {
+  const hours = [...USUAL_HOURS, ...[...now.rows, ...(before?.rows ?? [])].map((row) => row.hour)];
+  const first = Math.min(...hours);
+  const slots = Array.from({ length: Math.max(...hours) - first + 1 }, (_, place) => {
+    const tick = hourName(first + place);
+    /** @param {typeof now} series */
+    const read = ({ days, rows }) => ({
+      name: `${dayRange(days)}, ${tick}`,
+      amount: rows.find((row) => row.hour === first + place)?.revenue ?? "0",
+    });
+    return { tick, now: read(now), before: before && read(before) };
+  });
+  return columnPlot(t("revenue"), slots, now.days, before?.days);
 }
 
-/** The first entries of a ranking. @param {string} label @param {Point[]} all */
-export function barPlot(label, all) {
-  const points = all.slice(0, MAX_BARS);
-  const longest = Math.max(...points.map((point) => Math.abs(point.value))) || 1;
-  const rows = points.map(({ name, value, text }, index) => {
-    const y = index * ROW_HEIGHT + 16;
-    const letters = [...name];
-    return [
-      h("text", { x: 0, y }, letters.length > MAX_NAME ? `${letters.slice(0, MAX_NAME - 1).join("")}…` : name),
-      h("text", { x: "100%", y, "text-anchor": "end" }, text),
-      h("rect", {
-        y: y + 6,
-        height: 10,
-        rx: 3,
-        width: `${(100 * Math.abs(value)) / longest}%`,
-        class: value < 0 ? "negative" : "",
-      }),
-    ];
+/** @type {Record<Unit, (day: string) => string>} */
+const TICKS = { day: dayAndMonth, week: dayAndMonth, month: monthName, year: (day) => day.slice(0, 4) };
+
+/**
+ * Draw an amount for each day of a period, also for those without sales. A long period gets longer slots.
+ * If the earlier period is longer, as January is beside February, the chart has room for all of it.
+ * @param {string} label @param {Series<{ day: string, amount: string }>} now
+ * @param {Series<{ day: string, amount: string }>} [before]
+ */
+export function dayPlot(label, now, before, unit = unitFor(now.days)) {
+  /** @param {typeof now} series */
+  const read = ({ days, rows }) =>
+    cutIntoSlots(days, unit).map((slot) => {
+      const own = rows.filter(({ day }) => slot.from <= day && day <= slot.to);
+      return { tick: TICKS[unit](slot.from), name: dayRange(slot), amount: total(own, (row) => row.amount) };
+    });
+  const values = read(now);
+  const earlier = before ? read(before) : [];
+  const slots = Array.from({ length: Math.max(values.length, earlier.length) }, (_, place) => ({
+    tick: values[place]?.tick ?? "",
+    now: values[place],
+    before: earlier[place],
+  }));
+  return columnPlot(label, slots, now.days, before?.days);
+}
+
+/** @param {string} label @param {Slot[]} slots @param {Range} days @param {Range} [earlier] */
+function columnPlot(label, slots, days, earlier) {
+  const ticks = ticksFor(slots.flatMap(({ now, before }) => [now, before].map((one) => Number(one?.amount ?? 0))));
+  const low = ticks[0];
+  const high = ticks[ticks.length - 1];
+  const y = (/** @type {number} */ value) => TOP + (HEIGHT * (high - value)) / (high - low);
+  const slotPercent = 100 / slots.length;
+  const widthPercent = (earlier ? 52 : 68) / Math.max(slots.length, MIN_SLOTS);
+  const middleOf = (/** @type {number} */ place) => (place + 0.5) * slotPercent;
+
+  /** @param {Value} value @param {number} middle @param {string} look */
+  function column({ name, amount }, middle, look) {
+    const value = Number(amount);
+    const box = { x: `${middle - widthPercent / 2}%`, width: `${widthPercent}%`, y: y(Math.max(value, 0)) };
+    return h(
+      "rect",
+      { ...box, height: Math.abs(y(value) - y(0)), rx: 2, class: look },
+      h("title", null, `${name}: ${money(amount)}`),
+    );
+  }
+
+  const shift = earlier ? widthPercent / 4 : 0;
+  const columns = slots.map(({ now, before }, place) => [
+    before && column(before, middleOf(place) + shift, "before-column"),
+    now && column(now, middleOf(place) - shift, Number(now.amount) < 0 ? "negative" : ""),
+  ]);
+  const grid = ticks.map((tick) => [
+    h("line", { x1: 0, x2: "100%", y1: y(tick), y2: y(tick) }),
+    h("text", { x: -8, y: y(tick) + 4, "text-anchor": "end" }, shortMoney(tick)),
+  ]);
+  const every = Math.ceil(slots.length / MAX_AXIS_NAMES);
+  const isCrowded = slots.length > MAX_AXIS_NAMES / 2;
+  const names = slots.map(({ tick }, place) => {
+    const position = { x: `${middleOf(place)}%`, y: TOP + HEIGHT + 20, "text-anchor": "middle" };
+    const isSecond = isCrowded && (place / every) % 2 === 1;
+    return place % every === 0 && h("text", { ...position, class: isSecond ? "wide" : "" }, tick);
   });
-  return figure(label, points, points.length * ROW_HEIGHT, rows);
+  const highest = slots
+    .flatMap((slot) => slot.now ?? [])
+    .reduce((best, one) => (Number(one.amount) > Number(best.amount) ? one : best));
+  const summary = t("plot_summary", { label, name: highest.name, value: money(highest.amount) });
+  /** @param {Range} range @param {string} look */
+  const key = (range, look) => h("span", null, h("span", { class: `swatch ${look}` }), dayRange(range));
+  return h(
+    "figure",
+    { class: "plot" },
+    h("svg", { role: "img", "aria-label": summary, height: TOP + HEIGHT + AXIS_HEIGHT }, grid, columns, names),
+    h("figcaption", { class: "soft small" }, key(days, ""), earlier && key(earlier, "before")),
+  );
 }

@@ -2,18 +2,19 @@
 
 import { call } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
-import { date, dateTime, money, number } from "../../ui/formats.js";
+import { date, dateTime, money } from "../../ui/formats.js";
 import { usePages } from "../../ui/loading.js";
-import { Empty, Notice } from "../../ui/notice.js";
+import { Empty } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { pagedTable, table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
-import { MAX_ROWS, PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
+import { keyFigures } from "./figures.js";
+import { PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
 import { readPages, useLongLoad } from "./long-load.js";
-import { cutNote, lateNote, total } from "./parts.js";
+import { cutNote, footnote, lateNote, MAX_ROWS, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Measured } from "../goods/units.js" */
@@ -38,6 +39,8 @@ const FIGURES = /** @type {const} */ ([
   "closing",
 ]);
 
+const KEY_FIGURES = ["opening", "purchases", "cost_of_sales", "closing"];
+
 /** @param {Figure} figure @returns {figure is "opening" | "closing"} */
 const isBalance = (figure) => figure === "opening" || figure === "closing";
 
@@ -52,7 +55,6 @@ export function RollForward({ days }) {
     call("GET", "/stocks/reports/roll-forward", { query: { ...days, dates: "event", cursor }, timeoutMs: TIMEOUT_MS });
   return useLongLoad(
     (onPage) => readPages(onPage, readPage),
-    [days.from, days.to],
     (pages) => {
       const rows = FIGURES.map((figure) => ({
         figure,
@@ -67,13 +69,14 @@ export function RollForward({ days }) {
           "button",
           {
             type: "button",
-            class: "bare opener",
+            class: `link opener leads-on figure-${figure}`,
             "aria-pressed": figure === chosen,
             onClick: () => setChosen(figure === chosen ? null : figure),
           },
           t(`figure_${figure}`),
         );
-      return h(
+      const main = rows.filter((row) => KEY_FIGURES.includes(row.figure));
+      const details = h(
         "div",
         { class: "roll-forward" },
         h(
@@ -84,23 +87,24 @@ export function RollForward({ days }) {
             rows,
             columns: [
               { title: t("figure"), cell: (row) => opener(row.figure) },
-              hasUnknown && {
-                title: t("unknown_units"),
-                isNumber: true,
-                cell: (row) => row.unknown !== 0 && number(row.unknown),
-              },
               {
                 title: t("at_cost"),
                 isNumber: true,
-                cell: (row) => h(isBalance(row.figure) ? "strong" : "span", null, money(row.value)),
+                cell: (row) => [
+                  h(isBalance(row.figure) ? "strong" : "span", null, money(row.value)),
+                  row.unknown !== 0 && h("div", { class: "soft small" }, t("unknown_count", { count: row.unknown })),
+                ],
               },
             ],
           }),
-          hasUnknown && h(Notice, { kind: "warn" }, t("unknown_units_text")),
-          Number(late) !== 0 && h("p", { class: "soft" }, t("booked_late", { amount: money(late) })),
+          hasUnknown && footnote(t("unknown_units_text")),
+          Number(late) !== 0 && footnote(t("booked_late", { amount: money(late) })),
         ),
-        chosen ? h(Stocks, { key: chosen, days, figure: chosen }) : h("p", { class: "soft" }, t("choose_figure")),
+        chosen
+          ? h(Stocks, { key: chosen, days, figure: chosen })
+          : h(Empty, { title: t("no_figure"), text: t("choose_figure") }),
       );
+      return [keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))), details];
     },
   );
 }
@@ -130,14 +134,14 @@ function Stocks({ days, figure }) {
       days.location,
       isBalance(figure)
         ? h("a", { href: href("stock", row.product_id) }, row.name)
-        : h("button", { type: "button", class: "bare opener", onClick: () => setLine(row) }, row.name),
+        : h("button", { type: "button", class: "link", onClick: () => setLine(row) }, row.name),
     );
   const title = t(`figure_${figure}`);
   return h(
     "section",
-    { class: "stack", ref },
+    { class: "card report-card", ref },
     h("h2", null, title),
-    useLongLoad(load, [days.from, days.to], (rows) =>
+    useLongLoad(load, (rows) =>
       rows.length === 0
         ? h(Empty, { title: t("empty") })
         : [

@@ -1,43 +1,50 @@
-// The reports: the choice of a report and its period, and its whole table as CSV.
+// The reports: their overview, or one of them with its choices and its files.
 
-import { DayField, daysOf, PeriodFields, periodNamed } from "../../shared/orders/period.js";
+import { DAY_LIMITS, isDay, onDayInput } from "../../shared/orders/period.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { download } from "../../ui/api.js";
-import { fromShopClock, timezoneOf, today } from "../../ui/formats.js";
+import { date, dateTime, fromShopClock, timeOfDay, timezoneOf } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
-import { isChain, locationName, MAIN, worksAt } from "../../ui/locations.js";
+import { Chip } from "../../ui/list/chips.js";
+import { locationName, MAIN } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
-import { Select } from "../../ui/select.js";
+import { h } from "../../ui/preact.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { icon } from "../icons.js";
-import { SalesByPromotion } from "../promotions/report.js";
-import { ALL, useScope } from "../scope.js";
-import { Closing, Closings, Journal, journalCursor, Takings, Taxes } from "./accounting.js";
+import { ALL } from "../scope.js";
+import { Closing, Closings, Journal, journalCursor, Takings, Taxes, takingsQuery } from "./accounting.js";
 import { Balances } from "./balances.js";
 import { SalesByClerk, SalesByHour } from "./breakdowns.js";
-import { Comparison } from "./comparison.js";
+import { choiceBar, describeDays, useChoices } from "./choices.js";
 import { Inventory, Unsold, WriteOffs } from "./goods.js";
 import { LastYear } from "./last-year.js";
+import { Locations } from "./locations.js";
+import { Margins } from "./margins.js";
+import { allowedReports } from "./names.js";
+import { Overview } from "./overview.js";
+import { footnote } from "./parts.js";
 import { Period } from "./period.js";
+import { SalesByPromotion } from "./promotions.js";
 import { RollForward } from "./roll-forward.js";
-import { BestSellers, HighestSpenders, Margins, SalesByDay, StockValue } from "./selling.js";
+import { knowsHours } from "./sales-figures.js";
+import { BestSellers, HighestSpenders, SalesByDay } from "./selling.js";
+import { StockValue } from "./stock-value.js";
 
 /** @import { ComponentType } from "../../ui/preact.js" */
 /** @import { Route } from "../../ui/routes.js" */
-/** @import { Operation } from "../../ui/schema.js" */
+/** @import { Choices } from "./choices.js" */
 /** @import { ReportProps } from "./parts.js" */
 /**
  * @typedef {object} Report
- * @property {string} name
- * @property {Operation} needs
  * @property {ComponentType<ReportProps>} component
  * @property {string} path Its endpoint, for the CSV.
- * @property {"period" | "day" | "moment" | "now"} covers
+ * @property {(props: ReportProps) => Record<string, unknown>} [fileQuery] By default its days or its moment, and its option.
+ * @property {"period" | "moment" | "now"} [covers] By default a period.
+ * @property {"days" | "time"} [compares] With whole earlier days, or with the last of them until the present time.
+ * @property {string} [usualPeriod] By default the last 30 days.
  * @property {boolean} [isChainWide] It has no choice of a location.
- * @property {() => boolean} [isOffered]
  * @property {{ name: string, values: (location?: string) => string[][] }} [option] A parameter of the endpoint that people choose.
  */
 
@@ -47,258 +54,251 @@ const t = texts("reports");
 const UNSOLD_DAYS = [90, 30, 60, 180, 365];
 
 /** @param {...string} names */
-const named =
+const groupings =
   (...names) =>
   () =>
-    names.map((name) => [name, t(name)]);
+    names.map((name) => [name, t(`per_${name}`)]);
+
 /** @param {string} [location] */
 const tills = (location) =>
   (shop()?.tills ?? [])
     .filter((one) => !location || one.location === location)
     .map((one) => [one.till, tillLabel(one)]);
 
-/** @type {Report[]} */
-const REPORTS = [
-  {
-    name: "sales",
-    needs: "report_sales_by_day",
-    component: SalesByDay,
-    path: "/orders/reports/sales-by-day",
-    covers: "period",
-  },
-  {
-    name: "hours",
-    needs: "report_sales_by_hour",
-    component: SalesByHour,
-    path: "/orders/reports/sales-by-hour",
-    covers: "period",
-  },
-  {
-    name: "clerks",
-    needs: "report_sales_by_clerk",
-    component: SalesByClerk,
-    path: "/orders/reports/sales-by-clerk",
-    covers: "period",
-  },
-  {
-    name: "locations",
-    needs: "report_locations",
-    component: Comparison,
-    path: "/orders/reports/locations",
-    covers: "period",
-    isChainWide: true,
-    isOffered: isChain,
-  },
-  { name: "takings", needs: "report_takings", component: Takings, path: "/orders/reports/takings", covers: "day" },
-  {
-    name: "best-sellers",
-    needs: "report_best_sellers",
-    component: BestSellers,
-    path: "/orders/reports/best-sellers",
-    covers: "period",
-  },
-  {
-    name: "highest-spenders",
-    needs: "report_highest_spenders",
-    component: HighestSpenders,
-    path: "/orders/reports/highest-spenders",
-    covers: "period",
-  },
-  {
-    name: "margins",
-    needs: "report_margins",
+/** @type {Record<string, Report>} */
+const REPORTS = {
+  sales: { component: SalesByDay, path: "/orders/reports/sales-by-day", compares: "time" },
+  hours: { component: SalesByHour, path: "/orders/reports/sales-by-hour", compares: "time" },
+  clerks: { component: SalesByClerk, path: "/orders/reports/sales-by-clerk", compares: "days" },
+  locations: { component: Locations, path: "/orders/reports/locations", compares: "days", isChainWide: true },
+  "best-sellers": { component: BestSellers, path: "/orders/reports/best-sellers", compares: "days" },
+  "highest-spenders": { component: HighestSpenders, path: "/orders/reports/highest-spenders", compares: "days" },
+  margins: {
     component: Margins,
     path: "/orders/reports/margins",
-    covers: "period",
-    option: { name: "by", values: named("product", "category", "supplier", "day", "month") },
+    compares: "days",
+    option: { name: "by", values: groupings("product", "category", "supplier", "day", "month") },
   },
-  {
-    name: "last-year",
-    needs: "report_last_year",
+  "last-year": {
     component: LastYear,
     path: "/orders/reports/last-year",
-    covers: "period",
-    option: { name: "by", values: named("month", "day", "category", "supplier", "product") },
+    option: { name: "by", values: groupings("month", "day", "category", "supplier", "product") },
   },
-  {
-    name: "promotions",
-    needs: "report_promotions",
-    component: SalesByPromotion,
-    path: "/orders/reports/promotions",
-    covers: "period",
-  },
-  {
-    name: "stock-value",
-    needs: "report_stock_value",
-    isOffered: () => may("report_margins"),
-    component: StockValue,
-    path: "/stocks/reports/value",
-    covers: "moment",
-  },
-  {
-    name: "inventory",
-    needs: "report_inventory",
-    component: Inventory,
-    path: "/stocks/reports/inventory",
-    covers: "moment",
-  },
-  {
-    name: "roll-forward",
-    needs: "report_roll_forward",
-    isOffered: () => may("report_margins"),
+  promotions: { component: SalesByPromotion, path: "/orders/reports/promotions", compares: "days" },
+  "stock-value": { component: StockValue, path: "/stocks/reports/value", covers: "moment" },
+  inventory: { component: Inventory, path: "/stocks/reports/inventory", covers: "moment" },
+  "roll-forward": {
     component: RollForward,
     path: "/stocks/reports/roll-forward/stocks",
-    covers: "period",
+    fileQuery: ({ days }) => ({ ...days, dates: "event" }),
   },
-  {
-    name: "write-offs",
-    needs: "report_write_offs",
-    component: WriteOffs,
-    path: "/stocks/reports/write-offs",
-    covers: "period",
-  },
-  {
-    name: "unsold",
-    needs: "report_unsold",
+  "write-offs": { component: WriteOffs, path: "/stocks/reports/write-offs", compares: "days" },
+  unsold: {
     component: Unsold,
     path: "/stocks/reports/unsold",
+    fileQuery: ({ days, option }) => ({ location: days.location, days: option }),
     covers: "now",
     option: { name: "days", values: () => UNSOLD_DAYS.map((days) => [String(days), t("unsold_days", { days })]) },
   },
-  {
-    name: "period",
-    needs: "report_period",
-    isOffered: () => may("report_margins"),
-    component: Period,
-    path: "/journal/period",
-    covers: "period",
+  takings: {
+    component: Takings,
+    path: "/orders/reports/takings",
+    fileQuery: ({ days }) => takingsQuery(days),
+    compares: "days",
+    usualPeriod: "today",
   },
-  { name: "taxes", needs: "report_taxes", component: Taxes, path: "/orders/reports/taxes", covers: "period" },
-  {
-    name: "journal",
-    needs: "report_journal",
+  period: { component: Period, path: "/journal/period", compares: "days" },
+  taxes: { component: Taxes, path: "/orders/reports/taxes", compares: "days" },
+  journal: {
     component: Journal,
     path: "/orders/reports/journal",
-    covers: "period",
-    option: { name: "per", values: named("day", "document") },
+    fileQuery: ({ days, option, include }) => ({ ...days, per: option, cursor: journalCursor(option), include }),
+    option: { name: "per", values: groupings("day", "document") },
   },
-  {
-    name: "balances",
-    needs: "report_card_balances",
+  balances: {
     component: Balances,
     path: "/gift-cards/reports/balances",
+    fileQuery: () => ({}),
     covers: "now",
     isChainWide: true,
-    isOffered: () => worksAt(ALL),
   },
-  {
-    name: "closings",
-    needs: "list_shifts",
+  closings: {
     component: Closings,
     path: "/tills/{till}/shifts",
+    fileQuery: () => ({}),
     covers: "now",
     option: { name: "till", values: tills },
   },
-];
-
-const GROUPS = /** @type {const} */ (["sales", "stock", "money"]);
-const OF_SALES = "sales hours clerks locations best-sellers highest-spenders margins last-year promotions".split(" ");
-
-/** @param {Report} report */
-const groupOf = ({ name, path }) =>
-  OF_SALES.includes(name) ? "sales" : path.startsWith("/stocks") ? "stock" : "money";
+};
 
 /** @param {Route} route */
-export function View({ parts: [name, till, shift], query: asked }) {
-  const [period, setPeriod] = useState(periodNamed(asked.get("period") === "today" ? "today" : "days30"));
-  const [day, setDay] = useState(today());
-  const [options, setOptions] = useState(/** @type {Record<string, string>} */ ({}));
-  const [time, setTime] = useState("");
-  const [content, setContent] = useState("money");
-  const { scope, location, select } = useScope();
-  const allowed = REPORTS.filter((one) => may(one.needs) && (one.isOffered?.() ?? true));
-  const report = allowed.find((one) => one.name === name) ?? allowed[0];
+export function View({ parts: [name, till, shift] }) {
   if (shift) {
     return [
       h(Heading, { title: t("closing"), back: [href("reports", "closings"), t("report_closings")] }),
       h(Closing, { till, shift: Number(shift) }),
     ];
   }
-  const { covers, option } = report;
-  const values = option?.values(location) ?? [];
-  const chosen = (values.find(([value]) => value === options[report.name]) ?? values[0])?.[0] ?? "";
-  const where = report.isChainWide ? undefined : scope;
-  const oneDay = covers === "now" ? today() : day;
-  const days = { ...(covers === "period" ? daysOf(period) : { from: oneDay, to: oneDay }), location: where };
-  const moment = {
-    ...(time ? { at: fromShopClock(`${day}T${time}`, timezoneOf(location ?? MAIN)) } : day !== today() && { day }),
-    location: where,
-  };
-  const offersStock = report.name === "journal" && may("report_margins");
-  const include = offersStock && content === "stock" ? content : undefined;
-  const title = t(`report_${report.name}`);
-  const span = [where && location && locationName(location), ...new Set([days.from, days.to])]
-    .filter(Boolean)
-    .join(" ");
+  const isAllowed = allowedReports().some((one) => one.name === name);
+  return isAllowed ? h(OneReport, { key: name, name }) : h(OverviewPage, { key: name });
+}
 
-  function save() {
-    const query = {
-      ...(covers === "period" && days),
-      ...(covers === "day" && { day, location: where }),
-      ...(covers === "moment" && moment),
-      ...(report.name === "roll-forward" && { dates: "event" }),
-      ...(report.name === "unsold" && { location: where }),
-      ...(report.name === "journal" && { cursor: journalCursor(chosen), include }),
-      ...(option && option.name !== "till" && { [option.name]: chosen }),
-    };
-    return download(report.path.replace("{till}", chosen), query, `${title} ${span}.csv`);
+function OverviewPage() {
+  // Seven days are compared weekday by weekday.
+  const choices = useChoices("week");
+  const { days, earlier, addressOf } = choices;
+  return h(
+    "div",
+    { class: "report stack" },
+    h(Heading, { title: t("title") }, reportChip(choices), fileMenu(null)),
+    letterhead(days.location),
+    choiceBar([choices.periodChip, choices.locationChip, choices.comparisonChip], describeDays(choices, knowsHours())),
+    h(Overview, { key: choices.state.values.compare, days, earlier, addressOf, onChoose: choices.chooseLocation }),
+  );
+}
+
+/** @param {{ name: string }} props */
+function OneReport({ name }) {
+  const report = REPORTS[name];
+  const { option, covers = "period" } = report;
+  const fields = { day: "", time: "", include: ["", "stock"], ...(option && { [option.name]: "" }) };
+  const choices = useChoices(report.usualPeriod ?? "days30", { fields });
+  const props = readProps(name, choices);
+  const title = t(`report_${name}`);
+  const endsDayEarly = report.compares === "time" && knowsHours();
+  const chips = [
+    covers === "period" && choices.periodChip,
+    covers === "moment" && momentChips(choices),
+    !report.isChainWide && choices.locationChip,
+    option &&
+      props.option &&
+      h(Chip, {
+        label: t(`option_${option.name}`),
+        value: props.option,
+        options: option.values(choices.location),
+        onChange: (value) => choices.state.change({ [option.name]: value }),
+      }),
+    offersStock(name) &&
+      h(Chip, {
+        label: t("content"),
+        value: props.include ?? "money",
+        options: ["money", "stock"].map((one) => [one, t(`content_${one}`)]),
+        onChange: (content) => choices.state.change({ include: content === "stock" ? content : "" }),
+      }),
+    report.compares && choices.comparisonChip,
+  ];
+  return h(
+    "div",
+    { class: "report stack" },
+    h(
+      Heading,
+      { title, back: [choices.addressOf(""), t("title")] },
+      reportChip(choices),
+      fileMenu(fileActions(name, props)),
+    ),
+    letterhead(props.days.location, covers !== "period" && describeMoment(choices)),
+    choiceBar(chips, covers === "period" && describeDays(props, endsDayEarly)),
+    h(report.component, { key: JSON.stringify(props), ...props }),
+    footnote(t(`about_${name}`)),
+  );
+}
+
+/** @param {string} name */
+const offersStock = (name) => name === "journal" && may("report_margins");
+
+/** Return the day and the time of the address. One that does not exist counts as not given. @param {Choices} choices */
+function readMoment({ state: { values }, today }) {
+  return {
+    day: isDay(values.day) ? values.day : today,
+    time: /^([01]\d|2[0-3]):[0-5]\d$/.test(values.time) ? values.time : "",
+  };
+}
+
+/** @param {Choices} choices */
+function describeMoment(choices) {
+  const { day, time } = readMoment(choices);
+  if (time) {
+    return `${date(day)}, ${timeOfDay(time)}`;
   }
-  const saveSales = () =>
-    download("/orders", { ...days, location, sort: "oldest" }, `${texts("sales")("title")} ${span}.csv`);
-  const grouped = GROUPS.flatMap((group) => allowed.filter((one) => groupOf(one) === group));
+  return day === choices.today ? dateTime(Date.now()) : date(day);
+}
+
+/** @param {string} name @param {Choices} choices @returns {ReportProps} */
+function readProps(name, choices) {
+  const { option, compares, isChainWide, covers = "period" } = REPORTS[name];
+  const { values } = choices.state;
+  const location = isChainWide ? undefined : choices.days.location;
+  const { day, time } = readMoment(choices);
+  const at = time && fromShopClock(`${day}T${time}`, timezoneOf(choices.location ?? MAIN));
+  const options = option?.values(choices.location).map(([value]) => value) ?? [];
+  return {
+    days: covers === "period" ? { ...choices.days, location } : { from: day, to: day, location },
+    earlier: compares && choices.earlier,
+    moment: { ...(at ? { at } : day !== choices.today && { day }), location },
+    option: options.find((value) => value === values[option?.name ?? ""]) ?? options[0] ?? "",
+    include: offersStock(name) && values.include ? "stock" : undefined,
+  };
+}
+
+/** @param {Choices} choices */
+function momentChips(choices) {
+  const { day, time } = readMoment(choices);
+  const { change } = choices.state;
+  const onDay = onDayInput((typed) => change({ day: typed }));
+  /** @param {Event} event */
+  const onTime = (event) => change({ time: /** @type {HTMLInputElement} */ (event.target).value });
   return [
-    h("div", { class: "report-title" }, h(Heading, { title })),
     h(
       "div",
-      { class: "toolbar report-tools" },
-      h(Select, {
-        label: t("report"),
-        value: report.name,
-        options: grouped.map((one) => [one.name, t(`report_${one.name}`), t(`group_${groupOf(one)}`)]),
-        onChange: (one) => go("reports", one),
-      }),
-      !report.isChainWide && select,
-      covers === "period" && h(PeriodFields, { period, onChange: setPeriod }),
-      ["day", "moment"].includes(covers) && h(DayField, { label: t("day"), value: day, onChange: setDay }),
-      covers === "moment" &&
-        h(
-          "div",
-          { class: "field" },
-          h("label", { for: "time" }, t("time")),
-          h("input", { id: "time", type: "time", value: time, onInput: (event) => setTime(event.currentTarget.value) }),
-        ),
-      option &&
-        values.length > 0 &&
-        h(Select, {
-          label: t(`option_${option.name}`),
-          value: chosen,
-          options: values,
-          onChange: (value) => setOptions({ ...options, [report.name]: value }),
-        }),
-      offersStock &&
-        h(Select, {
-          label: t("content"),
-          value: content,
-          options: ["money", "stock"].map((one) => [one, t(`content_${one}`)]),
-          onChange: setContent,
-        }),
-      (!option || chosen) &&
-        h(Action, { key: report.name, class: "quiet", run: save, "aria-label": t("export") }, icon("download"), "CSV"),
+      { class: "list-chip" },
+      h("input", { type: "date", "aria-label": t("day"), value: day, onInput: onDay, ...DAY_LIMITS }),
     ),
-    h(report.component, { key: `${report.name} ${chosen} ${where} ${include}`, days, moment, option: chosen, include }),
-    h("p", { class: "soft small" }, t(`about_${report.name}`)),
-    report.name === "sales" &&
-      may("list_orders") &&
-      h("div", { class: "buttons" }, h(Action, { class: "quiet", run: saveSales }, t("export_sales"))),
+    h(
+      "label",
+      { class: "list-chip" },
+      h("span", { class: "soft" }, t("time")),
+      h("input", { type: "time", value: time, onInput: onTime }),
+    ),
   ];
+}
+
+/** It leads to another report with the same choices. @param {Choices} choices */
+const reportChip = ({ addressOf }) =>
+  h(Chip, {
+    label: t("all_reports"),
+    value: "",
+    options: [["", t("all_reports")], ...allowedReports().map((one) => [one.name, one.title, t(`group_${one.group}`)])],
+    onChange: (name) => location.assign(addressOf(name)),
+  });
+
+/** @param {import("../../ui/preact.js").ComponentChildren} actions */
+const fileMenu = (actions) =>
+  h(
+    ActionMenu,
+    { name: t("save_or_print") },
+    actions,
+    h("button", { type: "button", onClick: () => print() }, t("print")),
+  );
+
+/** @param {string} name @param {ReportProps} props */
+function fileActions(name, props) {
+  const { path, fileQuery, covers, option } = REPORTS[name];
+  const { days, moment } = props;
+  const location = days.location === ALL ? undefined : days.location;
+  const ending = [location && locationName(location), ...new Set([days.from, days.to])].filter(Boolean).join(" ");
+  const usualQuery = { ...(covers === "moment" ? moment : days), ...(option && { [option.name]: props.option }) };
+  const query = fileQuery?.(props) ?? usualQuery;
+  const save = () => download(path.replace("{till}", props.option), query, `${t(`report_${name}`)} ${ending}.csv`);
+  const saveSales = () =>
+    download("/orders", { ...days, location, sort: "oldest" }, `${texts("sales")("title")} ${ending}.csv`);
+  return [
+    (!option || props.option) && h(Action, { run: save }, t("export")),
+    name === "sales" && may("list_orders") && h(Action, { run: saveSales }, t("export_sales")),
+  ];
+}
+
+/** On paper, it says whose figures these are. @param {string | undefined} scope @param {string | false} [moment] */
+function letterhead(scope, moment) {
+  const place = scope === ALL ? t("whole_chain") : scope && locationName(scope);
+  return h("p", { class: "on-paper" }, [shop()?.name, place, moment].filter(Boolean).join(" · "));
 }

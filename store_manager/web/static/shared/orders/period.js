@@ -9,16 +9,19 @@ import { texts } from "../../ui/texts.js";
 
 const t = texts("orders");
 
-/** Return the presets with their first and last days. @returns {Record<string, string[]>} */
-function presets() {
-  const now = today();
+/** Return the presets with their first and last days. A week begins on Monday. @returns {Record<string, string[]>} */
+function presets(now = today()) {
+  const daysAgo = (/** @type {number} */ count) =>
+    new Date(Date.parse(now) - count * 86400000).toISOString().slice(0, 10);
+  const daysSinceMonday = (new Date(now).getUTCDay() + 6) % 7;
   const [year, month] = now.split("-").map(Number);
   const firstMonthOfQuarter = month - ((month - 1) % 3);
   return {
     today: [now, now],
-    yesterday: [today(-1), today(-1)],
-    week: [today(-6), now],
-    days30: [today(-29), now],
+    yesterday: [daysAgo(1), daysAgo(1)],
+    this_week: [daysAgo(daysSinceMonday), now],
+    week: [daysAgo(6), now],
+    days30: [daysAgo(29), now],
     month: [`${now.slice(0, 8)}01`, now],
     last_month: wholeMonths(year, month - 1, 1),
     quarter: [wholeMonths(year, firstMonthOfQuarter, 3)[0], now],
@@ -34,9 +37,9 @@ const wholeMonths = (year, first, count) =>
     new Date(day).toISOString().slice(0, 10),
   );
 
-/** @param {string} name @returns {Period} */
-export function periodNamed(name) {
-  const [from, to] = presets()[name];
+/** @param {string} name @param {string} [now] Today, if it is that of another time zone. @returns {Period} */
+export function periodNamed(name, now) {
+  const [from, to] = presets(now)[name];
   return { name, from, to };
 }
 
@@ -53,15 +56,16 @@ export const isDay = (text) =>
 
 /**
  * Read the name of a preset, or two days as 2026-11-01..2026-11-22. Anything else gives the preset `fallback`.
- * @param {string} text @param {string} fallback With "", it gives null, for all days. @returns {Period | null}
+ * @param {string} text @param {string} fallback With "", it gives null, for all days.
+ * @param {string} [now] As for `periodNamed`. @returns {Period | null}
  */
-export function readPeriod(text, fallback) {
+export function readPeriod(text, fallback, now) {
   const days = text.split("..");
   if (days.length === 2 && days.every(isDay)) {
     return { name: "other", from: days[0], to: days[1] };
   }
   const name = presetNames().includes(text) ? text : fallback;
-  return name ? periodNamed(name) : null;
+  return name ? periodNamed(name, now) : null;
 }
 
 /** Return the listener of a field for a day. @param {(day: string) => void} onChange */

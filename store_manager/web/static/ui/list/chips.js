@@ -2,6 +2,7 @@
 
 import { chooseLocation, isChain, locationOptions, useLocation } from "../locations.js";
 import { h, useLayoutEffect, useRef, useState } from "../preact.js";
+import { drawOptions } from "../select.js";
 import { texts } from "../texts.js";
 import { MAX_SEARCH_LENGTH } from "./state.js";
 
@@ -29,7 +30,7 @@ export function Chip({ label, value, options, onChange, initial = value, disable
     h(
       "select",
       { ref: select, "aria-label": label, value, disabled, onChange: () => onChange(select.current?.value ?? initial) },
-      options.map(([one, text]) => h("option", { key: one, value: one }, text)),
+      drawOptions(options),
     ),
     isSet && h("button", { type: "button", "aria-label": t("clear_one", { name: label }), onClick: clear }, "×"),
   );

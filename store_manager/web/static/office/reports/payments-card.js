@@ -1,31 +1,28 @@
-// How today's money was paid: cash, card and the other methods.
+// How the money of a period was paid: cash, card and the other methods.
 
-import { isRealMethod, methodName } from "../../shared/orders/labels.js";
-import { call } from "../../ui/api.js";
+import { methodName } from "../../shared/orders/labels.js";
 import { money } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
-import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { total } from "../reports/parts.js";
-import { card, nothing, useFigures } from "./cards.js";
+import { readTakings } from "./accounting.js";
+import { card, nothing, outlined, useFigures } from "./cards.js";
+import { total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 
-const t = texts("home");
+const t = texts("reports");
 
 /** Cash and card keep their colours from day to day. The other methods take turns with three more. @param {string | null} method @param {number} place */
 const colourOf = (method, place) => `series-${["CARD", "CASH"].indexOf(method ?? "") + 1 || 3 + (place % 3)}`;
 
-/** @param {import("./cards.js").Scope} props */
-export function Takings(props) {
-  const query = { day: props.day, location: props.scope };
-  const load = useFigures(props, async () => (await call("GET", "/orders/reports/takings", { query })).methods);
-  return card({ title: t("takings"), address: href("reports", "takings"), load, show });
+/** @param {import("./cards.js").Scope} scope */
+export function PaymentsCard(scope) {
+  const load = useFigures(scope, () => readTakings(scope.days));
+  return card(t("payments"), outlined(load, show), scope.addressOf("takings"));
 }
 
-/** @param {Schema<"MethodTakings">[]} methods */
-function show(methods) {
-  const rows = methods.filter(isRealMethod).sort((one, other) => Number(other.total) - Number(one.total));
+/** @param {Schema<"MethodTakings">[]} rows */
+function show(rows) {
   const taken = rows.filter((row) => Number(row.total) > 0);
   const whole = Number(total(taken, (row) => row.total));
   const ring = { cx: 21, cy: 21, r: 18, pathLength: 100 };
@@ -43,7 +40,7 @@ function show(methods) {
       null,
       h("span", { class: `swatch ${colourOf(row.method, place)}` }),
       h("span", null, methodName(row.method)),
-      h("strong", { class: "number" }, money(row.total)),
+      h("span", { class: "number" }, money(row.total)),
     ),
   );
   return [

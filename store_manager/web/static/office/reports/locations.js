@@ -1,0 +1,53 @@
+// The shops of a chain side by side.
+
+import { call } from "../../ui/api.js";
+import { money, number } from "../../ui/formats.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { AVERAGE } from "./breakdowns.js";
+import { changeColumn, keyFigures } from "./figures.js";
+import { countColumn, moneyColumn, rankedColumn, useCompared } from "./parts.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Days, ReportProps } from "./parts.js" */
+
+const t = texts("reports");
+
+/** Return the shops with the highest revenue first, and their sum. @param {Days} days */
+export async function readLocations({ from, to }) {
+  const { locations } = await call("GET", "/orders/reports/locations", { query: { from, to } });
+  const shops = locations.slice(0, -1).sort((one, other) => Number(other.revenue) - Number(one.revenue));
+  return { shops, sum: locations[shops.length] };
+}
+
+/** @param {ReportProps} props */
+export function Locations(props) {
+  const isCompared = Boolean(props.earlier);
+  /** @param {Schema<"LocationFigures">} row */
+  const revenueOf = (row) => row.revenue;
+  return useCompared(props, readLocations, ({ shops, sum }, before) => [
+    keyFigures(
+      [
+        { name: "revenue", value: sum.revenue, before: before?.sum.revenue },
+        { name: "orders", value: sum.orders, before: before?.sum.orders, write: number },
+        { name: "taken", value: sum.takings, before: before?.sum.takings },
+        sum.margin !== null && { name: "margin", value: sum.margin, before: before?.sum.margin },
+      ],
+      isCompared,
+    ),
+    table({
+      label: t("report_locations"),
+      rows: shops,
+      columns: [
+        rankedColumn(texts("ui")("location"), shops, (row) => row.name, revenueOf),
+        countColumn("orders", (row) => row.orders, true),
+        AVERAGE,
+        { title: t("margin"), isNumber: true, isWide: true, cell: (row) => (row.margin ? money(row.margin) : "–") },
+        moneyColumn("taken", (row) => row.takings, true),
+        moneyColumn("report_taxes", (row) => row.taxes, true),
+        moneyColumn("revenue", revenueOf),
+        changeColumn(before?.shops, (row) => row.location, revenueOf),
+      ],
+    }),
+  ]);
+}

@@ -1,0 +1,118 @@
+// The report on what the sales have earned.
+
+import { call } from "../../ui/api.js";
+import { date, dayRange, money, monthName } from "../../ui/formats.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { card } from "./cards.js";
+import { changeColumn, keyFigures, percent } from "./figures.js";
+import { cutNote, footnote, MAX_ROWS, moneyColumn, rankedColumn, total, totalFigure, useReport } from "./parts.js";
+import { daysOfMonth } from "./periods.js";
+import { dayPlot } from "./plots.js";
+import { explainMargin } from "./sales-figures.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Days, ReportProps } from "./parts.js" */
+/** @import { Range } from "./periods.js" */
+/** @typedef {"product" | "category" | "supplier" | "day" | "month"} Grouping */
+/** @typedef {Schema<"Margin">} Margin */
+
+const t = texts("reports");
+
+/** @param {Days} days @param {Grouping} by */
+export const readMargins = async (days, by) =>
+  (await call("GET", "/orders/reports/margins", { query: { ...days, by } })).margins;
+
+/** A month of which the period has only a part is named by its days. @param {Grouping} by @param {string | null} name @param {Range} days */
+export function groupName(by, name, days) {
+  if (!name) {
+    return t(by === "supplier" ? "no_supplier" : "no_category");
+  }
+  if (by === "month") {
+    const part = daysOfMonth(name, days);
+    return part.isWhole ? monthName(part.from) : dayRange(part);
+  }
+  return by === "day" ? date(name) : name;
+}
+
+/** Say which sales follow today's product. @param {Grouping} by @param {string} assumed Their revenue. */
+export const groupingNote = (by, assumed) => [
+  by === "supplier" && footnote(t("about_suppliers")),
+  Number(assumed) !== 0 && footnote(t(`assumed_${by}`, { amount: money(assumed) })),
+];
+
+/** @param {Margin[]} rows */
+function sumUp(rows) {
+  const costed = Number(total(rows, (row) => row.costed_revenue));
+  const margin = Number(total(rows, (row) => row.margin));
+  const uncosted = Number(total(rows, (row) => row.revenue)) - costed;
+  return { costed, uncosted, margin, rate: costed ? (100 * margin) / costed : null };
+}
+
+/** @param {ReportProps} props @param {Margin[]} rows @param {Margin[] | undefined} before */
+function marginPlot({ days, earlier, option }, rows, before) {
+  /** @param {Range} range @param {Margin[]} margins */
+  const series = (range, margins) => ({
+    days: range,
+    rows: margins.map(({ name, margin }) => ({
+      day: option === "month" ? daysOfMonth(String(name), range).from : String(name),
+      amount: margin,
+    })),
+  });
+  const unit = option === "month" ? option : undefined;
+  return dayPlot(t("margin"), series(days, rows), earlier && series(earlier, before ?? []), unit);
+}
+
+/** @param {ReportProps} props */
+export function Margins(props) {
+  const by = /** @type {Grouping} */ (props.option);
+  const isOverTime = by === "day" || by === "month";
+  const isCompared = Boolean(props.earlier);
+  /** @param {Margin} row */
+  const nameOf = ({ name }) => groupName(by, name, props.days);
+  /** @param {Margin} row */
+  const marginOf = (row) => row.margin;
+  /** @param {Margin[]} rows @param {Margin[]} [before] */
+  function show(rows, before) {
+    const sums = sumUp(rows);
+    const sumsBefore = before && sumUp(before);
+    const writtenOff = totalFigure("written_off", rows, before, (row) => row.written_off);
+    const hasWriteOffs = Number(writtenOff.value) > 0;
+    // As with the whole, a margin that leaves out some sales is not compared.
+    const isCosted = (/** @type {Margin} */ row) => Number(row.revenue) === Number(row.costed_revenue);
+    const keyOf = (/** @type {Margin} */ row) => (isCosted(row) ? (row.sku ?? row.name) : row);
+    return [
+      keyFigures(
+        [
+          totalFigure("revenue", rows, before, (row) => row.revenue),
+          { name: "margin", value: sums.margin, before: sumsBefore?.margin, note: explainMargin(sums, sumsBefore) },
+          { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true },
+          hasWriteOffs && { ...writtenOff, wish: "less" },
+        ],
+        isCompared,
+      ),
+      isOverTime && card(t("margin"), marginPlot(props, rows, before)),
+      table({
+        label: t("report_margins"),
+        rows: rows.slice(0, MAX_ROWS),
+        columns: [
+          isOverTime ? { title: t(by), cell: nameOf } : rankedColumn(t(by), rows, nameOf, marginOf),
+          moneyColumn("revenue", (row) => row.revenue, true),
+          moneyColumn("cost", (row) => row.cost, true),
+          moneyColumn("margin", marginOf),
+          { title: t("margin_rate"), isNumber: true, isWide: by === "supplier", cell: (row) => percent(row.percent) },
+          !isOverTime && changeColumn(before, keyOf, marginOf, true),
+          by === "supplier" && moneyColumn("purchases", (row) => row.purchases ?? "0"),
+          hasWriteOffs && moneyColumn("written_off", (row) => row.written_off, true),
+        ],
+      }),
+      rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+      sums.uncosted !== 0 && footnote(t("uncosted", { amount: money(sums.uncosted) })),
+      groupingNote(
+        by,
+        total(rows, (row) => row.assumed_revenue),
+      ),
+    ];
+  }
+  return useReport(props, (days) => readMargins(days, by), show);
+}

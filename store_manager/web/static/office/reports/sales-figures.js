@@ -1,0 +1,119 @@
+// The key figures of the sales and their chart, which Home, the overview and the reports by day and hour share.
+
+import { call } from "../../ui/api.js";
+import { money, number } from "../../ui/formats.js";
+import { may } from "../../ui/session.js";
+import { texts } from "../../ui/texts.js";
+import { keyFigures } from "./figures.js";
+import { earlierQuery, total } from "./parts.js";
+import { addDays } from "./periods.js";
+import { dayPlot, hourPlot } from "./plots.js";
+
+/** @import { Schema } from "../../ui/api.js" */
+/** @import { Days, Span } from "./parts.js" */
+/** @typedef {{ orders: number, revenue: string, costed_revenue?: string, margin?: string | null }} Sold */
+/** @typedef {Awaited<ReturnType<typeof readSales>>} Sales */
+
+const t = texts("reports");
+
+/** @param {Days & { until?: string }} query */
+const readHours = async (query) => (await call("GET", "/orders/reports/sales-by-hour", { query })).hours;
+
+/** @param {Days} query */
+const readDays = async (query) => (await call("GET", "/orders/reports/sales-by-day", { query })).days;
+
+/** Only the report by hour knows the margin, and can end a day early. */
+export const knowsHours = () => may("report_sales_by_hour");
+
+/** Read the sales of some days, and of the last one only until a time. @param {Days} days @param {string} [until] */
+async function readUntil(days, until) {
+  if (!until) {
+    return readHours(days);
+  }
+  const parts = await Promise.all([
+    days.from < days.to ? readHours({ ...days, to: addDays(days.to, -1) }) : [],
+    readHours({ ...days, from: days.to, until }),
+  ]);
+  return parts.flat();
+}
+
+/**
+ * Read the sales of both periods. `now` and `before` are for the key figures, and the others are for the chart.
+ * @param {Span} span @param {boolean} isByHour
+ */
+export async function readSales(span, isByHour) {
+  const query = earlierQuery(span);
+  const until = span.earlier?.until;
+  const [hours, hoursBefore, wholeHoursBefore, days, daysBefore] = await Promise.all([
+    knowsHours() ? readHours(span.days) : undefined,
+    knowsHours() && query ? readUntil(query, until) : undefined,
+    isByHour && query && until ? readHours(query) : undefined,
+    isByHour ? undefined : readDays(span.days),
+    isByHour || !query ? undefined : readDays(query),
+  ]);
+  return {
+    span,
+    /** @type {Sold[]} */
+    now: hours ?? days ?? [],
+    /** @type {Sold[] | undefined} */
+    before: hoursBefore ?? daysBefore,
+    hours: hours ?? [],
+    hoursBefore: wholeHoursBefore ?? hoursBefore ?? [],
+    days,
+    daysBefore: daysBefore ?? [],
+  };
+}
+
+/** @param {Sales} sales */
+export const hasSales = ({ now, hoursBefore, daysBefore }) => now.length + hoursBefore.length + daysBefore.length > 0;
+
+/** @param {Sales} sales */
+export function salesPlot({ span, hours, hoursBefore, days, daysBefore }) {
+  const { earlier } = span;
+  if (!days) {
+    return hourPlot({ days: span.days, rows: hours }, earlier && { days: earlier, rows: hoursBefore });
+  }
+  /** @param {Schema<"DaySales">[]} rows */
+  const amounts = (rows) => rows.map(({ day, revenue }) => ({ day, amount: revenue }));
+  const before = earlier && { days: earlier, rows: amounts(daysBefore) };
+  return dayPlot(t("revenue"), { days: span.days, rows: amounts(days) }, before);
+}
+
+/** A margin is null while no sale has a cost. @param {Sold[]} rows */
+function sumUp(rows) {
+  const revenue = Number(total(rows, (row) => row.revenue));
+  const costed = Number(total(rows, (row) => row.costed_revenue ?? "0"));
+  const orders = rows.reduce((count, row) => count + row.orders, 0);
+  const margin = costed ? Number(total(rows, (row) => row.margin ?? "0")) : null;
+  return { revenue, orders, average: orders ? revenue / orders : null, margin, costed, uncosted: revenue - costed };
+}
+
+/**
+ * Say why a margin is not compared: one that leaves out some sales says nothing about the period as a whole.
+ * @param {{ costed: number, uncosted: number }} [now] @param {{ uncosted: number }} [before]
+ */
+export function explainMargin(now, before) {
+  if (now?.uncosted) {
+    return t(now.costed ? "partly_costed" : "none_costed", { amount: money(now.costed || now.uncosted) });
+  }
+  return Boolean(before?.uncosted) && t("uncosted_before");
+}
+
+/** @param {Span} span @param {Sold[] | undefined} rows They are missing while they load. @param {Sold[]} [rowsBefore] */
+export function salesFigures({ earlier }, rows, rowsBefore) {
+  const now = rows && sumUp(rows);
+  const before = rowsBefore && sumUp(rowsBefore);
+  const note = rowsBefore?.length === 0 && t("no_earlier_sales");
+  /** @param {"revenue" | "orders" | "average" | "margin"} name */
+  const figure = (name) => ({ name, value: now?.[name], before: before?.[name], note });
+  const hasMargin = may("report_margins") && knowsHours();
+  return keyFigures(
+    [
+      figure("revenue"),
+      { ...figure("orders"), write: number },
+      figure("average"),
+      hasMargin && { ...figure("margin"), note: explainMargin(now, before) || note },
+    ],
+    Boolean(earlier),
+  );
+}

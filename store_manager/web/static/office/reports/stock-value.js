@@ -1,0 +1,74 @@
+// The report on what the stock is worth, by category.
+
+import { call } from "../../ui/api.js";
+import { Empty } from "../../ui/notice.js";
+import { h } from "../../ui/preact.js";
+import { table } from "../../ui/table.js";
+import { texts } from "../../ui/texts.js";
+import { keyFigures } from "./figures.js";
+import { readPages, useLongLoad } from "./long-load.js";
+import { countColumn, moneyColumn, rankedColumn, total } from "./parts.js";
+
+/** @import { OnPage } from "./long-load.js" */
+/** @import { Moment, ReportProps } from "./parts.js" */
+/** @typedef {Awaited<ReturnType<typeof readStockValue>>} Categories */
+
+const t = texts("reports");
+
+/** Return the value of each category, the highest first. A large catalogue comes in parts. @param {Moment} moment @param {OnPage} onPage */
+export async function readStockValue(moment, onPage) {
+  const pages = await readPages(onPage, (cursor) =>
+    call("GET", "/stocks/reports/value", { query: { ...moment, cursor }, timeoutMs: 60000 }),
+  );
+  const parts = pages.flatMap((page) => page.categories);
+  const categories = [...new Set(parts.map((part) => part.category))].map((category) => {
+    const own = parts.filter((part) => part.category === category);
+    return {
+      name: category ?? t("no_category"),
+      products: own.reduce((count, part) => count + part.products, 0),
+      withoutCost: own.reduce((count, part) => count + part.without_cost, 0),
+      atCost: total(own, (part) => part.at_cost ?? "0"),
+      inTransit: total(own, (part) => part.in_transit ?? "0"),
+      atPrice: total(own, (part) => part.at_price),
+    };
+  });
+  return categories.sort((one, other) => Number(other.atCost) - Number(one.atCost));
+}
+
+/** Return the key figure of the value at cost, which says what it leaves out. @param {Categories} rows */
+export function costFigure(rows) {
+  const count = rows.reduce((sum, row) => sum + row.withoutCost, 0);
+  return { name: "at_cost", value: total(rows, (row) => row.atCost), note: count > 0 && t("without_cost", { count }) };
+}
+
+/** @param {Categories} rows */
+function show(rows) {
+  if (rows.length === 0) {
+    return h(Empty, { title: t("no_stock") });
+  }
+  const inTransit = total(rows, (row) => row.inTransit);
+  const hasTransit = Number(inTransit) > 0;
+  /** @param {Categories[number]} row */
+  const costOf = (row) => row.atCost;
+  return [
+    keyFigures([
+      costFigure(rows),
+      hasTransit && { name: "in_transit", value: inTransit },
+      { name: "at_price", value: total(rows, (row) => row.atPrice) },
+    ]),
+    table({
+      label: t("report_stock-value"),
+      rows,
+      columns: [
+        rankedColumn(t("category"), rows, (row) => row.name, costOf),
+        countColumn("products", (row) => row.products, true),
+        moneyColumn("at_cost", costOf),
+        hasTransit && moneyColumn("in_transit", (row) => row.inTransit, true),
+        moneyColumn("at_price", (row) => row.atPrice),
+      ],
+    }),
+  ];
+}
+
+/** @param {ReportProps} props */
+export const StockValue = ({ moment }) => useLongLoad((onPage) => readStockValue(moment, onPage), show);
