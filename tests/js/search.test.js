@@ -35,7 +35,12 @@ const refusal = (status, more) => ({ status, code: "REFUSED", ...more });
 async function openShop(operations, bodies = {}) {
   const all = {
     "/session": { operations, locations: [] },
-    "/shop": { currency: "CAD", timezone: "UTC", street: "1 rue Principale" },
+    "/shop": {
+      currency: "CAD",
+      timezone: "UTC",
+      street: "1 rue Principale",
+      tills: [{ till: "front", name: "Entrée" }],
+    },
     "/products": { products: [] },
     "/users": { users: [] },
     "/orders": { orders: [] },
@@ -45,7 +50,7 @@ async function openShop(operations, bodies = {}) {
   const paths = [];
   globalThis.fetch = async (address) => {
     const path = address.split("/store_manager/web")[1].split("?")[0];
-    const body = all[path] ?? refusal(404);
+    const body = all[address.slice(address.indexOf(path))] ?? all[path] ?? refusal(404);
     paths.push(path);
     return new Response(JSON.stringify(body), { status: body.code ? body.status : 200 });
   };
@@ -92,6 +97,16 @@ test("a receipt's number puts its sale before products that only resemble it", a
   assert.deepEqual([first.title, first.isExact], ["Vente 7KQ4-M2XD", true]);
 });
 
+test("a receipt is found by its bare number, however many customers have such a phone number", async () => {
+  const newer = ["a", "b", "c", "d"].map((order_id) => ({ ...sale, order_id }));
+  for (const orders of [{ orders: newer }, refusal(400)]) {
+    await openShop(CLERK, { "/orders?till=front&receipt_number=514": { orders: [sale] }, "/orders": orders });
+    const [first] = (await findAll("514", false)).groups[0].options;
+    assert.equal(first.address, "#/sales/sale");
+    assert.match(first.note, /^Reçu 514, Entrée/);
+  }
+});
+
 test("a credit note opens its sale, and one of another location is not shown", async () => {
   const note = { number: "2026-11-0007", kind: "CREDIT_NOTE", order_id: "sale", total: "4.35", currency: "CAD" };
   await openShop(CLERK, {
@@ -101,7 +116,7 @@ test("a credit note opens its sale, and one of another location is not shown", a
   const [found] = (await findAll("facture 2026/11/7", false)).groups[0].options;
   assert.equal(found.address, "#/sales/sale");
   assert.match(found.amount, /^-4,35/);
-  assert.deepEqual(await findAll("2026-11-8", false), { groups: [], failures: [] });
+  assert.deepEqual(await findAll("2026-11-8", false), { groups: [], failures: [], mayRetry: false });
 });
 
 test("only a barcode that is surely unknown is offered as a new product, to those who may create one", async () => {
@@ -121,6 +136,9 @@ test("a source that fails says so, and the others still answer", async () => {
   const answer = await findAll("thé", false);
   assert.deepEqual(addresses(answer), ["#/products/tea"]);
   assert.match(answer.failures.join(" "), /^Clients\s: la recherche a échoué\. Trop de clients/);
+  assert.equal(answer.mayRetry, true);
+  await openShop(CLERK, { "/orders": tooWide });
+  assert.equal((await findAll("mar", false)).mayRetry, false);
 });
 
 test("a code that is too long to search for is still looked up", async () => {

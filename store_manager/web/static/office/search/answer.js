@@ -9,8 +9,8 @@ import { allowedSources, MAX_RESULTS } from "./sources.js";
 
 /** @import { Result, Source } from "./sources.js" */
 /** @typedef {Result & { icon: import("../icons.js").IconName, isOffer?: boolean }} Option An offer is no record or page, but a next step. */
-/** @typedef {{ name: string, options: Option[], failure?: string }} Group */
-/** @typedef {{ groups: Group[], failures: string[] }} Answer Each group has options, and each failure is a sentence. */
+/** @typedef {{ name: string, options: Option[], failure?: string, mayRetry?: boolean }} Group */
+/** @typedef {{ groups: Group[], failures: string[], mayRetry: boolean }} Answer Each group has options, and each failure is a sentence. */
 
 const t = texts("search");
 
@@ -35,13 +35,13 @@ const offerNewProduct = (barcode) => ({
   isOffer: true,
 });
 
-/** Return why a source has not answered. Throws any other error again, because that is a bug. @param {Source} source @param {unknown} error */
+/** Return why a source has not answered, and whether asking again may help. Throws any other error again, because that is a bug. @param {Source} source @param {unknown} error */
 function explainFailure({ name }, error) {
   if (!(error instanceof Refused || error instanceof Unanswered)) {
     throw error;
   }
   const isTooWide = error instanceof Refused && error.message.includes("matches more than");
-  return isTooWide ? t("too_many_customers") : t("failed", { source: t(name) });
+  return { failure: isTooWide ? t("too_many_customers") : t("failed", { source: t(name) }), mayRetry: !isTooWide };
 }
 
 /** @param {Source} source @param {string} text @returns {Promise<Group>} */
@@ -53,7 +53,7 @@ async function ask(source, text) {
     const shown = results.slice(0, MAX_RESULTS).map((result) => ({ ...result, icon }));
     return { name, options: [...shown, ...offers] };
   } catch (error) {
-    return { name, options: [], failure: explainFailure(source, error) };
+    return { name, options: [], ...explainFailure(source, error) };
   }
 }
 
@@ -69,10 +69,11 @@ export async function findAll(text, isScan) {
   const named = pages.options.some((page) => beginsWith(page, text)) ? [pages] : [];
   const groups = [...new Set([...exact, ...named, ...records, pages])].filter(({ options }) => options.length > 0);
   const failures = records.flatMap(({ failure }) => failure ?? []);
+  const mayRetry = records.some((group) => group.mayRetry);
   const isBarcode = RETAIL_BARCODE.test(text) || (isScan && SCANNED_CODE.test(text));
   const isUnknown = groups.length === 0 && failures.length === 0;
   if (isBarcode && isUnknown && may("create_product")) {
-    return { groups: [{ name: "products", options: [offerNewProduct(text)] }], failures };
+    return { groups: [{ name: "products", options: [offerNewProduct(text)] }], failures, mayRetry };
   }
-  return { groups, failures };
+  return { groups, failures, mayRetry };
 }

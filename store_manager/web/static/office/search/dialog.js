@@ -152,7 +152,7 @@ function Outcome({ search }) {
         options.length + failures.length === 0 &&
         h(Empty, { title: t("nothing", { text: text.trim() }), text: t("nothing_text") }),
     ),
-    failures.length > 0 && h("button", { type: "button", class: "quiet", onClick: retry }, ui("retry")),
+    isAnswered && answer.mayRetry && h("button", { type: "button", class: "quiet", onClick: retry }, ui("retry")),
     answer === null &&
       !isLoading &&
       h(

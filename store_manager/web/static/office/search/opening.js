@@ -35,7 +35,7 @@ export function SearchPlace() {
   useLayoutEffect(() => {
     const keys = new KeyReader();
     const close = () => setScanned(null);
-    /** A `Picker` has stopped the end of its scans before they get here. @param {KeyboardEvent} event */
+    /** A view that takes scans, as with a `Picker`, stops their last key before it gets here. @param {KeyboardEvent} event */
     function onKeyDown(event) {
       if (event.key === undefined) {
         return;

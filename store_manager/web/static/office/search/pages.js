@@ -30,15 +30,16 @@ function listPages() {
 }
 
 /** Tell whether each typed word begins a word of a label. @param {string} label @param {string} text */
-const hasWords = (label, text) => wordsOf(text).every((typed) => wordsOf(label).some((word) => word.startsWith(typed)));
+const hasBeginnings = (label, text) =>
+  wordsOf(text).every((typed) => wordsOf(label).some((word) => word.startsWith(typed)));
 
 /** @param {{ title: string }} page @param {string} text */
 export const beginsWith = ({ title }, text) => wordsOf(title).join(" ").startsWith(wordsOf(text).join(" "));
 
 /** Return the pages that a text names. Those that it names only by their group come last. @param {string} text */
 export function findPages(text) {
-  const found = listPages().filter(({ title, note }) => hasWords(`${title} ${note}`, text));
+  const found = listPages().filter(({ title, note }) => hasBeginnings(`${title} ${note}`, text));
   const byBeginning = found.filter((page) => beginsWith(page, text));
-  const byTitle = found.filter((page) => hasWords(page.title, text));
+  const byTitle = found.filter((page) => hasBeginnings(page.title, text));
   return [...new Set([...byBeginning, ...byTitle, ...found])];
 }

@@ -6,9 +6,10 @@ import { orderTitle } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
 import { call, Refused } from "../../ui/api.js";
 import { date, dateTime, money } from "../../ui/formats.js";
-import { currentLocation } from "../../ui/locations.js";
+import { currentLocation, MAIN, worksAt } from "../../ui/locations.js";
 import { href } from "../../ui/routes.js";
-import { may } from "../../ui/session.js";
+import { may, shop } from "../../ui/session.js";
+import { tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf, salePriceOf } from "../goods/catalogue.js";
 import { viewNamed } from "../views.js";
@@ -38,6 +39,9 @@ export const MAX_RESULTS = 4;
 const MAX_SEARCH_LENGTH = 100;
 /** Fewer letters begin the names of too many customers to search their sales. */
 const MIN_NAME_LENGTH = 3;
+/** With more tills, people put a till's name before the number. */
+const MAX_ASKED_TILLS = 8;
+const RECEIPT_NUMBER = /^[1-9]\d{0,5}$/;
 const INVOICE_NUMBER = /\b(\d{4})[-/ ](\d\d)[-/ ](?:(R\d{10})[-/ ])?(\d{1,9})\b/i;
 
 /** @type {Found} */
@@ -97,26 +101,48 @@ async function findCustomers(text) {
 /** @param {string} number */
 const plainNumber = (number) => number.toUpperCase().replace(/[^\p{L}\p{N}]/gu, "");
 
-/** @param {Schema<"OrderSummary">} order @param {string} text @returns {Result} */
-function describeOrder(order, text) {
+/** @param {Schema<"OrderSummary">} order @param {string} text @param {string} [receipt] @returns {Result} */
+function describeOrder(order, text, receipt) {
   const { order_id, number, status, lines, total, refunded, currency } = order;
   const showsStatus = isOpen(order) || status === "CANCELLED";
   return {
     address: href("sales", order_id),
     title: orderTitle(order),
-    note: joined(showsStatus && texts("orders")(`status_${status}`), order.customer_name, dateTime(order.created_at)),
+    note: joined(
+      receipt,
+      showsStatus && texts("orders")(`status_${status}`),
+      order.customer_name,
+      dateTime(order.created_at),
+    ),
     amount: money(lines.length > 0 ? total : `-${refunded}`, currency),
     isExact: plainNumber(number) === plainNumber(text),
   };
 }
 
-/** @type {Source["find"]} */
+/** Each till numbers its own receipts. @param {string} text @returns {Promise<Result[]>} */
+async function findReceipts(text) {
+  const tills = RECEIPT_NUMBER.test(text) ? (shop()?.tills ?? []).filter((one) => worksAt(one.location ?? MAIN)) : [];
+  const found = await Promise.all(
+    (tills.length <= MAX_ASKED_TILLS ? tills : []).map(async ({ till }) => {
+      const { orders } = await call("GET", "/orders", { query: { till, receipt_number: Number(text) }, quiet: true });
+      const receipt = texts("search")("receipt", { number: text, till: tillName(till) });
+      return orders.map((order) => describeOrder(order, text, receipt));
+    }),
+  );
+  return found.flat();
+}
+
+/** A receipt comes first, or the sales of customers with such a phone number would crowd it out. @type {Source["find"]} */
 async function findSales(text) {
   if (text.length < MIN_NAME_LENGTH && !/\d/.test(text)) {
     return NOTHING;
   }
-  const { orders, next } = await call("GET", "/orders", searchFor(text));
-  return { results: orders.map((order) => describeOrder(order, text)), hasMore: Boolean(next) };
+  const receipts = await findReceipts(text);
+  const page = await unlessRefused(call("GET", "/orders", searchFor(text)), receipts.length > 0 ? [400] : []);
+  const others = (page?.orders ?? [])
+    .map((order) => describeOrder(order, text))
+    .filter(({ address }) => !receipts.some((receipt) => receipt.address === address));
+  return { results: [...receipts, ...others], hasMore: Boolean(page?.next) };
 }
 
 /** An invoice opens as its sale. One of another location is refused, and is then not the caller's to see. @type {Source["find"]} */
