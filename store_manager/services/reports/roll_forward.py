@@ -15,6 +15,7 @@ from store_manager.services.requests import long_reports
 from store_manager.services.requests.page_cache import PageShare
 from store_manager.services.requests.paging import Page
 from store_manager.services.shop.values import SOLD_AHEAD
+from store_manager.services.stock.flows import Flow
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -121,8 +122,9 @@ def _read_stocks(
                 figures.add(figure, entry.value, entry.unknown_units)
             if entry.value and entry.booked_at and entry.booked_at > books.end:
                 figures.booked_late += entry.value
-        if not sum(entry.units for entry in entries if entry.is_sold_ahead):
-            figures.unknown_units[SOLD_AHEAD] = 0  # units that had no value when they were sold are settled
+        for figure in (Flow.SURPLUSES.amount, SOLD_AHEAD):
+            if not sum(entry.units for entry in entries if figure in _list_figures(entry)):
+                figures.unknown_units[figure] = 0  # units that had no value when they were sold are settled
         is_wanted = wanted is None or any(figures.amounts[name] or figures.unknown_units[name] for name in wanted)
         return StockFigures(estimator.product, stock.place.location, figures) if is_wanted else None
 

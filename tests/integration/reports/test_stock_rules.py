@@ -128,9 +128,10 @@ def test_the_roll_forward_has_goods_sold_ahead_as_a_part_of_its_surpluses(shop):
     assert ",balances,sold_ahead,8.00" in table
 
 
+@pytest.mark.parametrize("figure", ["sold_ahead", "surpluses"])
 @pytest.mark.parametrize("ending", ["Receive 10 at 5.00", "Count 0"])
-def test_the_list_of_goods_sold_ahead_leaves_out_a_settled_shortage_that_had_no_cost(shop, ending):
-    url = f"/stocks/reports/roll-forward/stocks?{days(shop)}&figure=sold_ahead"
+def test_the_stocks_of_a_figure_leave_out_a_settled_shortage_that_had_no_cost(shop, ending, figure):
+    url = f"/stocks/reports/roll-forward/stocks?{days(shop)}&figure={figure}"
     play(shop, "Sell 3")
     assert len(shop.api.get(url)["stocks"]) == 1
     play(shop, ending)
