@@ -228,10 +228,7 @@ def _decide_and_change(batch: Batch, request: StockRequest[Count | Adjustment]) 
     for _ in conditional.attempts():
         operation = _build_operation(batch, request, None)
         with suppress(VersionStale):
-            changed = balances.change_units(product_id, operation, location)
-            if changed.corrects_sales:
-                cost_adjustments.propagate_to_sold_ahead(product_id, location)
-            return changed
+            return balances.change_units(product_id, operation, location)
         if isinstance(request.change, Count) and request.change.is_initial:  # the stock exists, so it stays
             on_hand = balances.get(product_id, location).on_hand
             return UnitsChange(on_hand, on_hand)
@@ -442,7 +439,7 @@ def _plan_undo(batch: Batch, line: Line, *, must_be_unused: bool) -> Operation |
     settled = shortages.find_settled(stock, movements, own_ids | set(map(undo_id_of, own_ids)))
     if original.delta < 0:
         _require_units_for_whole_batch(stock, movements, own_ids, settled)
-    original = undoing.with_late_costs(original, movements)
+    original = undoing.with_late_costs(stock, original, movements)
     return _with_undo_value(stock, _build_opposite(batch, stock, original, settled), original)
 
 

@@ -1,4 +1,4 @@
-"""The intents that a request finishes itself, after its own work: those of a stock's first value.
+"""The intents that a request finishes itself, after its own work: those of the late costs that its goods bring.
 
 The writer can't do it at once, because a replay waits for the order or the transfer that the writer has yet to settle.
 Outside a request, and after a failure, recovery finishes them.

@@ -55,6 +55,10 @@ class Estimator:
         estimate = None if cost is None else moving_average.at_unit_cost(self.product, units, cost)
         return Valued(units, estimate, is_estimated=True)
 
+    def find_first_cost_time(self, after: datetime, until: datetime) -> datetime | None:
+        """Return when the product got its first cost, if that was between two moments (naive UTC)."""
+        return self._former.find_first_cost_time(self.product, after, until)
+
 
 class Estimators:
     """The estimators for a scan of all stocks, in which those of one product lie far apart. Threads may share it."""

@@ -45,7 +45,7 @@ CHANGES = (INITIAL_STOCK, *dict.fromkeys(flow.amount for flow in Flow))
 """The figures between the opening and the closing value."""
 
 ESTIMATE = "ESTIMATE"
-"""The reason of the entry that books a changed cost, or drops the estimate of units that have got a value."""
+"""The reason of an entry that books a changed or first cost, or drops the estimate of units that have got a value."""
 
 ACCOUNT_OPENED = "ACCOUNT_OPENED"
 """The reason of the entries that move a shortage of version 1.4.0 into the account for goods sold ahead."""
@@ -79,6 +79,11 @@ class Entry:
     purchase_order_id: UUID | None = None
     booked_at: datetime | None = None
     is_sold_ahead: bool = False
+
+    @property
+    def is_estimate(self) -> bool:
+        """Whether its value is no part of the ledger."""
+        return bool(self.unknown_units) or self.reason == ESTIMATE
 
 
 class Amount(NamedTuple):
@@ -133,7 +138,7 @@ class StockBooks:
         has_moved = stock.updated_at >= self._since
         found = list(self._list_moved(stock.place.product_id, movements, initial, sold_ahead)) if has_moved else []
         if self._by_event:
-            found += self._list_offsets(stock, owed_now, found)
+            found += [*self._list_offsets(stock, owed_now, found), *self._list_first_costs(found, estimator)]
         found += reversed(in_transit)
         if sold_ahead.begins_at > self.until:
             owed_now -= sold_ahead.balance
@@ -218,17 +223,29 @@ class StockBooks:
             for flow, lot in parts.items()
         ]
 
+    def _list_first_costs(self, moved: list[Entry], estimator: Estimator) -> Iterator[Entry]:
+        """Yield the late cost of units that had moved before their product's first cost, and were booked after it.
+
+        No replay gives them a value, because they had an estimate when they were booked.
+        """
+        for entry in moved:
+            if entry.value is not None or entry.booked_at is None or entry.booked_at <= self.dates.upgraded_at:
+                continue
+            if known_at := estimator.find_first_cost_time(entry.at, entry.booked_at):
+                value = estimator.value((entry.units, None), known_at).value
+                yield replace(entry, at=known_at, reason=ESTIMATE, units=0, value=value, unknown_units=0)
+
     def _adjust_estimate(
         self, opening: Amount, entries: list[Entry], closing: Amount, initial: InitialStock
     ) -> list[Entry]:
         """Return the entry for what the estimate has changed by without a movement, if it has."""
-        estimated = [one for one in entries if one.unknown_units]
+        estimated = [one for one in entries if one.is_estimate]
         value = closing.estimate - opening.estimate - sum(one.value or ZERO for one in estimated)
         units = closing.unknown_units - opening.unknown_units - sum(one.unknown_units for one in estimated)
         if not value and not units:
             return []
         figure = INITIAL_STOCK if initial.has_the_estimate else Flow.REVALUATIONS.amount
-        revalued = [one.at for one in entries if one.unknown_units or one.figure == figure]
+        revalued = [one.at for one in entries if one.is_estimate or one.figure == figure]
         at = max(revalued) if revalued and not closing.unknown_units else self.until
         return [Entry(at, figure, ESTIMATE, 0, value, unknown_units=units)]
 
@@ -252,7 +269,7 @@ def _add_late(held: Amount, entries: list[Entry], at: datetime) -> Amount:
     late = [one for one in entries if one.booked_at and one.at <= at < one.booked_at]
     return Amount(
         held.value + sum(one.value or ZERO for one in late),
-        held.estimate + sum(one.value or ZERO for one in late if one.unknown_units),
+        held.estimate + sum(one.value or ZERO for one in late if one.is_estimate),
         held.unknown_units + sum(one.unknown_units for one in late),
     )
 

@@ -119,8 +119,6 @@ class UnitsChange(NamedTuple):
     before: int
     after: int
     settled: int = 0
-    corrects_sales: bool = False
-    """Whether the units that came may give earlier sales another cost."""
 
     @property
     def is_empty(self) -> bool:
@@ -426,7 +424,7 @@ def change_units(product_id: UUID, operation: Operation, location: str = MAIN) -
     place = StockPlace(product_id, location)
     done = _change_on_hand(place, operation)
     if done is not None:
-        return _units_change_of(done.decision)._replace(corrects_sales=bool(done.decision.already_sold))
+        return _units_change_of(done.decision)
     since = clocks.now() - timedelta(seconds=DONE_TTL_S)
     changed = find_units_change(product_id, operation.operation_id, location, since=since)
     if changed is None:

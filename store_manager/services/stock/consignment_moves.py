@@ -210,8 +210,6 @@ def _run_once(operations: Mapping[UUID, Operation], location: str, since: dateti
                 moved[product_id] = Moved(abs(found.delta), found.moved_value, found.created_at, found.sequence)
     rest = {key: operation for key, operation in operations.items() if key not in moved}
     for product_id, one in balances.run_together(balances.locate(rest, location)).items():
-        if one.decision.already_sold:
-            cost_adjustments.propagate_to_sold_ahead(product_id, location)
         if one.movement is not None:
             moved[product_id] = Moved(
                 one.decision.held, one.decision.value, one.movement.created_at, one.movement.sequence

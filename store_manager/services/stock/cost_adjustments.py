@@ -122,8 +122,8 @@ def recover(stock_id: UUID, since: datetime) -> bool:
 
 
 @contextmanager
-def propagating_first_values() -> Iterator[None]:
-    """Surround a request. The first values that it has brought then correct the earlier sales, before it responds."""
+def propagating_late_costs() -> Iterator[None]:
+    """Surround a request, or a line of a batch. The costs that it has brought then correct the earlier sales."""
     with follow_ups.collecting() as intents:
         yield
     with suppress(StoreError):  # recovery does the rest
@@ -160,14 +160,6 @@ def propagate_since(place: StockPlace, since: datetime) -> None:
         propagate(place, causes[-1])
 
 
-def propagate_to_sold_ahead(product_id: UUID, location: str) -> None:
-    """Give the cost of units that have just come to the sales that waited for it. Recovery does it if this fails."""
-    with suppress(StoreError):
-        stock = balances.get(product_id, location)
-        latest = stock_rows.list_movements(stock, before=stock.version + 1, limit=2)
-        propagate(stock.place, next((one for one in latest if one.reason in flows.SETTLING), None))
-
-
 def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -> None:
     """Propagate the cost adjustment in a movement, if it has one. Raises `OutcomeUnknown`.
 
@@ -183,13 +175,22 @@ def propagate(place: StockPlace, cause: StockMovement | LedgerMovement | None) -
         replay = _replay(place, cause, follows_transfers=is_upgraded)
         if is_upgraded and _correct_stocks(place, replay, cause.happened_at):
             continue
-        if _correct_documents(replay):
+        if _correct_documents(replay) or _replace_lost_value(replay):
             continue
         _note_changed_sales(replay)
         if is_upgraded:
             parallel.run_in_background(intend_replay(place, cause).withdraw)
         return
     raise _unfinished_error()
+
+
+def _replace_lost_value(replay: Replay) -> bool:
+    """Give the product's cost to each stock whose value an undo has taken back; return whether any needed it."""
+    stocks = (window.stock for window in replay.windows if window.has_lost_its_value)
+    due = [stock for stock in stocks if first_values.is_due(stock, replay.product)]
+    for stock in due:
+        _book_product_cost(stock, replay.product)
+    return bool(due)
 
 
 def _note_changed_sales(replay: Replay) -> None:

@@ -121,6 +121,11 @@ class Window:
     movements: list[Booked]
     end: Lot = field(default_factory=Lot)
 
+    @property
+    def has_lost_its_value(self) -> bool:
+        """Whether the stock's value is unknown, although one of these movements was booked with a value."""
+        return self.stock.value is None and any(one.movement.value_delta is not None for one in self.movements)
+
     def keeps_revaluation(self, booked: Booked) -> bool:
         """Tell whether a movement is a revaluation that holds. One that corrects the counts replaces earlier ones."""
         if booked.movement.reason != Action.REVALUE:
@@ -141,16 +146,8 @@ class Window:
 
     def sum_sold_ahead_change(self) -> Decimal:
         """Return what the cost adjustments add to the value of the units that are still sold ahead."""
-        units = self.stock.units_sold_ahead
-        change = ZERO
-        adjustments = {booked.movement.sequence: booked.adjustment for booked in self.movements}
-        for movement in reversed(flows.without_undone([booked.movement for booked in self.movements])):
-            if units <= 0:
-                break
-            if added := flows.sold_ahead_of(movement).units:
-                units -= added
-                change += flows.total(adjustments[movement.sequence], flows.ALL_SURPLUSES).value or ZERO
-        return change
+        newest_first = [booked.movement for booked in reversed(self.movements)]
+        return flows.sum_shortage_change(newest_first, self.stock.units_sold_ahead, self.list_cost_adjustments())
 
     def sum_surplus_change(self) -> Decimal:
         """Return what the cost adjustments add to the unconfirmed surplus. A stock's first units are no part of it."""

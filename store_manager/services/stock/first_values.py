@@ -35,8 +35,11 @@ def is_due(head: Stock, product: Product) -> bool:
         return False
     latest = _read_latest(head)
     former = FormerCosts([product.product_id])
-    estimates = (former.find_cost(product, movement.created_at) for movement in _list_uncosted_outflows(latest))
-    return None in estimates and _find_beginning(latest) is not None
+
+    def has_estimate(outflow: StockMovement | LedgerMovement) -> bool:
+        return outflow.value_delta is None and former.find_cost(product, outflow.created_at) is not None
+
+    return not all(map(has_estimate, _list_uncosted_outflows(latest))) and _find_beginning(latest) is not None
 
 
 def name_uncosted_units(head: Stock, new_movements: Sequence[StockMovement]) -> StockMovement | None:

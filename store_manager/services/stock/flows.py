@@ -146,6 +146,20 @@ def sold_ahead_of(movement: MovementColumns) -> Lot:
     return Lot(*movement.sold_ahead or ())
 
 
+def sum_shortage_change(
+    newest_first: Sequence[MovementColumns], units: int, adjustments: Iterable[CostAdjustment]
+) -> Decimal:
+    """Return what cost adjustments add to the value of the `units` that are sold ahead after these movements."""
+    versions = set()
+    for movement in without_undone(newest_first):
+        if units <= 0:
+            break
+        if added := sold_ahead_of(movement).units:
+            units -= added
+            versions.add(movement.sequence)
+    return sum((one.value for one in adjustments if one.version in versions and one.flow in ALL_SURPLUSES), ZERO)
+
+
 def needs_replay(movement: MovementColumns) -> bool:
     """Tell whether a movement changes what earlier units cost, so that the change must be propagated."""
     if movement.reason in SETTLING:

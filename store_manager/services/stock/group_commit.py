@@ -96,7 +96,7 @@ class CompletedOperation:
     decision: Decision
     movement: StockMovement | None
     follow_up: Intent | None = None
-    """The intent of a first value that corrects earlier movements."""
+    """The intent of a cost that it has brought for earlier movements: a first value, or that of units sold ahead."""
 
 
 class _Plan(NamedTuple):
@@ -363,10 +363,8 @@ def _plan(
         if decision.changes:
             changes.append(build_change(stock_id, decision, at, recorded))
         completed.append(CompletedOperation(decision, changes[-1].movement if decision.changes else None))
-    if head is not None and head.value is None and not balance.replays_as_1_4:
-        first = first_values.name_uncosted_units(head, _list_movements(changes))
-        if first is not None:
-            completed = [_with_follow_up(one, place, first) for one in completed]
+    for cause in _name_brought_costs(head, balance, changes):
+        completed = [_with_follow_up(one, place, cause) for one in completed]
     return _Plan(operations, completed, changes, balance, at)
 
 
@@ -374,10 +372,23 @@ def _list_movements(changes: list[stock_rows.StockChange]) -> list[StockMovement
     return [movement for change in changes for movement in change.movements]
 
 
-def _with_follow_up(completed: CompletedOperation, place: StockPlace, first_value: StockMovement) -> CompletedOperation:
-    """Have a first value propagated by the request that has brought it."""
-    is_its_own = completed.decision.operation.operation_id == first_value.operation_id
-    return replace(completed, follow_up=intend_replay(place, first_value)) if is_its_own else completed
+def _name_brought_costs(
+    head: Stock | None, balance: Balance, changes: list[stock_rows.StockChange]
+) -> list[StockMovement]:
+    """Return the movements that bring a cost for earlier ones. A first value then names where its replay begins."""
+    settlings = (change.already_sold for change in changes if change.already_sold)
+    causes = list(filter(flows.needs_replay, settlings))
+    if head is not None and head.value is None and not balance.replays_as_1_4:
+        first = first_values.name_uncosted_units(head, _list_movements(changes))
+        if first is not None:
+            causes.append(first)
+    return causes
+
+
+def _with_follow_up(completed: CompletedOperation, place: StockPlace, cause: StockMovement) -> CompletedOperation:
+    """Have a cost propagated by the request that has brought it."""
+    is_its_own = completed.decision.operation.operation_id == cause.operation_id
+    return replace(completed, follow_up=intend_replay(place, cause)) if is_its_own else completed
 
 
 def _balance_for_oldest_server(head: Stock | None) -> Balance:

@@ -35,3 +35,10 @@ class FormerCosts:
         """Return the known cost of one of the products at a moment (naive UTC); None if it had none."""
         later = self.list_of(product.product_id) if product.updated_at > at else []
         return next((one.cost for one in later if one.held_until > at), product.estimated_cost)
+
+    def find_first_cost_time(self, product: Product, after: datetime, until: datetime) -> datetime | None:
+        """Return when a product got a cost, if it had none at the first moment and one at the second (naive UTC)."""
+        if self.find_cost(product, after) is not None or self.find_cost(product, until) is None:
+            return None
+        changes = (one.held_until for one in self.list_of(product.product_id) if one.held_until > after)
+        return next((at for at in changes if self.find_cost(product, at) is not None), None)

@@ -8,7 +8,7 @@ It takes its units out, and is then propagated like any cost adjustment. Servers
 from __future__ import annotations
 
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, islice
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
@@ -18,6 +18,7 @@ from store_manager.services.stock import balances, cost_adjustments, flows, grou
 from store_manager.services.stock.flows import CostAdjustment, Flow
 from store_manager.services.stock.moving_average import Lot
 from store_manager.services.stock.operations import Balance, Decision, Operation, Undo
+from store_manager.services.stock.replay_windows import MAX_MOVEMENTS
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -67,15 +68,20 @@ def _sum_overstated_cost(replay: Replay, product_id: UUID) -> Decimal:
 
 
 def with_late_costs(
-    original: StockMovement | LedgerMovement, movements: Iterable[MovementColumns]
+    stock: Stock, original: StockMovement | LedgerMovement, movements: Iterable[MovementColumns]
 ) -> StockMovement | LedgerMovement:
-    """Return a movement that took units with what later ones have added to their value, which its undo brings back.
+    """Return a movement with what later ones have added to all that its undo brings back: units, and a shortage.
 
-    Other movements stay as they are, because their undo is replayed.
+    Units that it has added stay as they are, because their undo is replayed.
     """
-    if original.delta >= 0 or original.value_delta is None or not upgrades.TO_1_5.is_finished():
+    if not upgrades.TO_1_5.is_finished():
         return original
-    late_costs = (CostAdjustment._make(cost) for movement in movements for cost in movement.late_costs)
+    later = (movement for movement in movements if movement.sequence > original.sequence)
+    late_costs = [CostAdjustment._make(cost) for movement in later for cost in movement.late_costs]
+    if late_costs and flows.sold_ahead_of(original).units < 0:
+        original = _with_present_shortage(stock, original, late_costs)
+    if original.delta > 0 or original.value_delta is None:
+        return original
     added = flows.sum_cost_adjustments(cost for cost in late_costs if cost.version == original.sequence)
     added.pop(Flow.REVALUATIONS, None)
     parts = flows.add_parts(flows.split(original), added) if original.flows else {}
@@ -83,6 +89,17 @@ def with_late_costs(
         value_delta=original.value_delta + (flows.total(added).value or ZERO),
         flows={flow.value: tuple(part) for flow, part in parts.items()},
     )
+
+
+def _with_present_shortage(
+    stock: Stock, original: StockMovement | LedgerMovement, late_costs: list[CostAdjustment]
+) -> StockMovement | LedgerMovement:
+    """Return a movement that has ended a shortage, with the cost that the sales of that shortage have by now."""
+    newest_first = islice(balances.read_back(stock, since=None), MAX_MOVEMENTS)
+    earlier = [movement for movement in newest_first if movement.sequence < original.sequence]
+    ended = flows.sold_ahead_of(original)
+    change = flows.sum_shortage_change(earlier, -ended.units, late_costs)
+    return original.replace(sold_ahead=tuple(ended.minus(Lot(0, change))))
 
 
 def plan_reversal(stock: Stock, operation: Operation, original: MovementColumns) -> Operation:

@@ -256,6 +256,20 @@ def test_the_undo_of_a_count_brings_its_units_back_at_their_corrected_cost(shop,
     assert page["closing_stock"] == 4 * (3 + surplus)
 
 
+@pytest.mark.parametrize(("lost", "counted"), [(0, 0), (0, 5), (2, 0)])
+def test_the_undo_of_a_count_brings_its_shortage_back_at_the_corrected_cost(shop, lost, counted):
+    shop.create_product()
+    correct_cost = buy(shop, 1 + lost, "40.00")
+    if lost:
+        shop.api.adjust(shop.item, -lost, reason="LOST")
+    shop.sell(3, allow_short=True)
+    mistyped = run_batch(shop, "counts", quantity=counted)
+    correct_cost("4.00")
+    undo(shop, mistyped)
+    page = shop.page()
+    assert (page["sold_ahead"], page.get("losses", 0), page["result"]) == (8, 4 * lost, 18 - 4 * lost)
+
+
 def test_a_replay_changes_no_sale_that_took_its_last_average_after_the_late_cost(shop):
     shop.create_product(cost="4.00")
     shop.api.adjust(shop.item, 4, reason="FOUND", for_sale=True)

@@ -124,6 +124,59 @@ def test_the_first_cost_of_a_product_leaves_what_a_delivery_has_corrected(shop):
     assert costs_of_sales(shop) == (12, 12)
 
 
+def test_the_first_cost_of_a_product_reaches_an_offline_sale_that_arrives_after_it(shop):
+    shop.count(5)
+    shop.go_to("12-31")
+    shop.change_product(cost="4.00")
+    shop.go_to("01-02")
+    shop.sell(2, sold_at=f"{shop.date_of('12-29')}T15:00:00Z")
+    right = {"revenue": 20, "cost_of_sales": 8, "result": 12, "initial_stock": 20, "closing_stock": 12}
+    assert shop.page(last="12-30") == {"revenue": 20, "result": 20}
+    assert shop.page(last="12-31") == right
+    assert shop.page(first="01-01") == {"closing_stock": 12}
+    shop.receive(10)
+    assert shop.page() == right | {"purchases": 40, "closing_stock": 52}
+    assert costs_of_sales(shop) == (8, 8)
+
+
+def test_the_first_cost_of_a_product_reaches_a_count_that_arrives_after_it(shop):
+    shop.set_up_until("12-28")
+    shop.count(5)
+    shop.go_to("12-31")
+    shop.change_product(cost="4.00")
+    shop.go_to("01-02")
+    count_in_a_batch(shop, 2, counted_at=f"{shop.date_of('12-29')}T15:00:00Z")
+    assert shop.page() == {"losses": 12, "result": -12, "initial_stock": 20, "closing_stock": 8}
+
+
+@pytest.mark.parametrize("order", ["sell receive cost", "receive sell cost", "receive cost sell", "cost receive sell"])
+def test_goods_get_the_cost_of_their_product_if_their_only_delivery_is_undone(shop, order):
+    batches = []
+    line = shop.item | {"delta": 4, "reason": "RECEIVED", "unit_cost": "40.00"}
+    steps = {
+        "sell": lambda: shop.sell(5),
+        "receive": lambda: batches.append(shop.api.call("POST", "/batches/adjustments", status=207, lines=[line])),
+        "cost": lambda: shop.change_product(cost="4.00"),
+    }
+    shop.count(12)
+    for name in order.split():
+        shop.travel.by(minutes=1)
+        steps[name]()
+    shop.api.call("DELETE", f"/batches/{batches[0]['batch_id']}", status=207)
+    assert shop.page() == {"revenue": 50, "cost_of_sales": 20, "result": 30, "initial_stock": 48, "closing_stock": 28}
+    assert costs_of_sales(shop) == (20, 20)
+
+
+def test_a_return_that_ends_a_shortage_corrects_its_sales_within_the_request(shop):
+    shop.receive(1, "10.00")
+    first = shop.sell(1)
+    shop.receive(1, "4.00")
+    shop.sell(2, allow_short=True)
+    shop.api.on(first, "returns", items=[shop.item | {"quantity": 1}])
+    assert shop.page() == {"revenue": 20, "cost_of_sales": 14, "result": 6, "purchases": 14}
+    assert costs_of_sales(shop) == (14, 14)
+
+
 def test_recovery_brings_a_first_cost_that_its_request_could_not(shop):
     shop.count(5)
     shop.sell(2)

@@ -19,8 +19,6 @@ While one cost is known, every figure is exact. These bounds stand for an exact 
   again with the next delivery, or with the product's first cost. Losses, surpluses and transfers keep the bound, and so
   does their share of the first value.
 - If only an open purchase order names a cost, units count between zero and that cost.
-- The product's first cost does not reach what is told after it with an earlier date, nor goods that had their cost from
-  a delivery which is undone after it.
 - After the last day of set-up has moved, a revaluation may include the units that were sent away before it.
 - Margins keep the day that was set at a revaluation. If a later day reads it otherwise, only the audit judges them.
 - Without a last day of set-up, what follows a location's first movement and precedes its first delivery is either
@@ -191,17 +189,9 @@ class Books:
 
     @property
     def is_settled(self) -> bool:
-        """Whether all units have a cost: they had one when they moved, or goods or the product have got one since."""
-        if any(self.brings_a_cost(event) for event in self.told):
-            return True
-        return all(self.had_a_cost(event) or self.got_the_product_cost(event) for event in self.told)
-
-    def got_the_product_cost(self, event: Event) -> bool:
-        """Tell whether the product has got its first cost since an event was told, while no goods had brought one."""
-        since = min(self.accountant.product_costs, default=NEVER)
-        here = [other for other in self.accountant.events if other.location == self.location]
-        had_another = any(other.costs and other.told_at <= since < other.undone_at <= self.until for other in here)
-        return event.told_at <= since <= self.until and not had_another
+        """Whether all units have a cost, because goods or the product have brought one."""
+        has_product_cost = any(since <= self.until for since in self.accountant.product_costs)
+        return has_product_cost or any(self.brings_a_cost(event) for event in self.told)
 
     def worth(self, units: int, *, is_sure: bool) -> Between:
         """Return the value of some units. Unless their cost `is_sure`, they may have none."""

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from functools import partial
-from itertools import takewhile
 from random import Random
+from unittest.mock import patch
 from uuid import UUID
 
 from flask import Flask
@@ -18,7 +18,7 @@ from store_manager import clocks
 from store_manager.database.connections import Database
 from store_manager.maintenance.audit.findings import GracePeriod
 from store_manager.maintenance.audit.stock_books import StockBooksCheck
-from store_manager.services.stock import balances, cost_adjustments, flows
+from store_manager.services.reports import revenue_steps, sales
 from tests.support.database.keyspaces import reset
 from tests.support.plugins.times import Travel
 from tests.support.shop.locations import add_location
@@ -108,6 +108,7 @@ def play(story: Story, app: Flask, database: Database) -> Staff:
             _take(step, staff)
     with on(DAYS[-1]):
         _judge_months(staff)
+        assert staff.get(f"/journal/period?from={DAYS[0]}&to={DAYS[-1]}&location=all")["revenues_agree"]
         books.judge(staff.get, staff.key, sku=None if staff.accountant.has_reread_a_revaluation else staff.sku)
         findings = StockBooksCheck(GracePeriod(timedelta(seconds=-1))).inspect(UUID(staff.key))
         assert findings == []
@@ -119,25 +120,18 @@ def _take(step: Step, staff: Staff) -> None:
     staff.random = Random(step.seed)
     name = getattr(step.action, "func", step.action).__name__
     print(f"-- {step.day} {name}: {staff.shelf.units} at {staff.shelf.location}")  # noqa: T201 - shown after a failure
-    began_at = clocks.now()
     sent_before = staff.requests_sent
     step.action(staff)
     staff.judge()
     if staff.requests_sent > sent_before:  # the store does not notice what only happens on the shelf
-        _recover(staff, began_at)
         _judge_page(staff, step.day, staff.shelf.location)
 
 
-def _recover(staff: Staff, since: datetime) -> None:
-    """Propagate the late costs that a request leaves to the server's recovery, which does not run here."""
-    stock = balances.find(UUID(staff.key), staff.shelf.location)
-    latest = takewhile(lambda movement: movement.created_at >= since, balances.read_back(stock, since=since))
-    if causes := list(filter(flows.needs_replay, latest)):
-        cost_adjustments.propagate(stock.place, causes[-1])
-
-
 def _read_page(staff: Staff, first: date, last: date, location: str) -> dict[str, Decimal]:
-    page = staff.get(f"/journal/period?from={first}&to={last}&location={location}")
+    """Read the page without its comparison with the sales report, which is slow, and has no line of the accountant."""
+    no_steps = dict.fromkeys((*revenue_steps.STEPS, *revenue_steps.NOTES), Decimal(0))
+    with patch.object(sales, "sum_by_day", lambda _: []), patch.object(revenue_steps, "sum_orders", lambda _: no_steps):
+        page = staff.get(f"/journal/period?from={first}&to={last}&location={location}")
     amounts = {line: Decimal(page[line]) for line in (*_FLOWS, *_BALANCES) if line != GAINS}
     return amounts | {GAINS: amounts["surpluses"] - amounts["losses"]}
 
