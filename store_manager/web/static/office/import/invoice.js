@@ -62,7 +62,7 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
     // A delivery for a purchase order has one outcome for all its lines.
     const changes = outcomes.changed.filter((one) => one.row === row && sheet.batch !== "arrivals");
     const found = item?.product && [
-      describeMatch(item.product, item.case_size),
+      describeMatch(item.product, item.case_size, item.name),
       ...changes.map((one) => describeValues(sheet, one)),
     ];
     return [

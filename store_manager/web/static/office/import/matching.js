@@ -39,9 +39,9 @@ export const nameItem = ({ code, name }) => [...new Set([code, name])].filter(Bo
 /** @param {Named} product */
 const nameProduct = ({ name, sku }) => `${name} (${sku})`;
 
-/** @param {Named} product @param {number | null} case_size */
-export const describeMatch = (product, case_size) =>
-  nameProduct(product) + (case_size ? ` · ${t("in_each", { units: showUnits(case_size, product) })}` : "");
+/** A name that is shown already is not repeated. @param {Named} product @param {number | null} case_size @param {string | null} [shownName] */
+export const describeMatch = (product, case_size, shownName) =>
+  (product.name === shownName ? product.sku : nameProduct(product)) + (case_size ? ` · ${t("in_each", { units: showUnits(case_size, product) })}` : "");
 
 /** Return a button for each likely answer about a row's unit or cost. @param {Item} item @param {OnAnswer} onAnswer */
 export function likelyAnswers({ row, product, reason, case_size, likely_case_sizes = [] }, onAnswer) {
