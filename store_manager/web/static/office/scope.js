@@ -6,7 +6,6 @@ import {
   chooseLocation,
   currentLocation,
   isChain,
-  LocationSelect,
   locationOptions,
   ownLocations,
   useLocation,
@@ -26,7 +25,7 @@ let chosen = ALL;
 export const named = (location) => (isChain() ? location : undefined);
 
 /**
- * Return the scope, with its select and its chip. `scope` is for a report, and may be `all`. `location` is for a list, which has all
+ * Return the scope, with its chip. `scope` is for a report, and may be `all`. `location` is for a list, which has all
  * locations by default. A single shop gets neither.
  * @param {import("../ui/list/address.js").ListState} [state] A list with the field `location` keeps the choice in its address.
  */
@@ -53,7 +52,6 @@ export function useScope(state) {
     scope: named(value),
     location: value === ALL ? undefined : named(value),
     choose: onChange,
-    select: h(LocationSelect, { value, options, onChange }),
     chip: h(LocationChip, { value, options, onChange }),
   };
 }

@@ -1,11 +1,8 @@
-// Tables. They are functions and not components, because `h` would lose the type of the rows.
+// A table of figures. It is a function and no component, because `h` would lose the type of the rows.
 
-import { loaded } from "./loading.js";
 import { h } from "./preact.js";
-import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
-/** @import { Pages } from "./loading.js" */
 /**
  * @template Row
  * @typedef {object} Column
@@ -15,8 +12,6 @@ import { texts } from "./texts.js";
  * @property {boolean} [isWide] A phone leaves the column out.
  * @property {boolean} [hasHiddenTitle] Only screen readers get the title, as for a column of buttons.
  */
-
-const t = texts("ui");
 
 /**
  * @template Row
@@ -48,19 +43,5 @@ export function table({ label, rows, columns, keyOf }) {
         rows.map((row) => h("tr", { key: keyOf?.(row) }, cells(row))),
       ),
     ),
-  );
-}
-
-/**
- * A table of `usePages`, with a button for the next page.
- * @template Row
- * @param {{ label: string, pages: Pages<Row>, columns: (Column<Row> | false)[], empty: ComponentChildren, keyOf?: (row: Row) => string }} options
- */
-export function pagedTable({ pages, empty, ...options }) {
-  const more = { class: "quiet more", "aria-disabled": pages.isLoading, onClick: pages.loadMore };
-  return loaded(pages, (rows) =>
-    rows.length === 0
-      ? empty
-      : [table({ ...options, rows }), pages.hasMore && h("button", { type: "button", ...more }, t("more"))],
   );
 }

@@ -41,7 +41,8 @@ const nameProduct = ({ name, sku }) => `${name} (${sku})`;
 
 /** A name that is shown already is not repeated. @param {Named} product @param {number | null} case_size @param {string | null} [shownName] */
 export const describeMatch = (product, case_size, shownName) =>
-  (product.name === shownName ? product.sku : nameProduct(product)) + (case_size ? ` · ${t("in_each", { units: showUnits(case_size, product) })}` : "");
+  (product.name === shownName ? product.sku : nameProduct(product)) +
+  (case_size ? ` · ${t("in_each", { units: showUnits(case_size, product) })}` : "");
 
 /** Return a button for each likely answer about a row's unit or cost. @param {Item} item @param {OnAnswer} onAnswer */
 export function likelyAnswers({ row, product, reason, case_size, likely_case_sizes = [] }, onAnswer) {

@@ -3,12 +3,13 @@
 import { call } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { date, dateTime, money } from "../../ui/formats.js";
+import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { signedBy } from "../../ui/shop-names.js";
-import { pagedTable, table } from "../../ui/table.js";
+import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
 import { showChange } from "../goods/units.js";
 import { keyFigures } from "./figures.js";
@@ -167,22 +168,24 @@ function Stocks({ days, figure }) {
 }
 
 /** @param {Schema<"RollForwardMovement">} movement */
-function reasonCell({ at, booked_at, reason, in_transit, note, order_id, transfer_id, purchase_order_id }) {
+function nameReason({ reason, in_transit }) {
   const [area, name] = in_transit ? ["reports", `transit_${reason}`] : ["stock", `reason_${reason}`];
-  const text = hasText(area, name) ? texts(area)(name) : reason;
-  const address =
-    (order_id && href("sales", order_id)) ||
-    (transfer_id && href("transfers", transfer_id)) ||
-    (purchase_order_id && href("purchases", purchase_order_id));
-  return h(
-    "div",
-    { class: "named" },
-    address ? h("a", { href: address }, text) : text,
-    h("span", { class: "soft small" }, dateTime(at)),
-    booked_at && date(booked_at) !== date(at) && lateNote(booked_at),
-    note && h("span", { class: "soft small" }, note),
-  );
+  return hasText(area, name) ? texts(area)(name) : reason;
 }
+
+/** @param {Schema<"RollForwardMovement">} movement */
+const addressOf = ({ order_id, transfer_id, purchase_order_id }) =>
+  (order_id && href("sales", order_id)) ||
+  (transfer_id && href("transfers", transfer_id)) ||
+  (purchase_order_id && href("purchases", purchase_order_id)) ||
+  undefined;
+
+/** @param {Schema<"RollForwardMovement">} movement */
+const describeMovement = ({ at, booked_at, note }) => [
+  dateTime(at),
+  booked_at && date(booked_at) !== date(at) && [" · ", lateNote(booked_at)],
+  note && ` · ${note}`,
+];
 
 /** @param {{ days: Days, figure: Exclude<Figure, "opening" | "closing">, line: Line, onClose: () => void }} props */
 function Movements({ days, figure, line, onClose }) {
@@ -205,19 +208,27 @@ function Movements({ days, figure, line, onClose }) {
   return h(
     Dialog,
     { title: `${t(`figure_${figure}`)} – ${line.name}`, onClose },
-    pagedTable({
+    list({
       label: stock("movements"),
-      pages,
+      rows: pages,
+      wraps: true,
+      linkTo: addressOf,
       empty: h(Empty, { title: stock("no_movements") }),
       columns: [
-        { title: stock("reason"), cell: reasonCell },
-        { title: stock("who"), isWide: true, cell: (one) => signedBy(one.made_by) },
+        { title: stock("reason"), cell: nameReason, note: describeMovement },
+        { title: stock("who"), place: "note", cell: (one) => signedBy(one.made_by) },
         {
           title: stock("change"),
+          place: "mark",
           isNumber: true,
           cell: (one) => one.quantity !== 0 && showChange(one.quantity, /** @type {Measured} */ (line)),
         },
-        { title: stock("value"), isNumber: true, cell: (one) => (one.value === null ? "–" : money(one.value)) },
+        {
+          title: stock("value"),
+          place: "figure",
+          isNumber: true,
+          cell: (one) => (one.value === null ? "–" : money(one.value)),
+        },
       ],
     }),
     h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onClose }, t("close"))),

@@ -6,6 +6,7 @@ import { confirm } from "../../ui/dialog.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
+import { useListState } from "../../ui/list/address.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, Empty, notify } from "../../ui/notice.js";
@@ -58,7 +59,7 @@ const listFlags = (order) =>
   );
 
 export function FlaggedSales() {
-  const { location, chip } = useScope();
+  const { location, chip } = useScope(useListState({ location: "" }));
   const pages = usePages(
     async (cursor) => {
       const { orders, next } = await call("GET", "/sales/flagged", { query: { cursor, location } });

@@ -1,13 +1,8 @@
 // The choice of a period of the shop's days.
 
 import { today } from "../../ui/formats.js";
-import { h, useId } from "../../ui/preact.js";
-import { Select } from "../../ui/select.js";
-import { texts } from "../../ui/texts.js";
 
 /** @typedef {{ name: string, from: string, to: string }} Period `name` is that of a preset, or "other". */
-
-const t = texts("orders");
 
 /** Return the presets with their first and last days. A week begins on Monday. @returns {Record<string, string[]>} */
 function presets(now = today()) {
@@ -76,30 +71,3 @@ export const onDayInput = (onChange) => (/** @type {Event} */ event) => {
     onChange(input.value);
   }
 };
-
-/** @param {{ label: string, value: string, onChange: (day: string) => void }} props */
-export function DayField({ label, value, onChange }) {
-  const id = useId();
-  return h(
-    "div",
-    { class: "field" },
-    h("label", { for: id }, label),
-    h("input", { id, type: "date", value, onInput: onDayInput(onChange), ...DAY_LIMITS }),
-  );
-}
-
-/** The fields of a period, for a `.toolbar`. @param {{ period: Period, onChange: (period: Period) => void }} props */
-export function PeriodFields({ period, onChange }) {
-  return [
-    h(Select, {
-      label: t("period"),
-      value: period.name,
-      options: [...presetNames(), "other"].map((name) => [name, t(`period_${name}`)]),
-      onChange: (name) => onChange(name === "other" ? { ...period, name } : periodNamed(name)),
-    }),
-    period.name === "other" && [
-      h(DayField, { label: t("from"), value: period.from, onChange: (from) => onChange({ ...period, from }) }),
-      h(DayField, { label: t("to"), value: period.to, onChange: (to) => onChange({ ...period, to }) }),
-    ],
-  ];
-}
