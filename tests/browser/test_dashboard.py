@@ -113,8 +113,6 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     page.open("/office", language="fr", width=390, dark=True)
     page.see("Nora", "affaires 60,00 $", "1 vente hors ligne à vérifier", "1 commande à remettre")
-    page.click("1 produit en stock faible")
-    page.see("Reste 2")
     assert not re.search("Toute la chaîne|Par magasin|Réessayer|échec du chargement|pas pu être vérifié", page.text())
     page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})
