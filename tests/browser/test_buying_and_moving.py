@@ -143,7 +143,7 @@ def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(pag
     page.click("Edit")
     page.fill("Phone", "555-0199")
     page.click("Save")
-    page.see("Phone 555-0199 Lead time in days 3", "Ordered")
+    page.see("Phone 555-0199", "Lead time 3 days", "Open orders 1", "Ordered")
 
 
 def test_a_supplier_that_only_a_product_names_is_added_by_the_first_order(page, site):

@@ -9,6 +9,7 @@ def test_a_manager_voids_an_unpaid_load_and_then_replaces_and_voids_the_card(pag
     sale = site.post("/sales", {"gift_cards": loads, "payments": payments, "sold_at": clocks.system_time().isoformat()})
     page.open(f"/office#/sales/{sale['order_id']}")
     page.see("was loaded with $500.00, but only $20.00 of it was paid.", "The review releases it.")
+    page.see("Total $500.00 Paid $20.00")
     page.click("Void the unpaid $480.00")
     page.click("Void it")
     page.see("was voided.")

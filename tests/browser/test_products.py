@@ -63,6 +63,8 @@ def test_a_product_shows_its_sales_its_open_orders_and_what_is_on_order(page, si
     page.see(f"Open orders 6 Order {order['number']} 6", f"Recent sales Sale {sale['number']} 3", "On order 19")
     assert "Draft" in page.row(f"{supplier['name']} 24")
     assert unrelated["number"] not in page.text()
+    page.click("Price")
+    assert page.driver.switch_to.active_element == page.field("Price")
     page.click("More")
     page.check("product-activity")
     page.type(Keys.ARROW_UP)

@@ -137,7 +137,7 @@ def test_an_owner_offers_points_and_a_discount_and_sees_the_points_of_a_customer
     page.open(f"/office#/customers/{user_id}")
 
     page.see("Purchases 2 last on", "Debt $0.00", "Loyalty points 130 worth $1.30", f"Sale {first['number']}")
-    assert "+200" in page.row(f"· {first['number']}")
+    page.see(f"{first['number']} +200")
     assert "-115" in page.row("Spent")
     page.check()
     page.click("Void the points")

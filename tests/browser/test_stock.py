@@ -76,7 +76,7 @@ def test_a_product_is_recounted_by_keyboard_and_a_scanned_code_is_no_quantity(pa
     assert on_hand(site, product) == 10
     page.fill("Quantity counted", "8" + Keys.ENTER)
     page.see("8 available")
-    assert "-2" in page.row("Counted").split()
+    assert page.row(" -2").startswith("Counted")
     assert on_hand(site, product) == 8
 
 

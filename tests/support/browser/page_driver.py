@@ -38,13 +38,16 @@ const link = !document.querySelector("dialog:modal")
   && [...document.querySelectorAll(".menu a")].find((one) => one.textContent === arguments[0]);
 return link && (link.click(), true);
 """
+# Here too, an exact name wins: that of a folded entry over one of a visible button that only begins with the text.
 FIND_ACTION_MENU = """
-const [wanted, within] = arguments;
+const [wanted, within, visible] = arguments;
 const plain = (text) => text.replace(/\\s+/g, " ").trim();
+const nameOf = (one) => plain(one.getAttribute("aria-label") ?? (one.labels?.[0] ?? one).innerText);
+const fits = (name) => (visible ? name === plain(wanted) : name.startsWith(plain(wanted)));
 const dialog = [...document.querySelectorAll("dialog:modal")].at(-1);
 const entries = ".action-menu:not(.open) > :is(a, button):not(:disabled, [aria-disabled=true])";
-return [...(within ?? dialog ?? document).querySelectorAll(entries)]
-  .filter((one) => plain(one.getAttribute("aria-label") ?? one.textContent).startsWith(plain(wanted)))
+return !(visible && fits(nameOf(visible))) && [...(within ?? dialog ?? document).querySelectorAll(entries)]
+  .filter((one) => fits(nameOf(one)))
   .map((one) => one.parentElement.previousElementSibling)
   .find((button) => button.checkVisibility());
 """
@@ -120,18 +123,19 @@ class Visitor:
         """
 
         def press():
-            if found := self.find(PRESSABLE, name, row):
-                return self.hit(found)
-            if menu := self._find_action_menu(name, row):
+            found = self.find(PRESSABLE, name, row)
+            if menu := self._find_action_menu(name, row, found):
                 self.hit(menu)
                 return False
+            if found:
+                return self.hit(found)
             return not row and self.driver.execute_script(FOLLOW_FOLDED_ENTRY, name)
 
         self.wait(press, f"the button {name!r}")
 
-    def _find_action_menu(self, name, row):
+    def _find_action_menu(self, name, row, visible):
         within = row and self.driver.execute_script(FIND_ROW, row)
-        return None if row and not within else self.driver.execute_script(FIND_ACTION_MENU, name, within)
+        return None if row and not within else self.driver.execute_script(FIND_ACTION_MENU, name, within, visible)
 
     def hit(self, element):
         """Click an element, and tell whether it was still under the pointer."""

@@ -37,6 +37,9 @@ export function useFirstRows(load) {
 /** Return the load of the rows that lie in loaded data. @template T, Row @param {Load<T>} load @param {(data: T) => Row[]} rowsOf @returns {Load<Row[]>} */
 export const partOf = (load, rowsOf) => ({ ...load, data: load.data === undefined ? undefined : rowsOf(load.data) });
 
+/** Return the selector of a list, for a figure that leads to it. @param {string} label */
+export const listNamed = (label) => `.list[aria-label="${label}"]`;
+
 /** Stands in place of the rows of a card. @param {string} text */
 export const nothing = (text) => h("p", { class: "soft" }, text);
 

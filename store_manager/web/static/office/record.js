@@ -15,7 +15,7 @@ import { texts } from "../ui/texts.js";
  * @property {ComponentChildren} [note]
  * @property {boolean} [isAlarming] Its note tells of something that needs attention.
  * @property {string | false | null} [href] The page that it leads to.
- * @property {string | false | null} [target] Instead, the selector of the field or card of this page that it leads to.
+ * @property {string | false | null} [target] Instead, the selector of the field or list of this page that it leads to.
  */
 /**
  * @typedef {object} RecordProps
@@ -131,13 +131,12 @@ function drawFigure({ label, value, note, isAlarming, href, target }) {
   return href ? h("a", { key: label, href }, content) : h("div", { key: label }, content);
 }
 
-/** Scroll to a field or a card, and give it the focus. @param {string} selector */
+/** Scroll to the card of a field or a list, and give that the focus. @param {string} selector */
 function reveal(selector) {
   const element = /** @type {HTMLElement | null} */ (document.querySelector(selector));
-  const isField = element?.matches("input");
-  if (!isField) {
+  if (!element?.matches("input")) {
     element?.setAttribute("tabindex", "-1");
   }
   element?.focus({ preventScroll: true });
-  element?.scrollIntoView({ block: isField ? "center" : "start" });
+  element?.closest(".card")?.scrollIntoView();
 }

@@ -17,7 +17,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { Payout } from "../gift-cards/view.js";
 import { DialogButton, factList } from "../record.js";
-import { nothing, useFirstRows } from "../record-lists.js";
+import { listNamed, nothing, useFirstRows } from "../record-lists.js";
 import { total } from "../reports/parts.js";
 import { Section } from "../section.js";
 import { LATE } from "./debts.js";
@@ -40,17 +40,19 @@ const hasAccount = (account) => isInUse(account) || account.lines.length > 0;
 
 /** Return the figure of the debt. @param {Schema<"Statement">} account */
 export function debtOf(account) {
+  const figure = {
+    value: money(account.debt),
+    target: account.lines.length > 0 && listNamed(records("account_history")),
+  };
   const late = total(LATE, (age) => account[age]);
   if (Number(late) > 0) {
-    return { value: money(account.debt), note: records("overdue", { amount: money(late) }), isAlarming: true };
+    return { ...figure, note: records("overdue", { amount: money(late) }), isAlarming: true };
   }
   if (Number(account.debt) < 0) {
-    return { value: money(account.debt), note: records("shop_owes") };
+    return { ...figure, note: records("shop_owes") };
   }
-  const note = hasAccount(account)
-    ? records("credit_left", { amount: money(account.available) })
-    : records("no_account");
-  return { value: money(account.debt), note };
+  const left = records("credit_left", { amount: money(account.available) });
+  return { ...figure, note: hasAccount(account) ? left : records("no_account") };
 }
 
 /**

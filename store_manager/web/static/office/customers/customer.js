@@ -15,7 +15,7 @@ import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
-import { nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
+import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
 import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";
 import { PointsHistory, pointsOf, voiding } from "./points.js";
@@ -133,11 +133,15 @@ function purchasesOf(rows, isComplete) {
   return {
     value: showCount(purchases.length, isComplete),
     note: purchases.length > 0 && records("last_on", { day: date(purchases[0].order.created_at) }),
+    target: rows.length > 0 && listNamed(t("orders")),
   };
 }
 
 /** @param {Awaited<ReturnType<typeof findCredit>>} card */
-const creditOf = (card) => ({ value: money(card?.balance ?? 0), href: card && href("gift-cards", card.card_id) });
+const creditOf = (card) => ({
+  value: money(card?.balance ?? 0),
+  href: card && Number(card.balance) > 0 && href("gift-cards", card.card_id),
+});
 
 /** @param {{ orders: Pages<{ order: Order }> }} props */
 const Orders = ({ orders }) =>

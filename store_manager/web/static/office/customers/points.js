@@ -11,7 +11,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { useFirstRows } from "../record-lists.js";
+import { listNamed, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -22,6 +22,7 @@ const t = texts("points");
 export const pointsOf = ({ points, value }) => ({
   value: number(points),
   note: texts("records")("worth", { amount: money(value) }),
+  target: points > 0 && may("list_point_changes") && listNamed(t("changes")),
 });
 
 /** Return the entry of the menu that voids the points. @param {Schema<"PointsBalance">} balance @param {() => unknown} onVoided */

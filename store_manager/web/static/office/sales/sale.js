@@ -1,7 +1,7 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
-import { OrderDetails } from "../../shared/orders/details.js";
-import { CustomerName, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { collected, OrderDetails } from "../../shared/orders/details.js";
+import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
 import { dateTime, money } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
@@ -46,12 +46,15 @@ export function Sale({ id }) {
 }
 
 /** @param {Order} order */
-function figuresOf({ lines, status, total, paid, paid_back, due, currency }) {
+function figuresOf({ lines, status, total, paid, paid_back, due, currency, entries }) {
+  // An offline sale counts as paid in full, whatever its till has collected.
+  const payments = entries.filter((entry) => entry.kind !== "REFUND").map(collected);
+  const taken = payments.length > 0 ? decimalOf(payments.reduce((sum, units) => sum + units)) : paid;
   /** @param {string} label @param {string} amount */
   const figure = (label, amount) => ({ label, value: money(amount, currency) });
   return [
     lines.length > 0 && figure(orders("total"), total),
-    lines.length > 0 && figure(records("paid"), paid),
+    lines.length > 0 && figure(records("paid"), taken),
     status === "CONFIRMED" && figure(orders("due"), due),
     Number(paid_back) > 0 && figure(orders("paid_back"), paid_back),
   ];
