@@ -214,7 +214,7 @@ def test_a_return_like_one_that_was_left_without_a_response_is_booked_after_a_qu
     take_back()
     page.see("may or may not be recorded")
     site.line.mend()
-    page.click("\u2039 Orders")
+    page.click("Orders")
     take_back()
     page.see("This was already recorded")
     assert seller.on_hand(tea) == 11

@@ -78,7 +78,7 @@ function ThisDevice({ till }) {
     code &&
       options.length > 1 &&
       h(Select, { label: t("this_till"), value: code, options, onChange: (one) => till.chooseTill(one) }),
-    till.isEvictable && h("p", { class: "soft small" }, texts("counter")("evictable")),
+    till.isEvictable && h("p", { class: "small", role: "status" }, texts("counter")("evictable")),
     h(
       "div",
       { class: "card-actions" },
