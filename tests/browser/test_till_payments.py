@@ -233,14 +233,14 @@ def test_a_usual_sale_takes_two_taps_or_at_most_four_keys(page, site):
     tea = site.product(price="4.00")
     open_counter(page)
     ways = [
-        (["Pay", "Card"], [], "Card"),
-        (["Pay", "Cash"], [], "Cash"),
-        (["Pay", "$5.00"], [], "Cash"),
-        ([], [Keys.ENTER, Keys.ENTER, Keys.ENTER], "Cash"),
-        ([], [Keys.ENTER, "5", Keys.ENTER], "Cash"),
-        ([], [Keys.ENTER, Keys.ENTER, Keys.TAB, Keys.ENTER], "Card"),
+        (["Pay", "Card"], [], "Card $4.00"),
+        (["Pay", "Cash"], [], "Cash $4.00"),
+        (["Pay", "$5.00"], [], "Cash $5.00"),
+        ([], [Keys.ENTER, Keys.ENTER, Keys.ENTER], "Cash $4.00"),
+        ([], [Keys.ENTER, "5", Keys.ENTER], "Cash $5.00"),
+        ([], [Keys.ENTER, Keys.ENTER, Keys.TAB, Keys.ENTER], "Card $4.00"),
     ]
-    for taps, keys, method in ways:
+    for taps, keys, paid in ways:
         scan(page, tea["barcode"])
         page.see_no(SOLD)
         total_is(page, "$4.00")
@@ -250,5 +250,5 @@ def test_a_usual_sale_takes_two_taps_or_at_most_four_keys(page, site):
             page.type(keys[0])
             page.wait(lambda: page.driver.switch_to.active_element.get_attribute("id") == "tendered", "the payment")
             page.type(*keys[1:])
-        page.see(SOLD, f"Total $4.00 {method} $4.00")
+        page.see(SOLD, f"Total $4.00 {paid}")
     assert len(orders_of(site, tea)) == len(ways)
