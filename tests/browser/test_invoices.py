@@ -15,6 +15,19 @@ from tests.support.shop.tills import configured_shop
 PRINTED = "return document.getElementById('receipt')?.contentDocument.title"
 
 
+def search_the_invoices(page, number, order):
+    page.open("/office#/invoices", language="fr")
+    page.see(f"Facture {number}", "Facture d\u2019avoir")
+    page.check("invoice-list")
+    page.resize(390)
+    page.check("invoice-list-narrow")
+    page.fill("Numéro ou client", number)
+    page.see_no("Facture d\u2019avoir")
+    page.see(f"Facture {number}")
+    page.fill("Numéro ou client", f"GARAGE {order['number']}")
+    page.see("Facture d\u2019avoir")
+
+
 def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
     tea, word = site.product(price="12.00"), unique_word()
     to = site.post("/users", BUYER | {"name": f"Garage {word}", "email": f"{word}@example.ca", "city": None})["email"]
@@ -56,16 +69,7 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.click("Issue the credit note for refund 2")
         page.see("Credit note 20")
         page.see("first cancel its credit notes")
-        page.open("/office#/invoices", language="fr")
-        page.see(f"Facture {number}", "Facture d\u2019avoir")
-        page.check("invoice-list")
-        page.resize(390)
-        page.check("invoice-list-narrow")
-        page.fill("Numéro ou client", number)
-        page.see_no("Facture d\u2019avoir")
-        page.see(f"Facture {number}")
-        page.fill("Numéro ou client", f"GARAGE {order['number']}")
-        page.see("Facture d\u2019avoir")
+        search_the_invoices(page, number, order)
         page.open(f"/invoices/{number}.html", language="fr", width=800)
         page.see("Total hors taxes", "10,00", "Garage")
         page.screenshot("invoice-page")

@@ -7,7 +7,8 @@ from tests.support.browser.sites import unique_barcode, unique_word
 
 NAMES = "return [...document.querySelectorAll('tbody .row-link')].map((one) => one.innerText)"
 ROWS_IN_VIEW = """
-return [...document.querySelectorAll("tbody tr")].filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length
+const rows = [...document.querySelectorAll("tbody tr")];
+return rows.filter((row) => row.getBoundingClientRect().bottom <= innerHeight).length
 """
 FOCUSED_ROW = (
     "return [document.activeElement.innerText, Math.round(document.activeElement.getBoundingClientRect().top)]"

@@ -74,5 +74,5 @@ export function priceCell(product) {
   const price = product.prices?.[currentLocation()] ?? product.price;
   const salePrice = salePriceOf({ ...product, price });
   const regular = showPrice(price, product);
-  return salePrice ? [h("s", { class: "soft small" }, regular), " ", showPrice(salePrice, product)] : regular;
+  return salePrice ? [showPrice(salePrice, product), " ", h("s", { class: "soft small" }, regular)] : regular;
 }
