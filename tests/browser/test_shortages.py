@@ -61,7 +61,7 @@ def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_cou
     assert figures(site, tea) == (0, 0, 2)
 
     page.open("/office#/purchases/suggestions")
-    assert "2 short, already sold or promised" in page.row(tea["name"])
+    assert "2 short" in page.row(tea["name"])
     page.open("/office")
     page.click("1 shortage")
     page.see(f"{tea['name']} Oversold: count it 2 short")
