@@ -6,6 +6,7 @@ from random import Random
 import pytest
 
 from store_manager.app import create_app
+from tests.support.audits import find_wrong
 from tests.support.shop.owners import sign_in
 from tests.support.stateful import books, shelf_stories
 from tests.support.stateful.shelves import Staff
@@ -17,6 +18,7 @@ def test_the_store_offers_what_is_on_the_shelf_and_keeps_the_books_of_an_account
     for seed in (41, 57):  # together they need the flag on each kind of request
         insisted += shelf_stories.play(shelf_stories.draw(seed), app, database).insisted
     assert insisted.keys() >= {"sale", "order", "edit", "exchange", "handover", "damage", "count"}
+    assert find_wrong() == []
 
 
 @pytest.fixture

@@ -30,6 +30,7 @@ from tests.support.stateful.shelves import SEVERAL_COSTS, Costs, Staff
 
 ACTIONS = 30
 DAYS = [date(2024, 12, 29) + timedelta(days=number) for number in range(5)]
+"""They are past, because a list of low stock would keep a removal of the future over the additions after it."""
 END_OF_MONTH, START_OF_MONTH = DAYS[2:4]
 COST = "4.13"
 COST_SOURCES = (
