@@ -21,6 +21,8 @@ if TYPE_CHECKING:
     from datetime import datetime
     from decimal import Decimal
 
+    from store_manager.models.stocks import LedgerMovement, StockMovement
+
 UNDO_REASON = MovementReason.CORRECTION
 UNDO_NOTE = "Taken back: "
 """The reason of a movement that undoes another one, and how its note begins."""
@@ -147,7 +149,7 @@ def sold_ahead_of(movement: MovementColumns) -> Lot:
 
 
 def sum_shortage_change(
-    newest_first: Sequence[MovementColumns], units: int, adjustments: Iterable[CostAdjustment]
+    newest_first: Sequence[StockMovement | LedgerMovement], units: int, adjustments: Iterable[CostAdjustment]
 ) -> Decimal:
     """Return what cost adjustments add to the value of the `units` that are sold ahead after these movements."""
     versions = set()

@@ -68,7 +68,7 @@ def _sum_overstated_cost(replay: Replay, product_id: UUID) -> Decimal:
 
 
 def with_late_costs(
-    stock: Stock, original: StockMovement | LedgerMovement, movements: Iterable[MovementColumns]
+    stock: Stock, original: StockMovement | LedgerMovement, movements: Iterable[StockMovement | LedgerMovement]
 ) -> StockMovement | LedgerMovement:
     """Return a movement with what later ones have added to all that its undo brings back: units, and a shortage.
 
