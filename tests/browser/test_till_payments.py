@@ -8,7 +8,16 @@ from selenium.webdriver import Keys
 
 from store_manager import clocks
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import booked, items, open_counter, orders_of, pay, scan, total_is
+from tests.support.browser.till_driver import (
+    booked,
+    choose_customer,
+    items,
+    open_counter,
+    orders_of,
+    pay,
+    scan,
+    total_is,
+)
 
 SOLD = "Sale complete"
 OFFER = "is not finished"
@@ -252,3 +261,20 @@ def test_a_usual_sale_takes_two_taps_or_at_most_four_keys(page, site):
             page.type(*keys[1:])
         page.see(SOLD, f"Total $4.00 {paid}")
     assert len(orders_of(site, tea)) == len(ways)
+
+
+def test_points_that_pay_everything_can_be_removed_before_the_sale_is_finished(page, site, seller):
+    site.patch("/shop", {"loyalty": {"points": 2, "per": "1.00"}})
+    customer = site.post("/users", {"name": unique_word()})
+    seller.sell(site.product(price="100.00"), user_id=customer["user_id"])
+    tea = site.product(price="1.00")
+    open_counter(page, width=1024)
+    scan(page, tea["barcode"])
+    choose_customer(page, customer["name"])
+    pay(page, "Points $1.15")
+    page.click("Remove Points")
+    total_is(page, "$1.15", "due")
+    page.click("Points $1.15")
+    page.click("Finish")
+    page.see(SOLD)
+    assert [(one["method"], one["amount"]) for one in booked(site, tea)["entries"]] == [("STORE_POINTS", "1.15")]

@@ -102,7 +102,8 @@ export function PaymentStep({
   const { account, reload: reloadAccount } = useAccount(till, creditOwner);
   const creditLeft = account ? toUnits(account.available, places) - charged : 0n;
   const usablePoints = min(pointsLeft, min(goodsLeft, due));
-  useLayoutEffect(() => focusField(document.getElementById("tendered")), [isSplitting]);
+  const focusedId = due === 0n && tenders.length > 0 ? "pay-finish" : "tendered";
+  useLayoutEffect(() => focusField(document.getElementById(focusedId)), [isSplitting, focusedId]);
 
   /** @param {Tender[]} next */
   function setTenders(next) {
@@ -156,16 +157,20 @@ export function PaymentStep({
       ? one
       : { ...one, left: toDecimal(toUnits(one.left, places) + one.offered - one.amount, places) };
 
-  /** The tender that clears the debt is not kept if the sale is refused: the clerk takes it again. @param {Tender} tender */
-  async function put(tender) {
+  /**
+   * The tender that clears the debt is not kept if the sale is refused: the clerk takes it again.
+   * @param {Tender} tender
+   * @param {boolean} [awaitsFinish] For a tile whose payment can't be corrected later, so that a wrong tap can be removed.
+   */
+  async function put(tender, awaitsFinish = false) {
     const result = applyTenders(due, [tender], step);
     if (result.paid.length === 0) {
       throw new Mistake(t("no_such_coins", { step: format(step) }));
     }
-    if (result.due === 0n) {
+    if (result.due === 0n && !awaitsFinish) {
       return finish([...tenders, tender]);
     }
-    if (tenders.length + 1 >= MAX_TENDERS) {
+    if (result.due > 0n && tenders.length + 1 >= MAX_TENDERS) {
       throw new Mistake(t("too_many_payments"));
     }
     setTenders([...tenders, tender]);
@@ -183,7 +188,7 @@ export function PaymentStep({
     return amount === null ? undefined : toUnits(amount, places);
   }
 
-  /** Return what the clerk takes at the counter. After Split, an empty field does not mean everything. @param {bigint} everything */
+  /** Return the amount of this part. After Split, an empty field does not mean everything. @param {bigint} everything */
   function amountTaken(everything, typed = text) {
     const amount = typedAmount(typed);
     if (amount === undefined && isSplitting) {
@@ -209,13 +214,13 @@ export function PaymentStep({
     if (offered > usablePoints) {
       throw new Mistake(own("points_at_most", { amount: format(usablePoints) }));
     }
-    return put({ method: "STORE_POINTS", offered, left: toDecimal(pointsLeft - offered, places) });
+    return put({ method: "STORE_POINTS", offered, left: toDecimal(pointsLeft - offered, places) }, true);
   }
 
   async function payOnAccount() {
     const payable = min(goodsLeft - paidBy((one) => one.method === "STORE_CREDIT"), due);
     const most = min(creditLeft, payable);
-    const offered = typedAmount() ?? most;
+    const offered = amountTaken(most);
     if (offered > most || most <= 0n) {
       const reason = payable < due && payable <= creditLeft ? "account_only_goods" : "account_at_most";
       throw new Mistake(own(reason, { amount: format(most > 0n ? most : 0n) }));
@@ -233,7 +238,8 @@ export function PaymentStep({
     }
     const offered = min(wanted ?? balance, due);
     const source = await usableCodeOf(card, Object.values(body)[0]);
-    return put({ method, offered, cardId: card.card_id, source, left: toDecimal(balance - offered, places) });
+    const left = toDecimal(balance - offered, places);
+    return put({ method, offered, cardId: card.card_id, source, left }, "user_id" in body);
   }
 
   /** @param {string} code A gift card's code, or the number of a return's receipt for its store credit. */
