@@ -125,7 +125,7 @@ def test_a_wrong_invoice_is_cancelled_and_issued_again_with_the_details_of_a_bus
         page.check("invoice-cancelled")
         right, cancellation, _ = site.get(f"/invoices?order_id={order_id}")["invoices"]
         page.open(f"/invoices/{right['number']}.html", language="fr", width=800)
-        page.see("PO-7", "Livraison intracommunautaire", IBAN, "Germany")
+        page.see("PO-7", "Livraison intracommunautaire", IBAN, "Allemagne")
         page.screenshot("invoice-of-a-business")
         page.open(f"/invoices/{cancellation['number']}.html", language="fr", width=800)
         page.see(f"Annule la facture {wrong}")

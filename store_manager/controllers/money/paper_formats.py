@@ -1,4 +1,4 @@
-"""How the papers write days, amounts and quantities.
+"""How the papers write days, addresses, amounts and quantities.
 
 Issued invoices of edition 3 depend on every result. So the names and signs stand here, and come from no library,
 whose data change with its releases.
@@ -11,6 +11,7 @@ from datetime import date
 from typing import TYPE_CHECKING
 
 from store_manager import money
+from store_manager.controllers.money.paper_countries import FRENCH_COUNTRIES
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.http.shared_fields import write_rate
 
@@ -71,6 +72,12 @@ class Formats:
         if self.country in _MONTH_FIRST_COUNTRIES:
             return f"{month} {day.day}, {day.year}"
         return f"{day.day} {month} {day.year}"
+
+    def address(self, lines: str, country: str | None, home: str | None) -> str:
+        """Return what `addresses.write` gave for a `country` and a `home`, with the country in the paper's language."""
+        if self.language != "fr" or country == home or country not in FRENCH_COUNTRIES:
+            return lines
+        return "\n".join([*lines.split("\n")[:-1], FRENCH_COUNTRIES[country]])
 
     def money(self, amount: Decimal) -> str:
         """Return an amount as in "$1,234.50" or "1 234,50 $". A currency without a sign has its code.

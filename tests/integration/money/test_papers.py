@@ -91,7 +91,8 @@ def test_a_logo_waits_for_the_last_server_of_1_2(api):
     ],
 )
 def test_an_address_has_the_form_of_its_country_which_is_named_only_abroad(api, item, buyer, lines):
-    page = invoice_of(api, api.sell(item), buyer=BUYER | buyer)
+    number = api.on(api.sell(item), "invoices", buyer=BUYER | buyer)["number"]
+    page = api.request("GET", f"/invoices/{number}.html?lang=en").text
     assert f"\n{lines}</p>" in page
     assert ("Montréal QC H0H 0H0\nCanada</p>" in page) == (buyer["country"] != "CA")
 
@@ -108,6 +109,7 @@ def test_a_statement_has_the_address_and_each_balance_and_outlasts_an_erasure(ap
 
     parts = ("10115 Berlin\nGermany", "$26.00 to pay", "| $36.00 | $36.00", "| \N{MINUS SIGN}$10.00 | $26.00")
     assert [part for part in (*parts, "Balance due (CAD) | $26.00") if part not in read()] == []
+    assert "10115 Berlin\nAllemagne" in api.request("GET", f"{account}/statement.html?lang=fr").text
     api.call("POST", f"{account}/payments", amount=26, method="CARD")
     api.request("DELETE", f"/users/{user_id}")
     assert [part in read() for part in ("Nothing to pay", "Berlin", "Roy")] == [True, False, False]

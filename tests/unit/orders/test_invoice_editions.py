@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from store_manager.controllers.mail import bodies
+from store_manager.controllers.money.paper_countries import FRENCH_COUNTRIES
 from store_manager.controllers.orders import invoice_documents
 from store_manager.dao import photos as photo_rows
 from store_manager.models.photos import ProductPhoto
@@ -34,7 +35,7 @@ def text_of(invoice, language):
     [
         (None, ("7a45b5a44ea55936", "110432ca5f01c3a8", "303ef1600b93d787")),
         (2, ("84d6a7c3f2f8819a", "255d7cf69a779c83", "988de4e22bc27dcf")),
-        (3, ("48e51b453506ea02", "255d7cf69a779c83", "58ce80fd9af391b4")),
+        (3, ("7b0156c210f9a90e", "255d7cf69a779c83", "b979f481e72f812c")),
     ],
 )
 def test_each_edition_keeps_its_pages_its_xml_and_its_mails(monkeypatch, edition, digests):
@@ -62,7 +63,8 @@ def test_an_invoice_says_all_that_the_law_asks_for():
     expected = [
         *("Thés & Cie", "12, rue Mercière", "Nº d\u2019entreprise : SIRET 123 456 789 00012"),
         *("Nº de TVA ou de taxe : FR32 123456789", "Facture 2020-05-0007"),
-        *("Werk <Süd>", "10115 Berlin", "Nº d\u2019entreprise : HRB 4711", "Nº de TVA ou de taxe : DE123456788"),
+        *("Werk <Süd>", "10115 Berlin", "Allemagne"),
+        *("Nº d\u2019entreprise : HRB 4711", "Nº de TVA ou de taxe : DE123456788"),
         *("Date | 4 mai 2020", "Échéance | 31 mai 2020", "Date de vente | 1er mai 2020"),
         *("Date de livraison | 2 mai 2020", "Notre référence | 7KQ4-M2XD", "Votre commande | PO-4711"),
         "1 500,00 € à payer au plus tard le 31 mai 2020",
@@ -91,3 +93,16 @@ def test_each_kind_of_document_says_only_what_is_true_of_it(name, shown, left_ou
     text = text_of(list_issued(3)[name], "en")
     assert [words for words in shown if words not in text] == []
     assert [words for words in left_out if words in text] == []
+
+
+def test_only_a_foreign_address_names_its_country_in_the_language_of_the_page():
+    abroad = list_issued(3)["on account"]
+    lines = "Torstraße 8\n10115 Berlin"
+    at_home = abroad.replace(seller=abroad.buyer, seller_address=lines, buyer_address=lines)
+    assert "10115 Berlin\nGermany" in text_of(abroad, "en")
+    assert text_of(at_home, "fr").count(lines) == 2
+    assert "Allemagne" not in text_of(at_home, "fr")
+
+
+def test_the_third_edition_keeps_its_names_of_countries():
+    assert digest_of(map(repr, FRENCH_COUNTRIES.items())) == "37be97f8b58c07a8"
