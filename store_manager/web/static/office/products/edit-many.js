@@ -23,7 +23,7 @@ import { MAX_LABELS } from "../labels/view.js";
 import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
 import { taxClassOptions } from "./fields.js";
-import { lossTestAt } from "./losses.js";
+import { lossTestAnywhere, lossTestAt } from "./losses.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Outcomes, Row } from "../import/batches.js" */
@@ -271,7 +271,8 @@ function Preview({ plan: { edit, sheet, preview }, selected, onApply, onBack }) 
 
 /** Return the products that would sell below their cost after an edit of an amount. @param {Edit} edit @param {{ product: Product, values: Values }[]} lines */
 function findLosing({ field, location }, lines) {
-  const isLoss = lossTestAt(location);
+  // A cost and a sale price apply at all locations.
+  const isLoss = field === "price" ? lossTestAt(location) : lossTestAnywhere();
   const losing = lines.filter(({ product, values }) => AMOUNTS.includes(field) && isLoss({ ...product, ...values }));
   return new Set(losing.map((line) => line.product));
 }

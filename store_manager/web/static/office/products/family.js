@@ -4,7 +4,7 @@
 import { call, newKey, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { decimalInput } from "../../ui/formats.js";
+import { decimalInput, parseMoney } from "../../ui/formats.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
 import { loaded, useDebounced, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationName, worksAt } from "../../ui/locations.js";
@@ -254,6 +254,7 @@ function FamilyForm({ name, variants }) {
             { class: "new-variants", "aria-label": label("variants") },
             offered.map((variant) => variantFields(variant, form, hasStock ? like : null)),
           ),
+          h(LossWarning, { values: { ...values, price: lowestOwnPrice(chosen, values) } }),
           chosen.some(unitsOf) && originField(values),
         ),
     ),
@@ -273,6 +274,12 @@ function listMissing(values, existing, taken) {
     const text = Object.values(options).join(", ");
     return { key, options, text, sku: skus[place], isChosen: values[`chosen.${key}`] ?? hasNewValue };
   });
+}
+
+/** Return the lowest price that was typed for a single variant, as it was typed. @param {Variant[]} variants @param {Values} values */
+function lowestOwnPrice(variants, values) {
+  const typed = variants.map(({ key }) => String(values[`price.${key}`] ?? "")).filter((text) => parseMoney(text));
+  return typed.sort((one, other) => Number(parseMoney(one)) - Number(parseMoney(other)))[0];
 }
 
 /** `measured` is null without stock. @param {Variant} variant @param {FormState} form @param {Partial<Product> | null} measured */

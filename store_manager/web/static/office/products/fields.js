@@ -13,7 +13,7 @@ import { columns as recordColumns } from "../record.js";
 import { Section } from "../section.js";
 import { listSuppliers } from "../suppliers/form.js";
 import { originField } from "./first-units.js";
-import { LossWarning } from "./losses.js";
+import { LossWarning, PackLossWarning } from "./losses.js";
 import { parseOptions } from "./values.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
@@ -25,7 +25,7 @@ const t = texts("products");
 /** As the server has it, in the units that the price is for. */
 const DEFAULT_MINIMUM = 10;
 
-/** @param {{ values: Values, measured: Measured, isNew: boolean }} props */
+/** @param {{ values: Values, measured: Measured & { pack_units?: number | null }, isNew: boolean }} props */
 export function ProductFields({ values, measured, isNew }) {
   const categoriesId = useId();
   const categories = useCategories().data;
@@ -60,7 +60,9 @@ export function ProductFields({ values, measured, isNew }) {
       !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint") }),
       field("category", { maxLength: 64, list: categoriesId }),
     ),
-    h(LossWarning, { values }),
+    isPack
+      ? h(PackLossWarning, { values, baseId: values.pack_of, units: measured.pack_units ?? 0 })
+      : h(LossWarning, { values }),
     h(
       "datalist",
       { id: categoriesId },

@@ -2,6 +2,7 @@
 
 import { call, callOnce, newKey } from "../../ui/api.js";
 import { Field, Form, useForm } from "../../ui/form.js";
+import { parseWhole } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -11,6 +12,7 @@ import { nameOf } from "../goods/catalogue.js";
 import { RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { ignoreEnter } from "./fields.js";
+import { PackLossWarning } from "./losses.js";
 import { makeSku } from "./values.js";
 
 /** @import { Product } from "../goods/catalogue.js" */
@@ -40,6 +42,7 @@ function PackForm({ base }) {
   const form = useForm({ pack_units: "", price: "", barcode: "", name: "" });
   // A request that is sent again has the same SKU, so it creates one pack.
   const [skuEnding] = useState(() => newKey().slice(0, 6));
+  const units = parseWhole(String(form.values.pack_units)) ?? 0;
 
   /** @param {Record<string, any>} values */
   async function onSubmit({ pack_units, price, barcode, name: typed }) {
@@ -64,6 +67,7 @@ function PackForm({ base }) {
         h(Field, { name: "price", kind: "money", label: t("pack_price"), required: true }),
         h(Field, { name: "barcode", label: t("pack_barcode"), maxLength: 200, onKeyDown: ignoreEnter }),
       ),
+      h(PackLossWarning, { values: form.values, baseId: base.product_id, units }),
       h(Field, { name: "name", label: t("name"), maxLength: 200, hint: t("pack_name_hint") }),
     ),
   );
