@@ -6,11 +6,12 @@ import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { decimalInput, parseMoney } from "../../ui/formats.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
+import { returnTo } from "../../ui/list/address.js";
 import { loaded, useDebounced, useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationName, worksAt } from "../../ui/locations.js";
 import { Notice, notify } from "../../ui/notice.js";
 import { h, useId, useMemo, useRef } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { BATCH_TIMEOUT_MS, explainProblem, noteOf } from "../goods/batches.js";
@@ -240,7 +241,7 @@ function FamilyForm({ name, variants }) {
         form,
         submit: chosen.length ? t("create", { count: chosen.length }) : t("create_none"),
         onSubmit,
-        onCancel: () => go("products"),
+        onCancel: () => returnTo(href("products")),
       },
       isNew ? columns(sharedCard, optionsCard, "neither") : columns(optionsCard, sharedCard, "neither"),
       isNew && existing.length > 0 && h(Notice, null, t("existing", { name: family, count: existing.length })),

@@ -1,10 +1,11 @@
 import { call, callOnce, newKey } from "../../ui/api.js";
 import { Form, useForm } from "../../ui/form.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
+import { returnTo } from "../../ui/list/address.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { noteOf } from "../goods/batches.js";
@@ -101,7 +102,7 @@ function NewForm({ like }) {
     { class: "long-form" },
     h(
       Form,
-      { form, submit: t("create"), onSubmit, onCancel: () => go("products") },
+      { form, submit: t("create"), onSubmit, onCancel: () => returnTo(href("products")) },
       h(ProductFields, { values: form.values, measured, isNew: true }),
     ),
   );

@@ -4,11 +4,12 @@ import { pricedAt } from "../../shared/at-location.js";
 import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { number } from "../../ui/formats.js";
+import { returnTo } from "../../ui/list/address.js";
 import { useLoad } from "../../ui/loading.js";
 import { isChain, LocationSelect, useLocation } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
@@ -118,7 +119,7 @@ function retirement(product) {
     if (await confirm({ ...question, isDanger: true })) {
       await call("DELETE", "/products/{product_id}", { path: { product_id: product.product_id } });
       notify(t("was_retired", { name }));
-      go("products");
+      returnTo(href("products"));
     }
   }
   return h(Action, { run, class: "danger" }, t("retire"));

@@ -24,6 +24,11 @@ const pathOf = (address) => address.split("?")[0];
 /** Return the address of a list as it was left, with its search and filters. Any other address stays. @param {string} address */
 export const asLeft = (address) => lastAddresses.get(address) ?? address;
 
+/** Go to a list as it was left. @param {string} address */
+export function returnTo(address) {
+  location.hash = asLeft(address);
+}
+
 /**
  * A change replaces the address. So it adds nothing to the history, and is no `hashchange`, which abandons calls.
  * @param {Fields} fields @returns {ListState}
