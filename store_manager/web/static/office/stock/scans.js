@@ -2,20 +2,22 @@
 
 import { beep } from "../../shared/beep.js";
 import { CameraPicture, hasCamera } from "../../shared/camera.js";
-import { Keystrokes, likeliest } from "../../shared/keystrokes.js";
 import { call } from "../../ui/api.js";
 import { notify } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
-import { go } from "../../ui/routes.js";
+import { go, parseRoute } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
+import { KeyReader } from "../search/keys.js";
 
 const counter = texts("counter");
 
 /** Tell whether the code has led to a product. A pack leads to its base product. @param {string} code */
 async function open(code) {
+  const [view] = parseRoute(location.hash).parts;
   // The list searches for the same text, and shows why that fails.
   const scan = code && (await call("GET", "/products/scan", { query: { code } }).catch(() => null));
-  if (scan) {
+  // A late response does not fetch back somebody who has gone to another view.
+  if (scan && parseRoute(location.hash).parts[0] === view) {
     go("stock", scan.product.pack_of ?? scan.product.product_id);
   }
   return Boolean(scan);
@@ -23,7 +25,7 @@ async function open(code) {
 
 /** @param {(code: string) => void} onUnknown */
 export function useScans(onUnknown) {
-  const keys = useRef(new Keystrokes()).current;
+  const keys = useRef(new KeyReader()).current;
   const [isCameraOn, setCameraOn] = useState(false);
 
   /** @param {string} code */
@@ -37,16 +39,11 @@ export function useScans(onUnknown) {
   /** @param {KeyboardEvent} event */
   function onKey(event) {
     const isInDialog = /** @type {Element} */ (event.target).closest("dialog");
-    if (event.key === undefined || event.ctrlKey || event.metaKey || event.repeat || isInDialog) {
-      return;
-    }
-    keys.note(event);
-    const scan = ["Enter", "Tab"].includes(event.key) && keys.scanBefore(event.timeStamp);
-    if (scan) {
+    const code = event.key !== undefined && !isInDialog && keys.read(event);
+    if (code) {
       event.preventDefault();
       event.stopPropagation();
-      take(likeliest(keys.readings(scan.text)));
-      keys.clear();
+      take(code);
     }
   }
   useLayoutEffect(() => {
