@@ -31,6 +31,12 @@ test("the units sold leave out losses, failed sales and what is older than 30 da
   assert.deepEqual(countSold({ rows, isComplete: true }, NOW), { units: 8, days: 30, isComplete: true });
 });
 
+test("returned units are not sold, but their sale is still one of the latest", () => {
+  const rows = [movement(0.05, "RETURNED", 2, "sold short"), ...MOVEMENTS, movement(31, "RETURNED", 9, "old")];
+  assert.equal(countSold({ rows, isComplete: true }, NOW).units, 6);
+  assert.equal(findLatestSales(rows).get("sold short"), 2);
+});
+
 test("movements that end early count only for the whole days that they cover", () => {
   assert.deepEqual(countSold({ rows: MOVEMENTS, isComplete: false }, NOW), { units: 3, days: 2, isComplete: true });
   const ofHalfADay = { rows: MOVEMENTS.slice(0, 3), isComplete: false };

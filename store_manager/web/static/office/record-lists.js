@@ -1,6 +1,7 @@
 // The short lists on the cards of a record.
 
-import { CustomerName, isSale, orderTitle, statusMark } from "../shared/orders/labels.js";
+import { CustomerName, isSale, orderTitle } from "../shared/orders/labels.js";
+import { marksOf, pickupOf } from "../shared/orders/list.js";
 import { isOpen } from "../shared/orders/readiness.js";
 import { date, number } from "../ui/formats.js";
 import { list } from "../ui/list/list.js";
@@ -61,7 +62,13 @@ export const orderRows = ({ label, rows, figureTitle, figureOf, describe, empty 
     linkTo: ({ order }) => href("sales", order.order_id),
     columns: [
       { title: texts("orders")("order"), isLong: true, cell: ({ order }) => orderTitle(order) },
-      { title: texts("orders")("placed"), place: "note", cell: ({ order }) => date(order.created_at) },
+      {
+        title: texts("orders")("placed"),
+        place: "note",
+        cell: ({ order }) => date(order.created_at),
+        note: ({ order }) => pickupOf(order),
+        brief: ({ order }) => pickupOf(order) || date(order.created_at),
+      },
       describe
         ? { title: texts("orders")("items"), place: "note", isLong: true, cell: describe }
         : {
@@ -78,7 +85,7 @@ export const orderRows = ({ label, rows, figureTitle, figureOf, describe, empty 
       {
         title: texts("sales")("status"),
         place: "mark",
-        cell: ({ order }) => (!isSale(order) || Number(order.refunded) > 0) && statusMark(order),
+        cell: ({ order }) => (!isSale(order) || Number(order.refunded) > 0) && marksOf(order),
       },
       { title: figureTitle, isNumber: true, place: "figure", cell: figureOf },
     ],

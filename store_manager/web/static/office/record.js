@@ -1,8 +1,11 @@
 // The page of one record: its head, its key figures, and its cards in two columns.
 
 import { ActionMenu } from "../ui/action-menu.js";
+import { Refused } from "../ui/api.js";
+import { explain } from "../ui/errors.js";
 import { backLink, useTitle } from "../ui/heading.js";
 import { loaded } from "../ui/loading.js";
+import { Empty } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 
@@ -64,9 +67,16 @@ export function RecordPage({ back, title, picture, marks, note, actions, menu, f
  * Show a record once it is loaded. Until then, or if that fails, the page has the way back and the name of its list.
  * @template T
  * @param {Load<T>} load @param {string[]} back @param {(data: T) => ComponentChildren} show
+ * @param {ComponentChildren} [elsewhere] A link to where a record may be that is not found.
  */
-export const loadedRecord = (load, back, show) =>
-  load.data === undefined ? h(RecordPage, { back, title: back[1] }, loaded(load, show)) : loaded(load, show);
+export function loadedRecord(load, back, show, elsewhere) {
+  if (load.data !== undefined) {
+    return loaded(load, show);
+  }
+  const isMissing = load.error instanceof Refused && load.error.status === 404;
+  const content = isMissing ? h(Empty, { title: explain(load.error) }, elsewhere) : loaded(load, show);
+  return h(RecordPage, { back, title: back[1] }, content);
+}
 
 /**
  * Two columns of cards, which a phone shows one after the other.

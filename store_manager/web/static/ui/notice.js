@@ -11,11 +11,12 @@ const SHOWN_MS = 6000;
 export const Notice = ({ kind, children }) =>
   h("div", { class: `notice ${kind ?? ""}`, role: kind === "bad" ? "alert" : "status" }, children);
 
-/** Stands in place of a list without entries. @param {{ title: string, text?: string, children?: ComponentChildren }} props */
-export const Empty = ({ title, text, children }) =>
+/** Stands in place of a list without entries. @param {{ title: string, text?: string, picture?: ComponentChildren, children?: ComponentChildren }} props */
+export const Empty = ({ title, text, picture, children }) =>
   h(
     "div",
     { class: "empty" },
+    picture && h("div", { class: "empty-picture" }, picture),
     h("p", { class: "empty-title" }, title),
     text && h("p", { class: "soft" }, text),
     children && h("div", { class: "buttons" }, children),

@@ -8,12 +8,14 @@ import { isOpen } from "../../shared/orders/readiness.js";
 import { call, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { date, money } from "../../ui/formats.js";
+import { returnTo } from "../../ui/list/address.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
@@ -82,7 +84,7 @@ function CustomerPage({ user, reload }) {
       });
       noteErased(user_id);
       notify(t("erased"));
-      go("customers");
+      returnTo(href("customers"));
     }
   }
 
@@ -98,6 +100,7 @@ function CustomerPage({ user, reload }) {
     {
       back: toList(),
       title: user.name ?? t("customer"),
+      picture: avatar(user),
       marks: user.tax_exemption && h("span", { class: "mark" }, t("exempt")),
       note: records("customer_since", { day: date(user.created_at) }),
       actions: [

@@ -13,6 +13,7 @@ import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { Customer } from "./customer.js";
 import { Debts, maySeeDebts, readDebtors } from "./debts.js";
 
@@ -60,8 +61,7 @@ function Customers() {
       rows: pages,
       keyOf: (user) => user.user_id,
       linkTo: (user) => href("customers", user.user_id),
-      pictureOf: ({ name }) =>
-        h("span", { class: "thumbnail initial person", "data-initial": [...(name ?? "")][0], "aria-hidden": "true" }),
+      pictureOf: avatar,
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("none_found", { words: state.words }) },
       columns: [
@@ -78,8 +78,10 @@ function Customers() {
           title: accounts("debt"),
           place: "figure",
           isNumber: true,
-          cell: (user) => debts.get(user.user_id),
-          brief: (user) => debts.has(user.user_id) && t("debt_of", { debt: debts.get(user.user_id) }),
+          cell: (user) => debts.has(user.user_id) && h("span", { class: "mark warn" }, debts.get(user.user_id)),
+          brief: (user) =>
+            debts.has(user.user_id) &&
+            h("span", { class: "mark warn" }, t("debt_of", { debt: debts.get(user.user_id) })),
         },
       ],
     }),

@@ -12,6 +12,7 @@ import { h } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 
 /** @import { Values } from "../../ui/form.js" */
 
@@ -51,7 +52,7 @@ function Cards() {
     rows: pages,
     keyOf: (card) => card.card_id,
     linkTo: (card) => href("gift-cards", card.card_id),
-    empty: h(Empty, { title: t("none_owed"), text: t("about") }),
+    empty: h(Empty, { title: t("none_owed"), text: t("none_owed_text"), picture: icon("gift") }),
     summary: t("about"),
     columns: [
       {

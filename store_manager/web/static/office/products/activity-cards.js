@@ -4,7 +4,7 @@ import { call, serverNow } from "../../ui/api.js";
 import { date } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad } from "../../ui/loading.js";
-import { isChain, locationName } from "../../ui/locations.js";
+import { isChain, isLimited, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
@@ -40,6 +40,9 @@ export const useSales = (product, location) =>
       : { rows: [], isComplete: true };
   }, [location, hasOwnStock(product)]);
 
+/** A row has no title above its figure, so pieces are named too. @param {number} units @param {Product} product */
+const withUnit = (units, product) => (product.unit ? showUnits(units, product) : t("pieces", { count: units }));
+
 /** Tell whether a reading has rows, or may have missed some. @param {Load<Reading<unknown>>} load */
 const hasNews = ({ data, error }) => Boolean(error || data?.rows.length || data?.isComplete === false);
 
@@ -62,7 +65,7 @@ export function RecentSales({ product, sales }) {
       label: t("recent_sales"),
       rows,
       figureTitle: t("quantity"),
-      figureOf: ({ units }) => showUnits(units, product),
+      figureOf: ({ units }) => withUnit(units, product),
       empty: nothing(t("no_recent_sales")),
     }),
     caveat(sales.data, t("only_latest_sales", { count: PAGE_SIZE })),
@@ -86,12 +89,12 @@ export function OpenOrders({ product }) {
     hasNews(load) &&
     h(
       Section,
-      { title: withTotal(t("open_orders"), load.data, product) },
+      { title: withTotal(t("open_orders"), load.data, product), note: isLimited() && t("only_own_locations") },
       orderRows({
         label: t("open_orders"),
         rows,
         figureTitle: t("quantity"),
-        figureOf: ({ units }) => showUnits(units, product),
+        figureOf: ({ units }) => withUnit(units, product),
         empty: null,
       }),
       caveat(load.data, t("only_newest_orders")),
@@ -129,7 +132,7 @@ export function OnOrder({ product }) {
             cell: ({ order }) => locationName(order.location),
           },
           { title: texts("consignments")("status"), place: "mark", cell: ({ order }) => stageMark("purchases", order) },
-          { title: t("quantity"), isNumber: true, place: "figure", cell: ({ units }) => showUnits(units, product) },
+          { title: t("quantity"), isNumber: true, place: "figure", cell: ({ units }) => withUnit(units, product) },
         ],
       }),
       caveat(load.data, t("only_newest_orders")),

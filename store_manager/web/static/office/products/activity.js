@@ -50,15 +50,20 @@ const ageInDays = ({ created_at }, now) => (now - Date.parse(created_at ?? "")) 
 /** @param {Movement} movement */
 const unitsSoldBy = ({ reason, delta }) => (REASONS_OF_SALES.includes(reason) ? -delta : 0);
 
+/** Goods that come back damaged have no movement, so they still count as sold. @param {Movement} movement */
+const unitsReturnedBy = ({ reason, delta, order_id }) => (reason === "RETURNED" && order_id ? delta : 0);
+
 /**
- * Return the units sold in 30 days, or in as many whole days as the movements cover. Less than a day is incomplete.
+ * Return the units sold less those returned, in 30 days or in as many whole days as the movements cover.
+ * Less than a day is incomplete.
  * @param {Reading<Movement>} movements Newest first. @param {number} now @returns {Sold}
  */
 export function countSold({ rows, isComplete }, now) {
   const covered = isComplete ? SOLD_DAYS : Math.floor(ageInDays(rows[rows.length - 1], now));
   const days = Math.max(covered, 1);
   const recent = rows.filter((movement) => ageInDays(movement, now) < days);
-  return { units: recent.reduce((sum, movement) => sum + unitsSoldBy(movement), 0), days, isComplete: covered > 0 };
+  const units = recent.reduce((sum, movement) => sum + unitsSoldBy(movement) - unitsReturnedBy(movement), 0);
+  return { units, days, isComplete: covered > 0 };
 }
 
 /** Return the units of the latest sales by order, newest first. @param {Movement[]} movements */

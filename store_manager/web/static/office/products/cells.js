@@ -15,7 +15,7 @@ import { photoUrl } from "./photo.js";
 
 const t = texts("products");
 
-/** @param {Row} row */
+/** @param {Pick<Row, "name" | "products">} row */
 export function thumbnail({ name, products }) {
   const pictured = products.find((product) => product.photo_id);
   return pictured

@@ -58,11 +58,11 @@ export function ProductFields({ values, measured, isNew }) {
     columns(
       amount("price", { required: true }),
       !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint") }),
-      field("category", { maxLength: 64, list: categoriesId }),
     ),
     isPack
       ? h(PackLossWarning, { values, baseId: values.pack_of, units: measured.pack_units ?? 0 })
       : h(LossWarning, { values }),
+    field("category", { maxLength: 64, list: categoriesId }),
     h(
       "datalist",
       { id: categoriesId },

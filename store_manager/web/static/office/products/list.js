@@ -138,7 +138,11 @@ function columnsOf(figures) {
       cell: (row) => row.options || row.name,
       note: ({ products }) => (products.length > 1 ? t("variant_count", { count: products.length }) : products[0].sku),
     },
-    { title: t("category"), sort: "category", cell: (row) => h("span", { class: "soft" }, row.products[0].category) },
+    {
+      title: t("category"),
+      sort: "category",
+      cell: ({ products: [{ category }] }) => category && h("span", { class: "soft product-category" }, category),
+    },
     {
       title: t("stock"),
       sort: "stock",

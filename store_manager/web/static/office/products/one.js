@@ -41,7 +41,9 @@ const toList = () => [href("products"), t("title")];
 /** @param {{ productId: string }} props */
 export function OneProduct({ productId }) {
   const load = useLoad(() => call("GET", "/products/{product_id}", { path: { product_id: productId } }), []);
-  return loadedRecord(load, toList(), (product) => h(ProductPage, { product, reload: load.reload }));
+  const archive =
+    may("restore_product") && may("list_changes") && linkButton(href("products", "retired"), t("retired"));
+  return loadedRecord(load, toList(), (product) => h(ProductPage, { product, reload: load.reload }), archive);
 }
 
 /** In a chain, the figures and the sales are those of the chosen location. @param {{ product: Product, reload: () => Promise<void> }} props */

@@ -4,10 +4,11 @@ import { call, callOnce } from "../../ui/api.js";
 import { Field, Form, readField, useForm } from "../../ui/form.js";
 import { decimalInput, fromShopClock } from "../../ui/formats.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
+import { returnTo } from "../../ui/list/address.js";
 import { allLocations, isChain, openLocations, worksAt } from "../../ui/locations.js";
 import { notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
-import { go } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { columns } from "../record.js";
@@ -169,7 +170,7 @@ export function PromotionForm({ promotion }) {
       await call("PATCH", "/promotions/{promotion_id}", { path: { promotion_id: promotion.promotion_id }, body });
     }
     notify(t("saved", { name: values.name }));
-    go("promotions");
+    returnTo(href("promotions"));
   }
 
   /** @param {string} name @param {{ label?: string } & Record<string, unknown>} [options] */
@@ -221,7 +222,7 @@ export function PromotionForm({ promotion }) {
     { class: "promotion-form" },
     h(
       Form,
-      { form, submit, onSubmit, onCancel: () => go("promotions"), summary: preview },
+      { form, submit, onSubmit, onCancel: () => returnTo(href("promotions")), summary: preview },
       columns(
         h(
           Section,

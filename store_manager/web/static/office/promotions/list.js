@@ -70,9 +70,16 @@ export function Overview() {
           ? h(Empty, { title: t("none_open"), text: t("ended", { count: ended.length }) })
           : h(Empty, { title: t("none"), text: t("none_text") }),
       summary: showsOrder && t("order_hint"),
+      wraps: true,
       columns: [
         { title: t("promotion"), isLong: true, cell: (one) => one.name, note: (one) => describe(dealOf(one)) },
-        { title: t("when"), isLong: true, cell: describeDates, note: describeLimits },
+        {
+          title: t("when"),
+          place: "note",
+          cell: describeDates,
+          note: describeLimits,
+          brief: (one) => `${describeDates(one)}. ${describeLimits(one)}`,
+        },
         { title: t("status"), place: "figure", cell: statusMark },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },
       ],

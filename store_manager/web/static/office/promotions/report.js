@@ -2,6 +2,7 @@
 
 import { daysOf, periodNamed, readPeriod } from "../../shared/orders/period.js";
 import { PeriodChip } from "../../shared/orders/period-chip.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
 import { money, number } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -43,15 +44,11 @@ export function Report() {
   const query = { ...daysOf(readPeriod(period, FIRST_PERIOD) ?? periodNamed(FIRST_PERIOD)), location: scope };
   const load = useLoad(() => read(query), Object.values(query));
   const save = () => download(PATH, query, `${t("title")} ${query.from} ${query.to}.csv`);
+  const periodChip = h(PeriodChip, { value: period, initial: FIRST_PERIOD, onChange: setPeriod });
+  const menu = h(ActionMenu, { name: texts("list")("actions") }, h(Action, { run: save }, t("export")));
   return h(
     Section,
-    { title: t("report"), buttons: h(Action, { run: save, class: "quiet" }, t("export")) },
-    h(
-      "div",
-      { class: "list-chips" },
-      h(PeriodChip, { value: period, initial: FIRST_PERIOD, onChange: setPeriod }),
-      chip,
-    ),
+    { title: t("report"), buttons: [h("div", { class: "list-chips" }, periodChip, chip), menu] },
     loaded(load, (rows) =>
       rows.length === 0
         ? h("p", { class: "soft" }, t("unused"))

@@ -3,11 +3,12 @@
 import { call, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { money, number, today } from "../../ui/formats.js";
+import { returnTo } from "../../ui/list/address.js";
 import { useLoad } from "../../ui/loading.js";
 import { isLimited } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { figureOf, loadedRecord, RecordPage } from "../record.js";
@@ -41,7 +42,7 @@ function OnePromotion({ id }) {
     if (await confirm({ title: t("end_question", { name }), text: t("end_text"), action: t("end") })) {
       await call("PATCH", "/promotions/{promotion_id}", { path, body: { ends_at: new Date(serverNow()).toJSON() } });
       notify(t("has_ended", { name }));
-      go("promotions");
+      returnTo(href("promotions"));
     }
   }
 
@@ -49,7 +50,7 @@ function OnePromotion({ id }) {
     const question = { title: t("delete_question", { name }), text: t("delete_text"), action: t("delete") };
     if (await confirm({ ...question, isDanger: true })) {
       await call("DELETE", "/promotions/{promotion_id}", { path });
-      go("promotions");
+      returnTo(href("promotions"));
     }
   }
 

@@ -1,9 +1,10 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
+import { titleOf } from "../../shared/invoices.js";
 import { collected, OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { call } from "../../ui/api.js";
-import { dateTime, money } from "../../ui/formats.js";
+import { dateTime, money, number } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
@@ -13,7 +14,6 @@ import { signedBy, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
 import { columns, factList, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
-import { nothing } from "../record-lists.js";
 import { Section } from "../section.js";
 import { Flags } from "./flags.js";
 
@@ -40,7 +40,7 @@ export function Sale({ id }) {
         figures: figuresOf(order),
       },
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
-      columns(h(OrderDetails, { order }), [h(Buyer, { order }), details(order)]),
+      columns(h(OrderDetails, { order }), [h(Buyer, { order }), h(Details, { order })]),
     ),
   );
 }
@@ -50,6 +50,7 @@ function figuresOf({ lines, status, total, paid, paid_back, due, currency, entri
   // An offline sale counts as paid in full, whatever its till has collected.
   const payments = entries.filter((entry) => entry.kind !== "REFUND").map(collected);
   const taken = payments.length > 0 ? decimalOf(payments.reduce((sum, units) => sum + units)) : paid;
+  const itemCount = lines.reduce((sum, line) => sum + (line.unit ? 1 : line.quantity), 0);
   /** @param {string} label @param {string} amount */
   const figure = (label, amount) => ({ label, value: money(amount, currency) });
   return [
@@ -57,6 +58,7 @@ function figuresOf({ lines, status, total, paid, paid_back, due, currency, entri
     lines.length > 0 && figure(records("paid"), taken),
     status === "CONFIRMED" && figure(orders("due"), due),
     Number(paid_back) > 0 && figure(orders("paid_back"), paid_back),
+    lines.length > 0 && { label: orders("items"), value: number(itemCount) },
   ];
 }
 
@@ -70,23 +72,27 @@ function Buyer({ order: { user_id, customer_name } }) {
   const name = h(CustomerName, { id: user_id, name: customer_name });
   const customers = texts("customers");
   return (
-    (!user_id || readableId || customer_name) &&
+    user_id &&
+    (readableId || customer_name) &&
     h(
       Section,
       { title: orders("customer") },
-      user_id
-        ? factList([
-            [customers("name"), readableId ? h("a", { href: href("customers", readableId) }, name) : name],
-            [customers("phone"), user && phoneLink(user.phone)],
-            [customers("email"), user && mailLink(user.email)],
-          ])
-        : nothing(records("no_customer")),
+      factList([
+        [customers("name"), readableId ? h("a", { href: href("customers", readableId) }, name) : name],
+        [customers("phone"), user && phoneLink(user.phone)],
+        [customers("email"), user && mailLink(user.email)],
+      ]),
     )
   );
 }
 
-/** @param {Order} order */
-function details({ location, history, entries, reference, lines, created_at }) {
+/** The search and the list of invoices lead here, so the sale's invoices come first. @param {{ order: Order }} props */
+function Details({ order: { order_id, location, history, entries, reference, lines, created_at } }) {
+  const request = { query: { order_id, limit: 100 }, quiet: true };
+  const issued = useLoad(async () => (may("list_invoices") ? call("GET", "/invoices", request) : null), [order_id]);
+  const invoices = (issued.data?.invoices ?? []).map((invoice) =>
+    h("div", null, titleOf(invoice), h("div", { class: "soft small" }, invoice.buyer.name)),
+  );
   const till = entries[0]?.till;
   const cards = lines.flatMap(({ card_id, name }) =>
     card_id && may("get_gift_card") ? h("div", null, h("a", { href: href("gift-cards", card_id) }, name)) : [],
@@ -95,6 +101,7 @@ function details({ location, history, entries, reference, lines, created_at }) {
     Section,
     { title: records("details") },
     factList([
+      [texts("invoices")("title"), invoices.length > 0 && invoices],
       [orders("placed"), dateTime(created_at)],
       [texts("ui")("location"), isChain() && locationName(location)],
       [texts("accounts")("till"), till && tillName(till)],

@@ -80,7 +80,7 @@ export function SearchDialog({ scanned, onClose }) {
         "aria-selected": option === active,
         onClick,
       },
-      icon(option.icon),
+      h("span", { class: "result-picture" }, option.picture ?? icon(option.icon)),
       drawWords(option.title, option.note),
       option.amount && h("span", { class: "number" }, option.amount),
     );

@@ -11,7 +11,9 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { nameOf, salePriceOf } from "../goods/catalogue.js";
+import { thumbnail } from "../products/cells.js";
 import { viewNamed } from "../views.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -23,6 +25,7 @@ import { viewNamed } from "../views.js";
  * @property {string} title
  * @property {string} [note] Its second line.
  * @property {string} [amount]
+ * @property {import("../../ui/preact.js").ComponentChildren} [picture] It stands in place of its group's icon.
  * @property {boolean} [isExact] The text is its code or number.
  */
 /** @typedef {{ results: Result[], hasMore?: boolean }} Found */
@@ -69,6 +72,7 @@ function describeProduct(product) {
   return {
     address: href("products", product.product_id),
     title: nameOf(product),
+    picture: thumbnail({ name: product.name, products: [product] }),
     note: joined(product.sku, product.category),
     amount: product.open_price ? "" : priceText(price, product.unit ?? undefined, product.price_per ?? 1),
   };
@@ -93,6 +97,7 @@ async function findCustomers(text) {
   const results = users.map(({ user_id, name, phone, email }) => ({
     address: href("customers", user_id),
     title: name ?? texts("orders")("erased_customer"),
+    picture: avatar({ name }),
     note: joined(phone, email),
   }));
   return { results, hasMore: Boolean(next) };
@@ -169,6 +174,7 @@ async function findSuppliers(text) {
   const results = suppliers.map(({ supplier_id, name, contact, phone, email }) => ({
     address: href("suppliers", supplier_id),
     title: name,
+    picture: avatar({ name }),
     note: joined(contact, phone, email),
   }));
   return { results, hasMore: Boolean(next) };

@@ -25,6 +25,7 @@ import { byUrgency, minimumOf, stateOf } from "./urgency.js";
 const t = texts("stock");
 
 const PAGE_SIZE = 50;
+const MAX_SORTED_PAGES = 20;
 const MARKS = { out: "bad", low: "warn", uncounted: "", untracked: "" };
 const FIELDS = { search: "", show: ["low", "all"], sort: sortField("", ["name", "available", "value"]) };
 
@@ -33,9 +34,11 @@ export function StockList({ location }) {
   const state = useListState(FIELDS);
   const { words } = state;
   const isLow = !words && state.values.show === "low";
+  const isSorted = !isLow && Boolean(state.values.sort);
+  const read = isSorted ? readPages : readPage;
   const pages = usePages(
-    async (cursor) => (isLow ? { rows: await readLow(location) } : readPage(location, words, cursor)),
-    [location, words, isLow],
+    async (cursor) => (isLow ? { rows: await readLow(location) } : read(location, words, cursor)),
+    [location, words, isLow, isSorted],
   );
   const scans = useScans((search) => state.change({ search }));
   const shows = FIELDS.show.map((one) => [one, t(`tab_${one}`)]);
@@ -83,7 +86,7 @@ const columns = () => [
     sort: "available",
     // A kilogram counts like a piece, as the list shows it.
     sortValue: (line) => (hasUnits(line) ? line.available / (line.unit ? 1000 : 1) : null),
-    cell: (line) => hasUnits(line) && showUnits(line.available, line),
+    cell: (line) => hasUnits(line) && h("strong", null, showUnits(line.available, line)),
   },
   { title: t("reserved"), isNumber: true, cell: (line) => hasUnits(line) && showUnits(line.reserved, line) },
   {
@@ -152,4 +155,15 @@ async function readPage(location, search, cursor) {
   const ids = products.map((product) => product.product_id).join();
   const page = ids ? await call("GET", "/stocks/reports/overview-stocks", { query: { ...query, ids } }) : null;
   return { rows: page?.stocks ?? [], next };
+}
+
+/** The API can't sort the stock, so many pages are read as one. @param {string} location @param {string} search @param {string} [cursor] */
+async function readPages(location, search, cursor) {
+  let { rows, next } = await readPage(location, search, cursor);
+  for (let count = 1; next && count < MAX_SORTED_PAGES; count++) {
+    const page = await readPage(location, search, next);
+    rows = [...rows, ...page.rows];
+    next = page.next;
+  }
+  return { rows, next };
 }

@@ -17,6 +17,7 @@ import { hasText, texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
+import { thumbnail } from "../products/cells.js";
 import { columns, loadedRecord, RecordPage } from "../record.js";
 import { nothing } from "../record-lists.js";
 import { named } from "../scope.js";
@@ -77,7 +78,13 @@ export function OneStock({ productId, location }) {
   return loadedRecord(load, back, ({ product, stock }) => {
     const isTracked = product.tracked !== false;
     const productLink = h("a", { href: href("products", productId) }, t("to_product"));
-    const head = { back, title: nameOf(product), note: [`${texts("products")("sku")} ${product.sku} · `, productLink] };
+    const picture = thumbnail({ name: product.name, products: [product] });
+    const head = {
+      back,
+      picture,
+      title: nameOf(product),
+      note: [`${texts("products")("sku")} ${product.sku} · `, productLink],
+    };
     if (!isTracked && !stock?.quantity) {
       const empty = h(Empty, { title: texts("goods")("untracked") });
       return h(RecordPage, { ...head, actions: h(LocationSelect, null) }, empty);
@@ -241,7 +248,11 @@ function Movements({ product, location, version }) {
       linkTo: ({ order_id }) => Boolean(order_id) && may("list_orders") && href("sales", String(order_id)),
       columns: [
         { title: t("reason"), isLong: true, cell: reasonOf, note: (one) => one.note },
-        { title: t("when"), place: "note", cell: (one) => one.created_at && dateTime(one.created_at) },
+        {
+          title: t("when"),
+          place: "note",
+          cell: (one) => one.created_at && h("span", { class: "soft" }, dateTime(one.created_at)),
+        },
         { title: t("who"), place: "note", cell: (one) => signedBy(one.created_by) },
         { title: t("change"), isNumber: true, place: "figure", cell: (one) => showChange(one.delta, product) },
         may("report_margins") && {

@@ -10,6 +10,7 @@ import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { SupplierForm } from "./form.js";
 
 const t = texts("suppliers");
@@ -38,12 +39,19 @@ export function List() {
       rows: pages,
       keyOf: (supplier) => supplier.supplier_id,
       linkTo: (supplier) => href("suppliers", supplier.supplier_id),
+      pictureOf: avatar,
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("no_match") },
       columns: [
         { title: t("name"), isLong: true, cell: (supplier) => supplier.name, note: (supplier) => supplier.contact },
-        { title: t("phone"), place: "note", cell: ({ phone }) => phone && h("span", { class: "number" }, phone) },
-        { title: t("email"), isLong: true, cell: (supplier) => supplier.email },
+        {
+          title: texts("records")("contact"),
+          place: "note",
+          isLong: true,
+          cell: ({ phone, email }) => phone || email,
+          note: ({ phone, email }) => phone && email,
+          brief: ({ phone }) => phone,
+        },
         {
           title: t("lead_time"),
           place: "note",

@@ -9,6 +9,7 @@ import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { linkButton } from "../consignments/parts.js";
 import { OrderList } from "../purchases/list.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
@@ -73,6 +74,7 @@ function OneSupplier({ id }) {
       {
         back,
         title: name,
+        picture: avatar(supplier),
         marks: supplier.retired_at && h("span", { class: "mark warn" }, records("archived")),
         actions: supplier.retired_at
           ? h(Action, { run: () => restore(supplier) }, t("restore"))
@@ -88,10 +90,12 @@ function OneSupplier({ id }) {
         ],
       },
       columns(
-        may("list_purchase_orders") && h(Section, { title: t("orders") }, h(OrderList, { supplierId: id })),
+        [
+          may("list_purchase_orders") && h(Section, { title: t("orders") }, h(OrderList, { supplierId: id })),
+          may("list_supplier_matches") && h(Section, { title: t("matches") }, h(Matches, { supplier: supplier.name })),
+        ],
         facts(supplier),
       ),
-      may("list_supplier_matches") && h(Section, { title: t("matches") }, h(Matches, { supplier: supplier.name })),
     ),
   );
 }

@@ -96,7 +96,7 @@ const markOf = (order) =>
 const totalOf = (order) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency);
 
 /** @param {Order} order */
-const marksOf = (order) =>
+export const marksOf = (order) =>
   h("span", { class: "order-marks" }, markOf(order), " ", isOpen(order) && readinessMark(order.waiting));
 
 /** @param {Order} order */
@@ -113,7 +113,7 @@ function whenOf({ created_at }) {
 }
 
 /** @param {Order} order */
-const pickupOf = ({ status, pickup_at, location }) =>
+export const pickupOf = ({ status, pickup_at, location }) =>
   isOpen({ status }) && pickup_at && t("pickup_at", { time: showPickup(pickup_at, location) });
 
 /** @param {Order} order */

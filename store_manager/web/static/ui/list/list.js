@@ -1,8 +1,9 @@
 // The list of the pages: one card with a search, filter chips, and rows that are links. office/customers/view.js is
 // a short example. A table of figures, which nobody searches or opens, is a `table` instead.
 
+import { number } from "../formats.js";
 import { loaded, useDebounced } from "../loading.js";
-import { Empty } from "../notice.js";
+import { Empty, Notice } from "../notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../preact.js";
 import { texts } from "../texts.js";
 import { Chip, SearchBox } from "./chips.js";
@@ -27,7 +28,7 @@ import { readSort, sortRows } from "./sorting.js";
  * @property {boolean} [isNumber]
  * @property {boolean} [isLong] It shares the width that is left, and its text is cut off there.
  * @property {string} [sort] The name of its order in the state's field `sort`. Without a `sortValue`, the caller sorts.
- * @property {SortValue<Row>} [sortValue] The list sorts by it, but only while it has all rows.
+ * @property {SortValue<Row>} [sortValue] The list sorts the rows that it has by it, and says so if there are more.
  */
 /**
  * @template Row
@@ -90,7 +91,7 @@ function List(options) {
   const { label, state, summary, wraps } = options;
   const card = useRef(/** @type {HTMLDivElement | null} */ (null));
   const isNarrow = useNarrowness(card);
-  const { load, columns, rows, isStale, hasMore, showMore } = useRows(options);
+  const { load, columns, rows, isStale, hasMore, showMore, caveat } = useRows(options);
   const place = usePlace(card, label, { isLoading: load.isLoading, hasMore: hasMore && !load.error, showMore });
   const isAwaited = load.isLoading && !isStale && !rows.length;
   const more = {
@@ -109,6 +110,7 @@ function List(options) {
     },
     drawBar(options, columns, isNarrow),
     Boolean(load.error) && loaded(load, () => null),
+    caveat && h(Notice, { kind: "warn" }, caveat),
     h(
       "div",
       { class: "list-rows", "aria-busy": isStale, onClick: place.noteOpening },
@@ -139,10 +141,7 @@ function useRows({ rows: source, columns: given, state, onDrawn }) {
   }
   const { data, isPartial } = last.current;
 
-  // The first rows in another order would pass for the first of all rows.
-  const columns = given
-    .filter((column) => column !== false)
-    .map((column) => (column.sortValue && isPartial ? { ...column, sort: undefined } : column));
+  const columns = given.filter((column) => column !== false);
   const { name, isDescending } = readSort(state?.values.sort ?? "");
   const sortValue = columns.find((column) => column.sort === name)?.sortValue;
   const all = (data && sortValue ? sortRows(data, sortValue, isDescending) : data) ?? [];
@@ -157,7 +156,10 @@ function useRows({ rows: source, columns: given, state, onDrawn }) {
       pages?.loadMore();
     }
   }
-  return { load, columns, isStale, rows: all.slice(0, count), hasMore: isPartial || all.length > count, showMore };
+  // The first rows in another order must not pass for the first of all rows.
+  const caveat = isPartial && sortValue && t("sorted_in_part", { rows: number(all.length) });
+  const hasMore = isPartial || all.length > count;
+  return { load, columns, isStale, rows: all.slice(0, count), hasMore, showMore, caveat };
 }
 
 /** Tell whether a list has no room for columns, as on a phone or beside a form. @param {RefObject<HTMLElement | null>} card */
