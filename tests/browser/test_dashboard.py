@@ -86,7 +86,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     assert "Ada $50.00 1 sale No clerk $10.00 1 sale" in section(page, "By clerk")
     page.click("1 offline sale to check")
     assert "The till “gone” is unknown" in page.row(f"{flagged['number']} · $50.00")
-    page.click("1 order to hand over 1 late")
+    page.click("1 open order 1 late")
     page.see(f"{order['number']} Pick-up · Harbour Late")
     assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
     page.check("dashboard")
@@ -112,7 +112,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     cookie = {"name": "store_session", "value": session.secret, "url": site.address}
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     page.open("/office", language="fr", width=390, dark=True)
-    page.see("Nora", "affaires 60,00 $", "1 vente hors ligne à vérifier", "1 commande à remettre")
+    page.see("Nora", "affaires 60,00 $", "1 vente hors ligne à vérifier", "1 commande en cours")
     assert not re.search("Toute la chaîne|Par magasin|Réessayer|échec du chargement|pas pu être vérifié", page.text())
     page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})

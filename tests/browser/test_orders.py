@@ -89,6 +89,18 @@ def test_an_order_that_another_till_changed_is_not_paid_at_the_old_total(page, s
     assert seller.shift()["expected"] == "14.50"
 
 
+def test_a_gift_card_in_the_scan_field_pays_an_order(page, site, seller):
+    code = site.post("/gift-cards")["code"]
+    site.post("/sales", {"gift_cards": [{"code": code, "amount": "50.00"}], "payments": [{"method": "CARD"}]})
+    order = seller.place(site.product(price="10.00"))
+    open_order(page, order)
+    page.click("Take payment of $11.50")
+    page.see("Amount given")
+    scan(page, code)
+    page.see("The order is paid.", "$38.50")
+    assert [(one["method"], one["amount"]) for one in seller.read(order)["entries"]] == [("GIFT_CARD", "11.50")]
+
+
 def test_cancelling_asks_first_and_says_what_to_pay_back_by_which_method(page, site, seller):
     order = seller.place(site.product(price="10.00"), 3, {"method": "CARD", "amount": "20.00"}, {"tendered": "20.00"})
     open_order(page, order, width=390)

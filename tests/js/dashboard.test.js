@@ -3,6 +3,7 @@ import { test } from "node:test";
 import {
   addDays,
   changeOf,
+  contrastWith,
   cutIntoSlots,
   earlierDays,
   unitFor,
@@ -81,4 +82,13 @@ test("the axis of a chart has round values that enclose zero and all data", () =
   assert.deepEqual(ticksFor([12, 370]), [0, 100, 200, 300, 400]);
   assert.deepEqual(ticksFor([-30, 45]), [-40, -20, 0, 20, 40, 60]);
   assert.equal(ticksFor([0]).length, 2);
+});
+
+test("today so far gets no percentage against a whole day", () => {
+  const earlier = (from, to) => earlierDays({ name: "", from, to }, "before", "2026-11-24T09:05");
+  assert.equal(contrastWith(earlier("2026-11-24", "2026-11-24")), "figure");
+  assert.equal(contrastWith(earlier("2026-11-24", "2026-11-24"), true), "percent");
+  assert.equal(contrastWith(earlier("2026-11-23", "2026-11-23")), "percent");
+  assert.equal(contrastWith(earlier("2026-11-18", "2026-11-24")), "percent");
+  assert.equal(contrastWith(undefined), "none");
 });

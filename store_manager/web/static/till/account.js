@@ -9,7 +9,7 @@ import { isEmpty } from "./basket/basket.js";
 /** Load a customer's account. The offline till has none. @param {import("./till.js").Till} till @param {string | null | undefined} userId */
 export function useAccount(till, userId) {
   const { data, reload } = useLoad(async () => (till.isOnline ? findAccount(userId) : null), [userId, till.isOnline]);
-  return { account: till.isOnline && data?.user_id === userId ? data : null, reload };
+  return { account: till.isOnline && data?.user_id === userId ? data : null, isAbsent: data === null, reload };
 }
 
 /**

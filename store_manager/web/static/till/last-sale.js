@@ -127,6 +127,7 @@ export function LastSale({ till, sale, isCopy }) {
       { class: "outcome unprinted", role: "status" },
       h("h2", { id: "sale-title", class: order ? "good" : "" }, sale.state !== "refused" && icon("check"), title),
       slip.change &&
+        Number(slip.change) > 0 &&
         h(
           "p",
           { class: "sum change" },

@@ -16,6 +16,7 @@ import { icon, iconButton } from "./icons.js";
  * @property {string} name
  * @property {string | false} [detail]
  * @property {boolean} [isPressed] Only a tile that is a switch has it.
+ * @property {boolean} [isUnusable]
  * @property {() => unknown} press
  */
 
@@ -62,7 +63,7 @@ export function PaidPart({ tender, places, onRemove }) {
 /** The `usual` tiles come first for a keyboard, and stand lowest, where Pay was. @param {{usual: Tile[], others: Tile[], isOff: boolean}} props */
 export function MethodTiles({ usual, others, isOff }) {
   /** @param {Tile} tile @param {string} look */
-  const draw = ({ id, picture, name, detail, isPressed, press }, look) =>
+  const draw = ({ id, picture, name, detail, isPressed, isUnusable, press }, look) =>
     h(
       "button",
       {
@@ -71,6 +72,7 @@ export function MethodTiles({ usual, others, isOff }) {
         type: "button",
         class: look,
         "data-once": "",
+        disabled: isUnusable,
         "aria-disabled": isOff,
         "aria-pressed": isPressed,
         onClick: () => isOff || press(),

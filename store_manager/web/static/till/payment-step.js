@@ -45,6 +45,9 @@ import { takeText } from "./scan/scan-field.js";
 const t = texts("counter");
 const own = texts("payment");
 
+/** It keeps a line free for what is still loading. */
+const BLANK = "\u00a0";
+
 /** Name each tender with its amount. @param {Tender[]} tenders @param {number} places */
 export const listTenders = (tenders, places) =>
   tenders.map((one) => `${methodName(one.method)} ${money(toDecimal(one.offered, places))}`).join(", ");
@@ -99,11 +102,19 @@ export function PaymentStep({
   const charged = paidBy((one) => one.method === "STORE_ACCOUNT");
   const goods = toUnits(total, places) - sum(cardsSold.map((card) => toUnits(card.amount, places)));
   const goodsLeft = goods - pointsSpent - charged;
-  const { account, reload: reloadAccount } = useAccount(till, creditOwner);
+  const { account, isAbsent: hasNoAccount, reload: reloadAccount } = useAccount(till, creditOwner);
   const creditLeft = account ? toUnits(account.available, places) - charged : 0n;
   const usablePoints = min(pointsLeft, min(goodsLeft, due));
   const focusedId = due === 0n && tenders.length > 0 ? "pay-finish" : "tendered";
   useLayoutEffect(() => focusField(document.getElementById(focusedId)), [isSplitting, focusedId]);
+  const isOff = state.isBusy || Boolean(isBlocked);
+  // On a touch screen the amount's field has no focus, so a scan arrives in the scan field.
+  useLayoutEffect(() => {
+    till.onGiftCard = due > 0n && !isOff ? (code) => run(() => payByCode(code)) : null;
+    return () => {
+      till.onGiftCard = null;
+    };
+  });
 
   /** @param {Tender[]} next */
   function setTenders(next) {
@@ -283,12 +294,26 @@ export function PaymentStep({
   /** @param {Tile["id"]} id @param {Tile["picture"]} picture @param {string} name @param {() => Promise<unknown>} pay @param {Tile["detail"]} [detail] @returns {Tile} */
   const tile = (id, picture, name, pay, detail) => ({ id, picture, name, detail, press: () => run(pay) });
 
-  /** Return the methods besides cash and card that can pay now. */
+  /** These have their places before the customer's figures arrive, so that no tile moves under a finger. */
+  function customerTiles() {
+    const accountNote = account
+      ? own("credit_left", { amount: format(creditLeft) })
+      : hasNoAccount && own("no_account");
+    const accountTile = tile("account", "person", t("STORE_ACCOUNT"), payOnAccount, accountNote || BLANK);
+    const pointsNote = points ? format(usablePoints > 0n ? usablePoints : 0n) : BLANK;
+    const pointsTile = tile("points", "star", t("STORE_POINTS"), payPoints, pointsNote);
+    const hasPoints = Boolean(till.shop.loyalty) || Number(points?.value) > 0;
+    return [
+      till.isOnline && till.may("get_account") && { ...accountTile, isUnusable: !account },
+      mayUsePoints && hasPoints && { ...pointsTile, isUnusable: usablePoints <= 0n },
+    ];
+  }
+
+  /** Return the methods besides cash and card. */
   function otherTiles() {
     const mayUseBalance = till.isOnline && till.may("find_gift_card");
     const askForCode = async () => setAsksForCard(true);
     const payCredit = () => payFromBalance("STORE_CREDIT", { user_id: String(creditOwner) });
-    const creditNote = own("credit_left", { amount: format(creditLeft) });
     const tiles = [
       mayUseBalance && tile("code", "gift", t("GIFT_CARD"), askForCode, !creditOwner && own("or_store_credit")),
       { id: "split", picture: "split", name: own("split"), isPressed: isSplitting, press: toggleSplit },
@@ -296,13 +321,11 @@ export function PaymentStep({
         tile(`own-${index}`, "voucher", methodName(one), () => payWithoutChange(one)),
       ),
       mayUseBalance && creditOwner && tile("credit", "wallet", t("STORE_CREDIT"), payCredit),
-      account && tile("account", "person", t("STORE_ACCOUNT"), payOnAccount, creditNote),
-      usablePoints > 0n && tile("points", "star", t("STORE_POINTS"), payPoints, format(usablePoints)),
+      ...(creditOwner ? customerTiles() : []),
     ];
     return /** @type {Tile[]} */ (tiles.filter(Boolean));
   }
 
-  const isOff = state.isBusy || Boolean(isBlocked);
   const cash = roundCash(due, step);
 
   /** @param {string} label @param {() => Promise<unknown>} action */

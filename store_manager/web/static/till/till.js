@@ -78,6 +78,8 @@ export class Till {
   carts = new Set([this.cart]);
   /** The last of these gets the text of the scan field. @type {ScanTarget[]} */
   scanTargets = [];
+  /** The payment step takes a scanned gift card first. @type {((code: string) => void) | null} */
+  onGiftCard = null;
   message = { text: "", kind: "good" };
   /** The sale that the slip shows until the next one begins. */
   lastSaleId = "";

@@ -27,6 +27,7 @@ import {
   useCompared,
   useReport,
 } from "./parts.js";
+import { contrastWith } from "./periods.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
@@ -46,7 +47,6 @@ export async function readTakings(days) {
 
 /** @param {ReportProps} props */
 export function Takings(props) {
-  const isCompared = Boolean(props.earlier);
   /** @param {Schema<"MethodTakings">} row */
   const takenBy = (row) => row.total;
   return useReport(props, readTakings, (rows, before) => [
@@ -55,7 +55,7 @@ export function Takings(props) {
         totalFigure("taken", rows, before, takenBy),
         { ...totalFigure("paid_back", rows, before, (row) => row.refunded), wish: "less" },
       ],
-      isCompared,
+      contrastWith(props.earlier),
     ),
     table({
       label: t("report_takings"),
@@ -66,7 +66,7 @@ export function Takings(props) {
         moneyColumn("paid", (row) => row.paid, true),
         moneyColumn("paid_back", (row) => row.refunded),
         moneyColumn("taken", takenBy),
-        changeColumn(before, (row) => methodKey(row.method), takenBy, true),
+        changeColumn(props.earlier, before, (row) => methodKey(row.method), takenBy, true),
       ],
     }),
   ]);
@@ -93,7 +93,7 @@ export function Taxes(props) {
         { name: "discounts", value: sums.discounts, before: before?.discounts, wish: "neither" },
         { name: "gift_cards_sold", value: sums.gift_cards_sold, before: before?.gift_cards_sold },
       ],
-      Boolean(props.earlier),
+      contrastWith(props.earlier),
     ),
     taxes.length === 0 && !Number(untaxed)
       ? h(Empty, { title: t("no_taxes") })

@@ -70,7 +70,7 @@ export function SalesByClerk(props) {
   /** @param {Schema<"ClerkSales">} row */
   const revenueOf = (row) => row.revenue;
   return useReport(props, readClerks, (rows, before) => [
-    salesFigures(props, rows, before),
+    salesFigures(props, rows, before, false),
     table({
       label: t("report_clerks"),
       rows,
@@ -80,7 +80,7 @@ export function SalesByClerk(props) {
         AVERAGE,
         MARGIN,
         moneyColumn("revenue", revenueOf),
-        changeColumn(before, (row) => row.name, revenueOf),
+        changeColumn(props.earlier, before, (row) => row.name, revenueOf),
       ],
     }),
   ]);

@@ -1,11 +1,12 @@
 // The key figures of a report, and how a figure has changed since an earlier period.
 
-import { money, number } from "../../ui/formats.js";
+import { dayRange, money, number } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { changeOf } from "./periods.js";
+import { changeOf, contrastWith } from "./periods.js";
 
 /** @import { Column } from "../../ui/table.js" */
+/** @import { Contrast, Earlier } from "./periods.js" */
 /** @typedef {string | number | null | undefined} Value An amount or a count. Without one, it is not known. */
 /**
  * @typedef {object} Figure
@@ -39,17 +40,17 @@ export function changeMark(value, before, wish = "more") {
   return h("span", { class: `mark ${isNews ? kind : ""}` }, change !== 0 && sign, percent(Math.abs(change)));
 }
 
-/** @param {Figure} figure */
-function comparison({ value, before, write = money, wish, isRate, note }) {
+/** @param {Figure} figure @param {Contrast} contrast */
+function comparison({ value, before, write = money, wish, isRate, note }, contrast) {
   if (note || !isKnown(before)) {
     return note;
   }
   const versus = h("span", null, t("versus", { value: write(Number(before)) }));
-  return [!isRate && changeMark(value, before, wish), " ", versus];
+  return [contrast === "percent" && !isRate && changeMark(value, before, wish), " ", versus];
 }
 
-/** @param {(Figure | false)[]} figures @param {boolean} [isCompared] It keeps room for a comparison that is still loading. */
-export function keyFigures(figures, isCompared = false) {
+/** @param {(Figure | false)[]} figures @param {Contrast} [contrast] It keeps room for a comparison that is still loading. */
+export function keyFigures(figures, contrast = "none") {
   const shown = figures.filter((figure) => figure !== false);
   const written = shown.map(({ value, write = money }) => (isKnown(value) ? write(Number(value)) : "–"));
   const cards = shown.map((figure, place) =>
@@ -58,7 +59,7 @@ export function keyFigures(figures, isCompared = false) {
       { class: "card" },
       h("dt", null, t(figure.name)),
       h("dd", { class: "amount" }, written[place]),
-      (isCompared || figure.note) && h("dd", { class: "change" }, comparison(figure)),
+      (contrast !== "none" || figure.note) && h("dd", { class: "change" }, comparison(figure, contrast)),
     ),
   );
   const letters = Math.max(...written.map((text) => text.length));
@@ -68,12 +69,21 @@ export function keyFigures(figures, isCompared = false) {
 /**
  * Return the column that compares each row with its earlier self, if the earlier period has any rows.
  * @template Row
- * @param {Row[] | undefined} before @param {(row: Row) => unknown} keyOf @param {(row: Row) => string} amountOf
+ * @param {Earlier | undefined} earlier @param {Row[] | undefined} before
+ * @param {(row: Row) => unknown} keyOf @param {(row: Row) => string} amountOf
  * @returns {Column<Row> | false}
  */
-export function changeColumn(before, keyOf, amountOf, isWide = false) {
+export function changeColumn(earlier, before, keyOf, amountOf, isWide = false) {
   const amounts = new Map(before?.map((row) => [keyOf(row), amountOf(row)]));
+  if (!earlier || amounts.size === 0) {
+    return false;
+  }
+  const hasPercent = contrastWith(earlier) === "percent";
   /** @param {Row} row */
-  const cell = (row) => changeMark(amountOf(row), amounts.get(keyOf(row))) ?? h("span", { class: "soft" }, "–");
-  return amounts.size > 0 && { title: t("growth"), isNumber: true, isWide, cell };
+  function cell(row) {
+    const amount = amounts.get(keyOf(row));
+    const mark = hasPercent && changeMark(amountOf(row), amount);
+    return mark || h("span", { class: "soft" }, hasPercent || amount === undefined ? "–" : money(amount));
+  }
+  return { title: hasPercent ? t("growth") : dayRange(earlier), isNumber: true, isWide: isWide || !hasPercent, cell };
 }

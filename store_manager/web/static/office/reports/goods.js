@@ -13,6 +13,7 @@ import { ALL } from "../scope.js";
 import { keyFigures } from "./figures.js";
 import { readPages, useLongLoad } from "./long-load.js";
 import { cutNote, earlierQuery, emptyPeriod, footnote, MAX_ROWS, total, totalFigure } from "./parts.js";
+import { contrastWith } from "./periods.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { OnPage } from "./long-load.js" */
@@ -142,7 +143,7 @@ export function WriteOffs(props) {
     return [
       keyFigures(
         figures.map((figure) => ({ ...figure, wish: "less" })),
-        Boolean(earlier),
+        contrastWith(props.earlier),
       ),
       drawLines(t("report_write-offs"), rows, props.days.location, [
         ...causes.map((cause) => ({

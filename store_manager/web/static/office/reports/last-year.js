@@ -27,7 +27,7 @@ export function LastYear({ days, option }) {
       before: total(groups, (row) => row[`last_year_${name}`] ?? "0"),
     });
     return [
-      keyFigures([figure("revenue"), hasMargins && figure("margin")], true),
+      keyFigures([figure("revenue"), hasMargins && figure("margin")], "percent"),
       footnote(t("compared_with", { days: dayRange({ from: last_year_from, to: last_year_to }) })),
       table({
         label: t("report_last-year"),

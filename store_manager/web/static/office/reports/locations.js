@@ -2,11 +2,16 @@
 
 import { call } from "../../ui/api.js";
 import { money, number } from "../../ui/formats.js";
+import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
+import { ALL } from "../scope.js";
 import { AVERAGE } from "./breakdowns.js";
 import { changeColumn, keyFigures } from "./figures.js";
+import { readMargins, sumMargins } from "./margins.js";
 import { countColumn, moneyColumn, rankedColumn, useCompared } from "./parts.js";
+import { contrastWith } from "./periods.js";
+import { explainMargin } from "./sales-figures.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
@@ -20,20 +25,33 @@ export async function readLocations({ from, to }) {
   return { shops, sum: locations[shops.length] };
 }
 
+/** Only the report on margins knows which sales had no cost. @param {Days} days */
+async function readWithCosts(days) {
+  const [figures, margins] = await Promise.all([
+    readLocations(days),
+    may("report_margins") ? readMargins({ ...days, location: ALL }, "month") : [],
+  ]);
+  return { ...figures, costs: sumMargins(margins) };
+}
+
 /** @param {ReportProps} props */
 export function Locations(props) {
-  const isCompared = Boolean(props.earlier);
   /** @param {Schema<"LocationFigures">} row */
   const revenueOf = (row) => row.revenue;
-  return useCompared(props, readLocations, ({ shops, sum }, before) => [
+  return useCompared(props, readWithCosts, ({ shops, sum, costs }, before) => [
     keyFigures(
       [
         { name: "revenue", value: sum.revenue, before: before?.sum.revenue },
         { name: "orders", value: sum.orders, before: before?.sum.orders, write: number },
         { name: "taken", value: sum.takings, before: before?.sum.takings },
-        sum.margin !== null && { name: "margin", value: sum.margin, before: before?.sum.margin },
+        sum.margin !== null && {
+          name: "margin",
+          value: sum.margin,
+          before: before?.sum.margin,
+          note: explainMargin(costs, before?.costs),
+        },
       ],
-      isCompared,
+      contrastWith(props.earlier),
     ),
     table({
       label: t("report_locations"),
@@ -46,7 +64,7 @@ export function Locations(props) {
         moneyColumn("taken", (row) => row.takings, true),
         moneyColumn("report_taxes", (row) => row.taxes, true),
         moneyColumn("revenue", revenueOf),
-        changeColumn(before?.shops, (row) => row.location, revenueOf),
+        changeColumn(props.earlier, before?.shops, (row) => row.location, revenueOf),
       ],
     }),
   ]);

@@ -7,7 +7,7 @@ import { texts } from "../../ui/texts.js";
 import { card } from "./cards.js";
 import { changeColumn, keyFigures, percent } from "./figures.js";
 import { cutNote, footnote, MAX_ROWS, moneyColumn, rankedColumn, total, totalFigure, useReport } from "./parts.js";
-import { daysOfMonth } from "./periods.js";
+import { contrastWith, daysOfMonth } from "./periods.js";
 import { dayPlot } from "./plots.js";
 import { explainMargin } from "./sales-figures.js";
 
@@ -42,7 +42,7 @@ export const groupingNote = (by, assumed) => [
 ];
 
 /** @param {Margin[]} rows */
-function sumUp(rows) {
+export function sumMargins(rows) {
   const costed = Number(total(rows, (row) => row.costed_revenue));
   const margin = Number(total(rows, (row) => row.margin));
   const uncosted = Number(total(rows, (row) => row.revenue)) - costed;
@@ -67,15 +67,14 @@ function marginPlot({ days, earlier, option }, rows, before) {
 export function Margins(props) {
   const by = /** @type {Grouping} */ (props.option);
   const isOverTime = by === "day" || by === "month";
-  const isCompared = Boolean(props.earlier);
   /** @param {Margin} row */
   const nameOf = ({ name }) => groupName(by, name, props.days);
   /** @param {Margin} row */
   const marginOf = (row) => row.margin;
   /** @param {Margin[]} rows @param {Margin[]} [before] */
   function show(rows, before) {
-    const sums = sumUp(rows);
-    const sumsBefore = before && sumUp(before);
+    const sums = sumMargins(rows);
+    const sumsBefore = before && sumMargins(before);
     const writtenOff = totalFigure("written_off", rows, before, (row) => row.written_off);
     const hasWriteOffs = Number(writtenOff.value) > 0;
     // As with the whole, a margin that leaves out some sales is not compared.
@@ -89,7 +88,7 @@ export function Margins(props) {
           { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true },
           hasWriteOffs && { ...writtenOff, wish: "less" },
         ],
-        isCompared,
+        contrastWith(props.earlier),
       ),
       isOverTime && card(t("margin"), marginPlot(props, rows, before)),
       table({
@@ -101,7 +100,7 @@ export function Margins(props) {
           moneyColumn("cost", (row) => row.cost, true),
           moneyColumn("margin", marginOf),
           { title: t("margin_rate"), isNumber: true, isWide: by === "supplier", cell: (row) => percent(row.percent) },
-          !isOverTime && changeColumn(before, keyOf, marginOf, true),
+          !isOverTime && changeColumn(props.earlier, before, keyOf, marginOf, true),
           by === "supplier" && moneyColumn("purchases", (row) => row.purchases ?? "0"),
           hasWriteOffs && moneyColumn("written_off", (row) => row.written_off, true),
         ],

@@ -9,6 +9,7 @@ import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
 import { NumbersButton } from "./journal-file.js";
 import { footnote, total, useCompared } from "./parts.js";
+import { contrastWith } from "./periods.js";
 
 /** @import { Days, ReportProps, Span } from "./parts.js" */
 /** @typedef {import("../../ui/api.js").Schema<"PeriodBooks">} Books */
@@ -85,7 +86,7 @@ export function Period(props) {
         { name: "result", value: books.result, before: before?.result },
         { name: "figure_closing", value: books.closing_stock, before: before?.closing_stock, wish: "neither" },
       ],
-      Boolean(props.earlier),
+      contrastWith(props.earlier),
     ),
     !books.revenues_agree && h(Notice, { kind: "warn" }, t("revenues_differ")),
     books.sold_ahead_lacks_number &&

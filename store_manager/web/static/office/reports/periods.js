@@ -4,6 +4,7 @@
 /** @typedef {{ from: string, to: string }} Range Both days belong to it. */
 /** @typedef {Range & { until?: string }} Earlier `until` is the time at which its last day is as far as today is now. */
 /** @typedef {"before" | "year"} Comparison */
+/** @typedef {"none" | "figure" | "percent"} Contrast With `figure`, only the earlier figure is shown. */
 /** @typedef {"day" | "week" | "month" | "year"} Unit */
 
 const DAY_MS = 86400000;
@@ -88,6 +89,18 @@ export function earlierDays(period, comparison, clock) {
   // On March 30, all of February has passed.
   const hasSameDate = to.slice(8) === last.slice(8);
   return { from: addMonths(period.from, -months), to, until: hasSameDate ? until : undefined };
+}
+
+/**
+ * Return how figures are set beside earlier ones. A percentage of today so far against a whole day would mislead.
+ * @param {Earlier | undefined} earlier @param {boolean} [endsDayEarly] Whether the earlier figures heed `until`.
+ * @returns {Contrast}
+ */
+export function contrastWith(earlier, endsDayEarly = false) {
+  if (!earlier) {
+    return "none";
+  }
+  return earlier.until && earlier.from === earlier.to && !endsDayEarly ? "figure" : "percent";
 }
 
 /** Return the change in whole percent. A base of zero or less has none. @param {number} now @param {number} before */

@@ -6,6 +6,7 @@ import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
 import { changeColumn, keyFigures } from "./figures.js";
 import { countColumn, moneyColumn, rankedColumn, totalFigure, useReport } from "./parts.js";
+import { contrastWith } from "./periods.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, ReportProps } from "./parts.js" */
@@ -17,7 +18,6 @@ const read = async (query) => (await call("GET", "/orders/reports/promotions", {
 
 /** @param {ReportProps} props */
 export function SalesByPromotion(props) {
-  const isCompared = Boolean(props.earlier);
   /** @param {Schema<"PromotionSales">} row */
   const revenueOf = (row) => row.sales;
   // The revenues have no total, because a line counts for each of its promotions.
@@ -27,7 +27,7 @@ export function SalesByPromotion(props) {
         { ...totalFigure("promotions_cost", rows, before, (row) => row.cost), wish: "neither" },
         { name: "promotions_used", value: rows.length, before: before?.length, write: number, wish: "neither" },
       ],
-      isCompared,
+      contrastWith(props.earlier),
     ),
     table({
       label: t("report_promotions"),
@@ -38,7 +38,7 @@ export function SalesByPromotion(props) {
         countColumn("sold", (row) => row.units, true),
         moneyColumn("cost", (row) => row.cost),
         moneyColumn("revenue", revenueOf),
-        changeColumn(before, (row) => row.promotion_id, revenueOf, true),
+        changeColumn(props.earlier, before, (row) => row.promotion_id, revenueOf, true),
       ],
     }),
   ]);

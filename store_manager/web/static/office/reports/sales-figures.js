@@ -6,7 +6,7 @@ import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keyFigures } from "./figures.js";
 import { earlierQuery, total } from "./parts.js";
-import { addDays } from "./periods.js";
+import { addDays, contrastWith } from "./periods.js";
 import { dayPlot, hourPlot } from "./plots.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -100,7 +100,7 @@ export function explainMargin(now, before) {
 }
 
 /** @param {Span} span @param {Sold[] | undefined} rows They are missing while they load. @param {Sold[]} [rowsBefore] */
-export function salesFigures({ earlier }, rows, rowsBefore) {
+export function salesFigures({ earlier }, rows, rowsBefore, endsDayEarly = knowsHours()) {
   const now = rows && sumUp(rows);
   const before = rowsBefore && sumUp(rowsBefore);
   const note = rowsBefore?.length === 0 && t("no_earlier_sales");
@@ -114,6 +114,6 @@ export function salesFigures({ earlier }, rows, rowsBefore) {
       figure("average"),
       hasMargin && { ...figure("margin"), note: explainMargin(now, before) || note },
     ],
-    Boolean(earlier),
+    contrastWith(earlier, endsDayEarly),
   );
 }

@@ -9,7 +9,7 @@ import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { tileButton } from "../product-text.js";
 import { Camera } from "./camera.js";
-import { readCount } from "./codes.js";
+import { isGiftCardCode, readCount } from "./codes.js";
 import { interpret } from "./scans.js";
 
 /** @import {ScanTarget, Till} from "../till.js" */
@@ -46,8 +46,11 @@ function cartOf(till) {
 export async function takeText(till, typed) {
   const readings = till.keys.readings(typed).map((reading) => reading.trim());
   const { onText, onProduct } = till.scanTargets.at(-1) ?? {};
-  if (onText) {
-    onText(likeliest(readings));
+  const text = likeliest(readings);
+  if (till.onGiftCard && isGiftCardCode(text) && !till.copy.catalogue.identify(text, till.places)) {
+    till.onGiftCard(text);
+  } else if (onText) {
+    onText(text);
   } else if (onProduct) {
     const meaning = await interpret(till.copy, readings);
     if ("pick" in meaning) {
@@ -56,7 +59,7 @@ export async function takeText(till, typed) {
       const problem = { several: "be_precise", unknown: "unknown_code", unreachable: "unreachable_code" }[
         meaning.state
       ];
-      till.say(t(problem, { text: likeliest(readings) }), "bad");
+      till.say(t(problem, { text }), "bad");
     }
   } else {
     cartOf(till).scan(readings);
