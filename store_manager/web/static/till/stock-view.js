@@ -15,6 +15,8 @@ import { go, href } from "../ui/routes.js";
 import { signedBy } from "../ui/shop-names.js";
 import { table } from "../ui/table.js";
 import { hasText, texts } from "../ui/texts.js";
+import { usePhoto } from "./grid/photos.js";
+import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { otherLocations, StockElsewhere } from "./other-shops.js";
 import { PaneHead } from "./panes.js";
@@ -54,25 +56,34 @@ function LowStock({ till }) {
       stocks.length === 0 && h(Empty, { title: t("nothing_low") }),
       h(
         "ul",
-        { class: "products" },
-        stocks.map(({ product_id, name, sku, available, short }) => {
-          const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);
-          const left = short ? texts("stock")("units_short", { units }) : t("left", { quantity: units });
-          return h(
-            "li",
-            null,
-            h(
-              "a",
-              { href: href("stock", product_id) },
-              h("span", { class: "name" }, name),
-              h("span", { class: "sku" }, sku),
-              h("span", { class: `mark ${available ? "warn" : "bad"}` }, left),
-            ),
-          );
-        }),
+        { class: "products low-stock" },
+        [...stocks]
+          .sort((one, other) => Math.sign(one.available) - Math.sign(other.available))
+          .map(({ product_id, name, sku, available, short }) => {
+            const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);
+            const left = short ? texts("stock")("units_short", { units }) : t("left", { quantity: units });
+            return h(
+              "li",
+              { key: product_id },
+              h(
+                "a",
+                { href: href("stock", product_id) },
+                h(Picture, { till, id: product_id }),
+                h("span", { class: "name" }, name),
+                h("span", { class: "sku" }, sku),
+                h("span", { class: `mark ${available ? "warn" : "bad"}` }, left),
+              ),
+            );
+          }),
       ),
     ]),
   );
+}
+
+/** @param {{till: Till, id: string}} props */
+function Picture({ till, id }) {
+  const photo = usePhoto(till.copy.catalogue.get(id), till.isOnline);
+  return h("span", { class: "stock-picture" }, photo ? h("img", { src: photo, alt: "" }) : icon("stock"));
 }
 
 /** @param {unknown} error */

@@ -5,7 +5,6 @@ import { money, number } from "../../ui/formats.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { texts } from "../../ui/texts.js";
-import { ALL } from "../scope.js";
 import { AVERAGE } from "./breakdowns.js";
 import { changeColumn, keyFigures } from "./figures.js";
 import { readMargins, sumMargins } from "./margins.js";
@@ -27,11 +26,11 @@ export async function readLocations({ from, to }) {
 
 /** Only the report on margins knows which sales had no cost. @param {Days} days */
 async function readWithCosts(days) {
-  const [figures, margins] = await Promise.all([
-    readLocations(days),
-    may("report_margins") ? readMargins({ ...days, location: ALL }, "month") : [],
-  ]);
-  return { ...figures, costs: sumMargins(margins) };
+  const figures = await readLocations(days);
+  // A manager of some locations may not ask for the whole chain.
+  const shops = may("report_margins") ? figures.shops : [];
+  const margins = await Promise.all(shops.map(({ location }) => readMargins({ ...days, location }, "month")));
+  return { ...figures, costs: sumMargins(margins.flat()) };
 }
 
 /** @param {ReportProps} props */

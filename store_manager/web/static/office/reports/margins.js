@@ -76,6 +76,7 @@ export function Margins(props) {
     const sums = sumMargins(rows);
     const sumsBefore = before && sumMargins(before);
     const writtenOff = totalFigure("written_off", rows, before, (row) => row.written_off);
+    const note = before?.length === 0 && t("no_earlier_sales");
     const hasWriteOffs = Number(writtenOff.value) > 0;
     // As with the whole, a margin that leaves out some sales is not compared.
     const isCosted = (/** @type {Margin} */ row) => Number(row.revenue) === Number(row.costed_revenue);
@@ -83,9 +84,14 @@ export function Margins(props) {
     return [
       keyFigures(
         [
-          totalFigure("revenue", rows, before, (row) => row.revenue),
-          { name: "margin", value: sums.margin, before: sumsBefore?.margin, note: explainMargin(sums, sumsBefore) },
-          { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true },
+          { ...totalFigure("revenue", rows, before, (row) => row.revenue), note },
+          {
+            name: "margin",
+            value: sums.margin,
+            before: sumsBefore?.margin,
+            note: explainMargin(sums, sumsBefore) || note,
+          },
+          { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true, note },
           hasWriteOffs && { ...writtenOff, wish: "less" },
         ],
         contrastWith(props.earlier),

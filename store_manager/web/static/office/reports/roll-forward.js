@@ -92,7 +92,11 @@ export function RollForward({ days }) {
                 title: t("at_cost"),
                 isNumber: true,
                 cell: (row) => [
-                  h(isBalance(row.figure) ? "strong" : "span", null, money(row.value)),
+                  h(
+                    isBalance(row.figure) ? "strong" : "span",
+                    { class: Number(row.value) ? undefined : "soft" },
+                    money(row.value),
+                  ),
                   row.unknown !== 0 && h("div", { class: "soft small" }, t("unknown_count", { count: row.unknown })),
                 ],
               },
@@ -101,9 +105,7 @@ export function RollForward({ days }) {
           hasUnknown && footnote(t("unknown_units_text")),
           Number(late) !== 0 && footnote(t("booked_late", { amount: money(late) })),
         ),
-        chosen
-          ? h(Stocks, { key: chosen, days, figure: chosen })
-          : h(Empty, { title: t("no_figure"), text: t("choose_figure") }),
+        chosen && h(Stocks, { key: chosen, days, figure: chosen }),
       );
       return [keyFigures(main.map(({ figure, value }) => ({ name: `figure_${figure}`, value }))), details];
     },

@@ -8,6 +8,7 @@ import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { useScanField } from "../scan/scan-field.js";
 import { UnlistedReturn } from "./goods.js";
 import { OrderPage } from "./order.js";
@@ -46,16 +47,19 @@ function Lists({ till, text, period, setPeriod }) {
   const link = (name, ...parts) =>
     h("a", { href: href("orders", ...parts), "aria-current": text === (parts[0] ?? "") ? "page" : undefined }, t(name));
   /** @param {"PAID" | "CONFIRMED"} status */
-  const openOrders = (status) => [
-    h("h2", null, t(`list_${status}`)),
-    h(OrderList, {
-      label: t(`list_${status}`),
-      query: { status, sort: "oldest", location: till.namedLocation },
-      isByPickup: true,
-      linkTo,
-      empty: h("p", { class: "soft" }, t(`none_${status}`)),
-    }),
-  ];
+  const openOrders = (status) =>
+    h(
+      "section",
+      { class: "open-orders" },
+      h("h2", null, t(`list_${status}`)),
+      h(OrderList, {
+        label: t(`list_${status}`),
+        query: { status, sort: "oldest", location: till.namedLocation },
+        isByPickup: true,
+        linkTo,
+        empty: h("p", { class: "soft" }, icon("check"), t(`none_${status}`)),
+      }),
+    );
   const past = () =>
     h(OrderList, {
       label: t("past"),

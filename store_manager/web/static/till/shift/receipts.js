@@ -42,7 +42,7 @@ export function Receipts({ shift: { till, shift, receipts: count } }) {
   );
   return h(
     "div",
-    { class: "card order-card" },
+    { class: "card order-card shift-receipts" },
     h("h3", null, t("receipts")),
     list({
       label: t("receipts"),
