@@ -14,6 +14,10 @@ def new_customer(site):
     return site.post("/users", {"name": f"Zoé {unique_word()}", "email": f"{unique_word()}@example.com"})
 
 
+def find_missing(texts, paper):
+    return [text for text in texts if text not in " ".join(paper.split())]
+
+
 def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_part(page, site, seller):
     bike, bell, zoe = site.product(0, price="100.00"), site.product(price="10.00"), new_customer(site)
     page.sign_in("clerk")
@@ -37,11 +41,8 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.click("Cash")
     page.see("Still to pay: $84.98", "Give $20.00 in change.", "Waiting for: 1")
     page.click("Print the receipt")
-    paper = printed(page)
-    assert "Pick-up: 2031-05-04 Call first" in " ".join(paper.split())
-    assert [
-        text for text in (bike["name"], zoe["name"], "Call first", "50.00", "20.00", "84.98") if text not in paper
-    ] == []
+    expected = (bike["name"], zoe["name"], "Pick-up: 2031-05-04 Call first", "50.00", "20.00", "84.98")
+    assert find_missing(expected, printed(page)) == []
 
     page.driver.refresh()
     page.click("Change the items")
