@@ -39,7 +39,7 @@ export function ticksFor(values) {
 export const hourName = (hour) => timeOfDay(`${hour}:00`, { hour: "numeric" });
 
 /**
- * Draw the revenue of each hour of the day, with that of earlier days behind it.
+ * Draw the revenue of each hour of the day, with that of earlier days beside it.
  * @param {Series<{ hour: number, revenue: string }>} now @param {Series<{ hour: number, revenue: string }>} [before]
  */
 export function hourPlot(now, before) {
@@ -83,14 +83,16 @@ export function dayPlot(label, now, before, unit = unitFor(now.days)) {
   return columnPlot(label, slots, now.days, before?.days);
 }
 
-/** @param {string} label @param {Slot[]} slots @param {Range} days @param {Range} [earlier] */
-function columnPlot(label, slots, days, earlier) {
+/** @param {string} label @param {Slot[]} slots @param {Range} days @param {Range} [earlierDays] */
+function columnPlot(label, slots, days, earlierDays) {
+  // Earlier days without any amount get no columns and no key.
+  const earlier = slots.some(({ before }) => Number(before?.amount)) ? earlierDays : undefined;
   const ticks = ticksFor(slots.flatMap(({ now, before }) => [now, before].map((one) => Number(one?.amount ?? 0))));
   const low = ticks[0];
   const high = ticks[ticks.length - 1];
   const y = (/** @type {number} */ value) => TOP + (HEIGHT * (high - value)) / (high - low);
   const slotPercent = 100 / slots.length;
-  const widthPercent = (earlier ? 52 : 68) / Math.max(slots.length, MIN_SLOTS);
+  const widthPercent = (earlier ? 38 : 68) / Math.max(slots.length, MIN_SLOTS);
   const middleOf = (/** @type {number} */ place) => (place + 0.5) * slotPercent;
 
   /** @param {Value} value @param {number} middle @param {string} look */
@@ -104,9 +106,9 @@ function columnPlot(label, slots, days, earlier) {
     );
   }
 
-  const shift = earlier ? widthPercent / 4 : 0;
+  const shift = earlier ? widthPercent / 2 : 0;
   const columns = slots.map(({ now, before }, place) => [
-    before && column(before, middleOf(place) + shift, "before-column"),
+    earlier && before && column(before, middleOf(place) + shift, "before-column"),
     now && column(now, middleOf(place) - shift, Number(now.amount) < 0 ? "negative" : ""),
   ]);
   const grid = ticks.map((tick) => [
