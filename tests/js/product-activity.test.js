@@ -4,6 +4,7 @@ import {
   countSold,
   findLatestSales,
   findPromised,
+  newestOf,
   readFirstPages,
 } from "../../store_manager/web/static/office/products/activity.js";
 
@@ -45,6 +46,14 @@ test("movements that end early count only for the whole days that they cover", (
 
 test("an order that was handed over in parts is one of the latest sales, and a failed sale is none", () => {
   assert.deepEqual(Object.fromEntries(findLatestSales(MOVEMENTS)), { "in parts": 6, "sold short": 2 });
+});
+
+test("the recent sales go by the time of the sale, whenever it was uploaded", () => {
+  const orders = [6, 8, 9, 13, 21, 30, 28].map((day) => ({ day, created_at: new Date(2026, 11, day).toISOString() }));
+  assert.deepEqual(
+    newestOf(orders).map(({ day }) => day),
+    [30, 28, 21, 13, 9],
+  );
 });
 
 test("an open order promises the units that it has yet to hand over, also those in packs", () => {

@@ -10,10 +10,12 @@ import { useListState } from "../../ui/list/address.js";
 import { Chip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
+import { isLimited } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { language, texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 
 /** @import { Invoice } from "../../shared/invoices.js" */
 
@@ -37,11 +39,12 @@ export function View() {
       rows: pages,
       keyOf: (invoice) => invoice.number,
       linkTo: (invoice) => href("sales", invoice.order_id),
-      empty: h(Empty, { title: t("none"), text: t("none_text") }),
+      pictureOf: () => h("span", { class: "thumbnail initial" }, icon("file")),
+      empty: h(Empty, { title: isLimited() ? t("none_of_own_locations") : t("none"), text: t("none_text") }),
       columns: [
         { title: t("invoice"), cell: (invoice) => h("span", { class: "number" }, titleOf(invoice)), note: noteOf },
         { title: t("issued_on"), place: "note", cell: (invoice) => dayCell(invoice.issued_on) },
-        { title: t("customer"), place: "note", isLong: true, cell: (invoice) => invoice.buyer.name },
+        { title: t("customer"), place: "note", cell: (invoice) => invoice.buyer.name },
         Boolean(pages.data?.some((invoice) => invoice.due_on)) && {
           title: t("due_on"),
           cell: (invoice) => invoice.due_on && dayCell(invoice.due_on),
@@ -68,7 +71,7 @@ export function View() {
 }
 
 /** @param {string} day */
-const dayCell = (day) => h("span", { class: "number" }, date(day));
+const dayCell = (day) => h("span", { class: "number soft" }, date(day));
 
 /** The API finds only a whole number. For other words, the pages are read and filtered here. @param {string} search @param {string} month @param {string} [cursor] */
 async function findPage(search, month, cursor) {

@@ -15,6 +15,8 @@ import { call, Refused } from "../../ui/api.js";
 export const PAGE_SIZE = 100;
 const MAX_PAGES = 3;
 const MAX_RECENT_SALES = 5;
+/** An offline sale is recorded late, so more are read than shown. */
+const MAX_READ_SALES = 80;
 const SOLD_DAYS = 30;
 const DAY_MS = 86_400_000;
 
@@ -66,7 +68,7 @@ export function countSold({ rows, isComplete }, now) {
   return { units, days, isComplete: covered > 0 };
 }
 
-/** Return the units of the latest sales by order, newest first. @param {Movement[]} movements */
+/** Return the units by order of the sales that were recorded last. @param {Movement[]} movements */
 export function findLatestSales(movements) {
   /** @type {Map<string, number>} */
   const unitsByOrder = new Map();
@@ -75,8 +77,14 @@ export function findLatestSales(movements) {
       unitsByOrder.set(movement.order_id, (unitsByOrder.get(movement.order_id) ?? 0) + unitsSoldBy(movement));
     }
   }
-  return new Map([...unitsByOrder].filter(([, units]) => units > 0).slice(0, MAX_RECENT_SALES));
+  return new Map([...unitsByOrder].filter(([, units]) => units > 0).slice(0, MAX_READ_SALES));
 }
+
+/** Return the sales that were made last, newest first. @param {Order[]} orders */
+export const newestOf = (orders) =>
+  [...orders]
+    .sort((one, other) => Date.parse(other.created_at) - Date.parse(one.created_at))
+    .slice(0, MAX_RECENT_SALES);
 
 /**
  * Return the orders that have units of a product, also in packs.
@@ -123,7 +131,7 @@ export async function readSalesFromStock(product_id, location, now, mayListOrder
   const unitsByOrder = findLatestSales(movements.rows);
   const query = { ids: [...unitsByOrder.keys()].join() };
   const orders = query.ids && mayListOrders ? (await call("GET", "/orders", { query })).orders : [];
-  const rows = orders.map((order) => ({ order, units: unitsByOrder.get(order.order_id) ?? 0 }));
+  const rows = newestOf(orders).map((order) => ({ order, units: unitsByOrder.get(order.order_id) ?? 0 }));
   return { rows, isComplete: true, sold: countSold(movements, now) };
 }
 

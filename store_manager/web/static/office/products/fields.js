@@ -80,11 +80,9 @@ export function ProductFields({ values, measured, isNew }) {
     ),
   ];
   const stock = [
-    columns(
-      isNew && field("unit", { kind: "select", options: units }),
-      isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
-      minimumField(measured),
-    ),
+    isNew && field("unit", { kind: "select", options: units }),
+    isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
+    minimumField(measured),
     isNew && Boolean(parseUnits(values.quantity, measured)) && originField(values),
   ];
   const folded = [

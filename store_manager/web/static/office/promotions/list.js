@@ -78,7 +78,7 @@ export function Overview() {
           place: "note",
           cell: describeDates,
           note: describeLimits,
-          brief: (one) => `${describeDates(one)}. ${describeLimits(one)}`,
+          brief: (one) => h("span", { class: "promotion-when" }, `${describeDates(one)}. ${describeLimits(one)}`),
         },
         { title: t("status"), place: "figure", cell: statusMark },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },

@@ -44,7 +44,7 @@ export function valueFigure(product, { value, quantity }) {
     return null;
   }
   if (value === null) {
-    return { label, value, note: records("no_cost") };
+    return { label, value, note: records("no_value") };
   }
   const cost = preciseMoney((Number(value) * (product.price_per ?? 1)) / quantity);
   return { label, value: money(value), note: records("average_cost", { cost, unit: costUnitOf(product) }) };
