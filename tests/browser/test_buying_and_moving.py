@@ -130,7 +130,7 @@ def test_a_single_shop_orders_packs_from_a_new_supplier_and_prints_the_order(pag
     page.see("Mark this as ordered?")
     page.click("Mark as ordered")
     page.see(f"Ordered {name}", "$56.34")
-    assert page.row(tea["name"]).endswith("T-1 24 2 \N{MULTIPLICATION SIGN} 12 2.035 $48.84")
+    assert page.row(tea["name"]).endswith("T-1 24 2 \N{MULTIPLICATION SIGN} 12 $2.035 $48.84")
     page.click("Print")
     printed = "return document.getElementById('receipt')?.contentDocument.body?.textContent.includes('T-1')"
     page.wait(lambda: page.driver.execute_script(printed), "the printed order")
@@ -166,7 +166,7 @@ def test_a_clerk_scans_a_part_of_an_order_on_a_phone_and_sees_no_cost(page, site
     dispatched(site, "/purchase-orders", **order)
     page.sign_in("clerk")
     page.open("/office#/delivery", width=390)
-    page.see("expected. If these are")
+    page.wait(lambda: page.driver.find_elements("css selector", ".expected-goods"), "the expected deliveries")
     page.driver.execute_script(
         """
         document.querySelector("details").open = true;
@@ -257,7 +257,7 @@ def test_a_delivery_with_surprises_is_booked_corrected_and_labelled(page, site):
     page.fill(f"Right unit cost of {tea['name']}", "1,5")
     page.check("correcting-costs")
     page.click("Save")
-    page.see("Correction of costs", f"{tea['name']} costs 1.50")
+    page.see("Correction of costs", f"{tea['name']} costs $1.50")
     assert held(site, tea) == (8, "11.40")
     page.click("Change the expected day")
     page.click("Cancel")
@@ -293,7 +293,7 @@ def test_a_products_levels_lead_to_a_suggestion_and_in_one_step_to_a_draft(page,
     page.click("Purchase orders")
     page.click("What to reorder")
     page.fill("Location", "North")
-    page.see(f"{tea['sku']} Reorder point 0, target 20 0 — 24", "Product In stock Sold Order")
+    page.see(f"{tea['sku']} Reorder point 0, target 20 0 — 24", "Product In stock Sold Order", "Total $29.63")
     page.check("suggestions")
     tap_twice(page, f"Create a draft for {name}")
     page.see("Deliver to North", "$29.63")

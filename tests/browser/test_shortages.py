@@ -49,7 +49,7 @@ def test_an_abandoned_basket_and_a_corrected_typo_leave_nothing_in_the_stock(pag
 
 
 def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_count(page, site):
-    tea = site.product(1, reorder_points={"main": 2}, reorder_targets={"main": 12})
+    tea = site.product(1, cost="1.00")
     open_counter(page)
     scan(page, f"3*{tea['barcode']}")
     sell_anyway(page)
@@ -61,17 +61,22 @@ def test_a_short_sale_whose_response_is_lost_counts_once_and_home_asks_for_a_cou
     assert figures(site, tea) == (0, 0, 2)
 
     page.open("/office#/purchases/suggestions")
-    assert "2 short" in page.row(tea["name"])
+    assert "From sales: reorder point 2, target 5 0 2 short 3 7" in page.row(tea["name"])
+    page.see("Point: the sales of 14 days, for delivery and reserve. Target: 30 days more.")
     page.open("/office")
     page.click("1 shortage")
     page.see(f"{tea['name']} Oversold: count it 2 short")
     page.check("home-short")
+    page.open("/office#/delivery")
+    page.fill("Scan a barcode", tea["barcode"] + Keys.ENTER)
+    page.click("Save the delivery")
+    page.see("Product Before Difference Already sold Now", f"{tea['sku']} 0 +1 1 0")
     page.open(f"/office#/stock/{tea['product_id']}")
-    page.see("2 short", "Sold beyond the stock: 2.")
+    page.see("1 short", "Sold beyond the stock: 1.")
     page.click("Recount")
     page.fill("Quantity counted", "4" + Keys.ENTER)
     page.see("4 available")
-    page.see_no("2 short")
+    page.see_no("1 short")
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_4")

@@ -3,8 +3,9 @@
 import { roleName } from "../../session/pins.js";
 import { CustomerName, methodName } from "../../shared/orders/labels.js";
 import { differenceMark } from "../../shared/shift-report.js";
+import { ActionMenu } from "../../ui/action-menu.js";
 import { call, download } from "../../ui/api.js";
-import { date, dateTime, money, today } from "../../ui/formats.js";
+import { date, dateTime, money, preciseMoney, time, today } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
 import { Chip } from "../../ui/list/chips.js";
@@ -17,6 +18,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { readSignature, tillName } from "../../ui/shop-names.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"Change">} Change */
@@ -36,7 +38,30 @@ const KINDS = /** @type {const} */ ([
   "ACCESS_KEY",
 ]);
 const SELECTIONS = /** @type {const} */ (["discounts", "refunds"]);
-const MONEY_FIELDS = ["expected", "counted", "left_in_drawer", "discount"];
+const MONEY_FIELDS = [
+  "expected",
+  "counted",
+  "left_in_drawer",
+  "discount",
+  "paid",
+  "price",
+  "sale_price",
+  "cost",
+  "amount",
+  "minimum",
+];
+
+/** @type {Record<string, import("../icons.js").IconName | undefined>} */
+const ICON_OF_KIND = {
+  ORDER: "sales",
+  TILL: "payments",
+  GIFT_CARD: "payments",
+  PRODUCT: "products",
+  PROMOTION: "products",
+  STOCK: "stock",
+  USER: "customers",
+  STAFF: "customers",
+};
 
 /** The view that shows each kind of thing. @type {Record<string, string>} */
 const VIEW_OF_KIND = {
@@ -84,7 +109,11 @@ export function View() {
     h(
       Heading,
       { title: t("title") },
-      h(Action, { run: () => download("/changes", query, `changes-${today()}.csv`), class: "quiet" }, t("download")),
+      h(
+        ActionMenu,
+        { name: texts("list")("actions") },
+        h(Action, { run: () => download("/changes", query, `changes-${today()}.csv`) }, t("download")),
+      ),
     ),
     list({
       label: t("title"),
@@ -98,6 +127,7 @@ export function View() {
       rows: pages,
       wraps: true,
       linkTo: addressOf,
+      pictureOf: (change) => h("span", { class: "kind-icon" }, icon(ICON_OF_KIND[change.kind ?? ""] ?? "setup")),
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("no_match"), text: t(query.by ? "whole_name" : "none_text") },
       columns: [
@@ -105,16 +135,19 @@ export function View() {
         {
           title: t("who"),
           place: "note",
-          cell: (change) => h("span", { class: "number" }, namePerson(change)),
+          cell: (change) => h("span", { class: change.by ? "number" : "number soft" }, namePerson(change)),
           note: nameOther,
           brief: (change) => [namePerson(change), nameOther(change)].filter(Boolean).join(", "),
         },
-        { title: t("when"), place: "note", cell: (change) => h("span", { class: "number" }, dateTime(change.at)) },
+        { title: t("when"), place: "note", cell: (change) => h("span", { class: "number" }, showMoment(change.at)) },
         { title: t("amount"), place: "figure", isNumber: true, cell: describeAmount },
       ],
     }),
   ];
 }
+
+/** Today's changes need no date. @param {string} moment */
+const showMoment = (moment) => (date(moment) === date(today()) ? time(moment) : dateTime(moment));
 
 /** @param {Change} change */
 function namePerson({ by }) {
@@ -144,7 +177,7 @@ function nameChange(change) {
   const customer = kind === "USER" && addressOf(change) && may("get_user") && h(CustomerName, { id });
   const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label);
   const what = translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
-  return [what, " ", h("span", { class: "soft details" }, name)];
+  return [what, " ", h("span", { class: "soft details change-name" }, name)];
 }
 
 /** @param {Change} change */
@@ -185,5 +218,6 @@ function describeValue(name, value) {
     return texts("edits")("none");
   }
   const write = name === "role" ? roleName : name.endsWith("_method") ? methodName : String;
-  return MONEY_FIELDS.includes(name) ? money(value) : write(value);
+  const isAmount = MONEY_FIELDS.includes(name) && /^-?\d+(\.\d+)?$/.test(value);
+  return isAmount ? preciseMoney(value) : write(value);
 }

@@ -3,14 +3,15 @@
 import { Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { useLeaveQuestion } from "../../ui/leaving.js";
-import { Action, Empty } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h, useRef, useState } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { nameCell, nameOf } from "../goods/catalogue.js";
 import { focusPicker, Picker } from "../goods/picker.js";
-import { isMeant, removeButton } from "../goods/tally-view.js";
+import { isMeant, removeButton, scanPrompt } from "../goods/tally-view.js";
 import { unitOf } from "../goods/units.js";
+import { Section } from "../section.js";
 import { addUnits, parseQuantity } from "./lines.js";
 import { idOf } from "./list.js";
 import { input, linkButton } from "./parts.js";
@@ -145,21 +146,25 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
   }
 
   return [
-    children,
-    h(Picker, { onPick, onBusy: setScanning }),
-    lines.length ? h("ul", { class: "goods-lines" }, lines.map(drawLine)) : h(Empty, { title: t("no_lines") }),
-    total,
+    h("div", { class: "card stack" }, children),
+    h(
+      Section,
+      { title: t("lines"), class: "scanned" },
+      h(Picker, { onPick, onBusy: setScanning }),
+      lines.length ? h("ul", { class: "goods-lines" }, lines.map(drawLine)) : scanPrompt(t("first_line")),
+      total,
+    ),
     h(
       "div",
-      { class: "columns" },
-      input(t("expected_on_optional"), day, setDay, { type: "date" }),
+      { class: "card columns" },
+      input(t("expected_on_optional"), day, setDay, { type: "date", class: day ? "" : "is-empty" }),
       input(texts(area)("note"), note, setNote, { maxLength: 500 }),
     ),
     h(
       "div",
-      { class: "buttons" },
-      h(Action, { run: onSave, disabled: isScanning }, t("save_draft")),
+      { class: "buttons draft-end" },
       linkButton(draft ? href(area, idOf(draft)) : href(area), texts("ui")("cancel")),
+      h(Action, { run: onSave, disabled: isScanning }, t("save_draft")),
     ),
   ];
 }

@@ -71,6 +71,7 @@ export function useList({ area, load, parties, columns = [], status: firstStatus
         note: (row) => h("span", { class: "number" }, date(String(row.created_at))),
       },
       { ...parties, place: "note", isLong: true },
+      { title: t("lines"), cell: (row) => h("span", { class: "number" }, t("products", { count: row.items.length })) },
       {
         title: t("expected_on"),
         cell: (row) => row.expected_on && h("span", { class: "number" }, date(row.expected_on)),

@@ -160,7 +160,11 @@ export function history(area, consignment, more) {
     }),
   );
   const note = signatureOf({ made_at: consignment.created_at, made_by: consignment.created_by });
-  return h(Section, { title: t("history") }, entryList([...entries.reverse(), h(Entry, { name: t("created"), note })]));
+  return h(
+    Section,
+    { title: t("history"), class: "timeline" },
+    entryList([...entries.reverse(), h(Entry, { name: t("created"), note })]),
+  );
 }
 
 /**

@@ -13,6 +13,7 @@ import { linkButton } from "../consignments/parts.js";
 import { BATCH_TIMEOUT_MS, readUndone } from "../goods/batches.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits } from "../goods/units.js";
+import { icon } from "../icons.js";
 import { FileImport } from "../import/file.js";
 import { Finding } from "../section.js";
 
@@ -110,7 +111,8 @@ function Expected() {
     h(
       "details",
       { class: "card expected-goods" },
-      h("summary", null, t("expected", { count: links.length })),
+      h("summary", null, icon("truck"), t("expected", { count: links.length })),
+      h("p", null, t("expected_text")),
       h(
         "div",
         { class: "buttons" },

@@ -6,7 +6,7 @@ import { dateTime } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { LocationChip } from "../../ui/list/chips.js";
 import { MAIN, useLocation } from "../../ui/locations.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action, Empty, Notice } from "../../ui/notice.js";
 import { h, useEffect, useLayoutEffect, useMemo, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
@@ -43,9 +43,9 @@ export const isMeant = async (units, product) =>
 /**
  * `area` names the texts and the stored list, of which each location has its own.
  * `review` returns the ids of the products that may fall below their reservations, or null to book nothing.
- * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, buttons?: ComponentChildren, children?: ComponentChildren }} props
+ * @param {{ area: "delivery" | "stocktake", send: Send, review?: (lines: PlacedLine[]) => Promise<string[] | null>, buttons?: ComponentChildren, tips?: ComponentChildren, children?: ComponentChildren }} props
  */
-export function TallyView({ area, send, review, buttons, children }) {
+export function TallyView({ area, send, review, buttons, tips, children }) {
   const own = texts(area);
   const isCount = area === "stocktake";
   const current = useLocation();
@@ -200,7 +200,7 @@ export function TallyView({ area, send, review, buttons, children }) {
       { class: "card stack scanned" },
       h(Picker, { onPick, onBusy: setScanning }),
       pending && !isBooking && h(Notice, { kind: "warn" }, t("pending", { button: own("book") })),
-      lines.length === 0 && booked.length === 0 && scanPrompt(own("empty"), own("explanation")),
+      lines.length === 0 && booked.length === 0 && [scanPrompt(own("empty"), own("explanation")), tips],
       lines.length > 0 && [list, end],
       booked.length > 0 &&
         h(Result, { key: booked[0].batchId, booked, isCount, title: own("booked", { count: booked.length }) }),
@@ -208,9 +208,8 @@ export function TallyView({ area, send, review, buttons, children }) {
   ];
 }
 
-/** Stands in place of the scans until the first one. @param {string} title @param {string} text */
-export const scanPrompt = (title, text) =>
-  h("div", { class: "scan-prompt" }, icon("scan"), h("h2", null, title), h("p", { class: "soft" }, text));
+/** Stands in place of the scans until the first one. @param {string} title @param {string} [text] */
+export const scanPrompt = (title, text) => h(Empty, { picture: icon("scan"), title, text });
 
 /** @param {Item} product @param {() => void} remove @param {boolean} [disabled] */
 export function removeButton(product, remove, disabled = false) {

@@ -9,7 +9,7 @@ import { useListState } from "../../ui/list/address.js";
 import { list } from "../../ui/list/list.js";
 import { useLoad, usePages } from "../../ui/loading.js";
 import { Action } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { signedBy } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
@@ -92,6 +92,9 @@ export function EarlierImports({ imports, undos, onUndone }) {
   const files = pages.data?.filter(
     (batch, index, all) => all.findIndex((one) => one.reference === batch.reference) === index,
   );
+  // The search appears with the first import, and stays while it finds nothing.
+  const isSearchable = useRef(false);
+  isSearchable.current ||= Boolean(state.words || files?.length || pages.hasMore);
   return h(
     Section,
     { title: t("earlier") },
@@ -106,7 +109,7 @@ export function EarlierImports({ imports, undos, onUndone }) {
     list({
       label: t("earlier"),
       state,
-      search: t("find_earlier"),
+      search: isSearchable.current && t("find_earlier"),
       rows: { ...pages, data: files },
       keyOf: (batch) => batch.batch_id,
       empty: h("p", { class: "soft" }, t("no_earlier")),

@@ -6,7 +6,7 @@ import { explain, Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, fromShopClock } from "../../ui/formats.js";
 import { loadLocations } from "../../ui/locations.js";
-import { Action, Notice } from "../../ui/notice.js";
+import { Action } from "../../ui/notice.js";
 import { h, useLayoutEffect, useRef, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
@@ -269,11 +269,15 @@ export function FileImport({ undos, only, location = "", onImported }) {
         onClose: () => showOptions(false),
       }),
     !preview && progress.bar,
-    obstacle &&
-      (obstacle.missing
-        ? h(MissingOption, { name: obstacle.missing, why: obstacle.why, onApply: readWith })
-        : h(Notice, { kind: "bad" }, obstacle.why)),
-    isStopped && h("p", null, h(Action, { class: "quiet", run: () => readWith({}) }, t("read_again"))),
+    obstacle?.missing
+      ? h(MissingOption, { name: obstacle.missing, why: obstacle.why, onApply: readWith })
+      : (obstacle || isStopped) &&
+        h(
+          "div",
+          { class: obstacle ? "card obstacle" : "" },
+          obstacle && h(Finding, { kind: "bad" }, obstacle.why),
+          isStopped && h(Action, { class: "quiet", run: () => readWith({}) }, t("read_again")),
+        ),
     layout &&
       h(LayoutCheck, {
         layout,

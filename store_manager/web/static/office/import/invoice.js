@@ -66,7 +66,12 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
       ...changes.map((one) => describeValues(sheet, one)),
     ];
     return [
-      found && h("div", { class: "soft small" }, found.filter(Boolean).join(" · ")),
+      found &&
+        h(
+          "div",
+          { class: "soft small line-facts" },
+          found.filter(Boolean).map((fact) => [h("span", null, fact), " "]),
+        ),
       skip && h("div", { class: "soft small" }, t("line_skipped", { why: skip.message })),
       fault &&
         h(

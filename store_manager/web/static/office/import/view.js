@@ -45,7 +45,7 @@ export function View() {
     { class: "stack import" },
     h(Heading, { title: t("title") }),
     may("read_spreadsheet") && h(FileImport, { undos: changes.undos, onImported: count("imports") }),
-    h(Section, { title: t("export"), note: t("export_text") }, h("div", { class: "buttons" }, exports)),
+    h(Section, { title: t("export"), note: t("export_text") }, h("div", { class: "exports" }, exports)),
     may("list_batches") && h(EarlierImports, { ...changes, onUndone: count("undos") }),
   );
 }

@@ -3,12 +3,12 @@
 import { pricedAt } from "../../shared/at-location.js";
 import { call, Refused, url } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
-import { parseWhole } from "../../ui/formats.js";
+import { money, parseWhole } from "../../ui/formats.js";
 import { Heading } from "../../ui/heading.js";
 import { LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { useLocation } from "../../ui/locations.js";
-import { Action } from "../../ui/notice.js";
+import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { Select } from "../../ui/select.js";
 import { table } from "../../ui/table.js";
@@ -17,7 +17,7 @@ import { listAll, nameCell, nameOf, salePriceOf } from "../goods/catalogue.js";
 import { refreshCatalogue } from "../goods/catalogue-copy.js";
 import { CategorySelect } from "../goods/category-select.js";
 import { focusPicker, Picker } from "../goods/picker.js";
-import { removeButton, scanPrompt } from "../goods/tally-view.js";
+import { removeButton } from "../goods/tally-view.js";
 import { showPrice } from "../goods/units.js";
 import { OwnBarcodes } from "./own-barcodes.js";
 
@@ -162,7 +162,7 @@ function Labels({ first }) {
           ),
         ),
         lines.length === 0
-          ? scanPrompt(t("empty"), t("empty_text"))
+          ? h(Empty, { picture: sampleLabel(), title: t("empty"), text: t("empty_text") })
           : [
               list,
               h(OwnBarcodes, { products: lines.map((line) => line.product), onChanged: replace }),
@@ -179,6 +179,15 @@ function Labels({ first }) {
     count > 0 && count <= MAX_LABELS && sheets(lines, paper, location),
   ];
 }
+
+const sampleLabel = () =>
+  h(
+    "div",
+    { class: "sample-label", "aria-hidden": "true" },
+    t("product"),
+    h("div", { class: "sample-bars" }),
+    h("strong", null, money(12)),
+  );
 
 /** @param {Line} line */
 function copiesOf({ typed }) {

@@ -16,7 +16,7 @@ import { amountOf, itemOf, lastPrices, parseQuantity, quantityOfPacks, withTerms
 import { nameOf } from "../goods/catalogue.js";
 import { useCatalogue } from "../goods/catalogue-copy.js";
 import { costLabel, parseCost, unitsInput } from "../goods/units.js";
-import { opener } from "../section.js";
+import { iconButton } from "../section.js";
 import { findOrAddSupplier, listSuppliers, SupplierForm } from "../suppliers/form.js";
 import { partiesOf } from "./list.js";
 
@@ -171,7 +171,7 @@ export function OrderDraft({ draft, known = [], supplierId }) {
           "div",
           { class: "toolbar" },
           h(Select, { label: t("supplier"), value: supplier_id ?? typedName ?? "", options, onChange: setChosenId }),
-          may("create_supplier") && opener(texts("suppliers")("new"), () => setAdding(true)),
+          may("create_supplier") && iconButton("plus", texts("suppliers")("new"), () => setAdding(true)),
           isChain() &&
             h(Select, { label: t("deliver_to"), value: location, options: locationOptions(), onChange: setLocation }),
         ),

@@ -5,7 +5,7 @@ import { printPurchaseOrder } from "../../shared/orders/printing.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
-import { decimalInput, money, number } from "../../ui/formats.js";
+import { money, number, preciseMoney } from "../../ui/formats.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -53,7 +53,7 @@ export const packsCell = (units, packs, product) =>
   );
 
 /** Return a unit cost with all its decimal places. @param {string | null} cost @param {Measured} product */
-export const showCost = (cost, product) => cost && [decimalInput(cost), priceUnitOf(product)].filter(Boolean).join("/");
+export const showCost = (cost, product) => cost && [preciseMoney(cost), priceUnitOf(product)].filter(Boolean).join("/");
 
 /** @param {{ order: Order, reload: () => Promise<void> }} props */
 export function OneOrder({ order, reload }) {

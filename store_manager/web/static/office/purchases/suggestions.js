@@ -1,7 +1,9 @@
 // What to reorder, by supplier, with each product's stock and recent sales.
 
+import { sum, toDecimal } from "../../shared/amounts.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
+import { money } from "../../ui/formats.js";
 import { useListState } from "../../ui/list/address.js";
 import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -9,11 +11,12 @@ import { useLocation } from "../../ui/locations.js";
 import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
-import { may } from "../../ui/session.js";
+import { may, shop } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { amountOf } from "../consignments/lines.js";
 import { nameCell } from "../goods/catalogue.js";
-import { showUnits } from "../goods/units.js";
+import { showUnits, unitsInput } from "../goods/units.js";
 import { Section } from "../section.js";
 import { findOrAddSupplier } from "../suppliers/form.js";
 import { packsCell, showCost } from "./one.js";
@@ -102,9 +105,37 @@ function unitsCell(row, units, others) {
   ];
 }
 
+/** Return the quantities of the columns that a phone leaves out. @param {Suggestion} row */
+function describeUnits(row) {
+  const names = /** @type {const} */ (["available", "incoming", "short", "sold", "sent"]);
+  return names
+    .filter((name) => name === "available" || row[name])
+    .map((name) => t(`units_${name}`, { units: showUnits(Number(row[name]), row) }))
+    .join(" · ");
+}
+
 /** @param {Suggestion} row */
 const describeLevels = (row) =>
-  t("levels", { point: showUnits(Number(row.point), row), target: showUnits(Number(row.target), row) });
+  t(row.reason === "SALES" ? "levels_from_sales" : "levels", {
+    point: showUnits(Number(row.point), row),
+    target: showUnits(Number(row.target), row),
+  });
+
+/** Say how sales give the levels. All products of a supplier have the same days. @param {Suggestion[]} rows */
+function explainDays(rows) {
+  const row = rows.find((one) => one.reason === "SALES");
+  return row && t("days_covered", { wait: Number(row.lead_days) + Number(row.safety_days), cover: row.cover_days });
+}
+
+/** @param {Suggestion[]} rows */
+function totalOf(rows) {
+  const places = shop()?.decimal_places ?? 2;
+  const amounts = rows.map((row) => {
+    const product = { ...row, options: null };
+    return amountOf({ product, quantity: unitsInput(row.quantity, row), cost: row.unit_cost ?? "" }, places) ?? 0n;
+  });
+  return money(toDecimal(sum(amounts), places));
+}
 
 /** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], reload: () => Promise<void> }} props */
 function Group({ rows, basis, drafts, reload }) {
@@ -150,11 +181,12 @@ function Group({ rows, basis, drafts, reload }) {
   /** @param {Suggestion} row */
   const describe = (row) => [
     nameCell({ ...row, options: null }, "products"),
-    row.reason === "LEVELS" && h("div", { class: "soft small" }, describeLevels(row)),
+    h("div", { class: "soft small narrow" }, describeUnits(row)),
+    h("div", { class: "soft small" }, describeLevels(row)),
     lacksCost(row) && h("span", { class: "failure" }, t("lacks_cost")),
     drafted.has(row.product_id) && h("span", { class: "mark" }, t("is_drafted")),
   ];
-  const buttons =
+  const button =
     mayDraft &&
     h(Action, { run: createDraft, class: "quiet", "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
   const note = supplier_id
@@ -166,7 +198,7 @@ function Group({ rows, basis, drafts, reload }) {
     : t(supplier ? "unknown_supplier" : "no_supplier_text");
   return h(
     Section,
-    { title: supplier ?? t("no_supplier"), note, buttons },
+    { title: supplier ?? t("no_supplier"), note, class: "to-reorder" },
     table({
       label: supplier ?? t("no_supplier"),
       rows: [...rows].sort((a, b) => a.name.localeCompare(b.name, language, { numeric: true })),
@@ -174,8 +206,13 @@ function Group({ rows, basis, drafts, reload }) {
       columns: [
         mayDraft && { title: t("chosen"), hasHiddenTitle: true, cell: tick },
         { title: texts("goods")("product"), cell: describe },
-        { title: t("in_stock"), isNumber: true, cell: (row) => unitsCell(row, row.available, ["incoming", "short"]) },
-        { title: t("sold"), isNumber: true, cell: (row) => unitsCell(row, row.sold, ["sent"]) },
+        {
+          title: t("in_stock"),
+          isNumber: true,
+          isWide: true,
+          cell: (row) => unitsCell(row, row.available, ["incoming", "short"]),
+        },
+        { title: t("sold"), isNumber: true, isWide: true, cell: (row) => unitsCell(row, row.sold, ["sent"]) },
         { title: t("to_order"), isNumber: true, cell: (row) => packsCell(row.quantity, row.packs, row) },
         seesCosts && {
           title: texts("goods")("unit_cost"),
@@ -185,5 +222,12 @@ function Group({ rows, basis, drafts, reload }) {
         },
       ],
     }),
+    h(
+      "div",
+      { class: "to-reorder-end" },
+      h("p", { class: "soft small" }, explainDays(rows)),
+      seesCosts && h("p", { class: "lines-total" }, t("total"), " ", totalOf(rows.filter(isChosen))),
+      button,
+    ),
   );
 }

@@ -4,7 +4,7 @@ import { methodKey } from "../../shared/orders/labels.js";
 import { Field, useForm } from "../../ui/form.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
+import { adder, Entry, entriesEnd, entryList, entryOpener, Section } from "../section.js";
 import { Editor, withEntry } from "./editing.js";
 
 /** @import { Edit, EditorProps, Shop } from "./editing.js" */
@@ -25,17 +25,14 @@ export function PaymentMethods({ shop, open }) {
   const entries = (shop.payment_methods ?? []).map((own) => {
     const edit = open((props) => h(MethodDialog, { ...props, own }));
     const note = t("method_code", { code: own.method });
-    return h(Entry, { name: own.name, note }, opener(ui("edit"), edit, `${ui("edit")} ${own.name}`));
+    return h(Entry, { name: own.name, note }, entryOpener(`${ui("edit")} ${own.name}`, edit));
   });
   const isFull = entries.length >= MAX_METHODS;
   return h(
     Section,
-    {
-      title: t("methods"),
-      note: t("methods_text", { most: MAX_METHODS }),
-      buttons: !isFull && opener(t("add_method"), add),
-    },
+    { title: t("methods"), note: t("methods_text", { most: MAX_METHODS }) },
     entries.length > 0 && entryList(entries),
+    !isFull && entriesEnd(adder(t("add_method"), add)),
   );
 }
 

@@ -11,7 +11,7 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, opener, Section } from "../section.js";
+import { adder, Entry, entriesEnd, entryList, entryOpener, opener, Section } from "../section.js";
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
@@ -86,6 +86,9 @@ export function View({ parts: [name, part] }) {
 /** @param {string} name @param {() => void} onClick */
 const editButton = (name, onClick) => opener(ui("edit"), onClick, `${ui("edit")} ${name}`);
 
+/** @param {string} name @param {() => void} onClick */
+const editArrow = (name, onClick) => entryOpener(`${ui("edit")} ${name}`, onClick);
+
 /** @param {Shop} shop @param {readonly (keyof Shop)[]} names */
 const values = (shop, names) =>
   h(
@@ -117,16 +120,19 @@ function taxes(shop, open) {
   const entries = shop.taxes.map((tax) => {
     const edit = open((props) => h(TaxDialog, { ...props, tax }));
     const note = [describeRates(tax), tax.number].filter(Boolean).join(" · ");
-    return h(Entry, { name: nameOfTax(tax), note }, editButton(`${nameOfTax(tax)} ${describeRates(tax)}`, edit));
+    return h(Entry, { name: nameOfTax(tax), note }, editArrow(`${nameOfTax(tax)} ${describeRates(tax)}`, edit));
   });
   return h(
     Section,
     {
-      title: t("taxes"),
+      title: t("tax_rates"),
       note: t(entries.length ? "taxes_text" : "no_taxes"),
-      buttons: [opener(t("use_preset"), choosePreset), opener(t("add_tax"), add)],
     },
     entries.length > 0 && entryList(entries),
+    entriesEnd(
+      adder(t("add_tax"), add),
+      h("button", { type: "button", class: "bare", onClick: choosePreset }, t("use_preset")),
+    ),
   );
 }
 
@@ -137,14 +143,15 @@ function classes(shop, open) {
     const edit = open((props) => h(ClassDialog, { ...props, taxClass }));
     const usual = taxClass.name === shop.default_tax_class && h("span", { class: "mark good" }, t("usual"));
     const name = nameOfClass(taxClass.name);
-    return h(Entry, { name, note: [describeClass(taxClass, shop.taxes), " ", usual] }, editButton(name, edit));
+    return h(Entry, { name, note: describeClass(taxClass, shop.taxes) }, usual, editArrow(name, edit));
   });
   return (
     entries.length > 0 &&
     h(
       Section,
-      { title: t("classes"), note: t("classes_text"), buttons: opener(t("add_class"), add) },
+      { title: t("classes"), note: t("classes_text") },
       entryList(entries),
+      entriesEnd(adder(t("add_class"), add)),
     )
   );
 }
@@ -174,12 +181,13 @@ function tills(shop, open) {
   const add = open((props) => h(TillDialog, props));
   const entries = shop.tills.map((till) => {
     const edit = open((props) => h(TillDialog, { ...props, till }));
-    return h(Entry, { name: tillLabel(till) }, editButton(nameOfTill(till), edit));
+    return h(Entry, { name: tillLabel(till) }, editArrow(nameOfTill(till), edit));
   });
   return h(
     Section,
-    { title: t("tills"), note: t("tills_text"), buttons: opener(t("add_till"), add) },
+    { title: t("tills"), note: t("tills_text") },
     entries.length > 0 && entryList(entries),
+    entriesEnd(adder(t("add_till"), add)),
   );
 }
 

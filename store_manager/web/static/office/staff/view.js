@@ -6,6 +6,8 @@ import { h } from "../../ui/preact.js";
 import { pageUrl } from "../../ui/routes.js";
 import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
+import { tipList } from "../section.js";
 import { Devices } from "./devices.js";
 import { Keys } from "./keys.js";
 import { People } from "./people.js";
@@ -13,8 +15,22 @@ import { People } from "./people.js";
 const t = texts("staff");
 
 export function View() {
-  const setUp = h("a", { class: "button", href: pageUrl("/sign-in") }, t("set_up"));
   return session()?.name
     ? [h(People, null), may("list_devices") && h(Devices, null), may("list_keys") && h(Keys, null)]
-    : [h(Heading, { title: t("title") }), h(Empty, { title: t("open"), text: t("open_text") }, setUp)];
+    : [h(Heading, { title: t("title") }), invitation()];
+}
+
+/** Stands in place of the lists while nobody has to sign in. */
+function invitation() {
+  const setUp = h("a", { class: "button", href: pageUrl("/sign-in") }, t("set_up"));
+  return h(
+    "div",
+    { class: "card stack" },
+    h(Empty, { picture: icon("customers"), title: t("open"), text: t("open_text") }, setUp),
+    tipList([
+      ["customers", t("tip_roles")],
+      ["sales", t("tip_pins")],
+      ["check", t("tip_devices")],
+    ]),
+  );
 }

@@ -16,10 +16,11 @@ const t = texts("state");
 export function Backup({ health, onDownload }) {
   return h(
     Section,
-    { title: t("backup"), note: t("backup_text") },
+    { title: t("backup") },
     [judgeBackup(health), ...judgeBackupDisk(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
       h(Finding, { kind }, t(text, values)),
     ),
+    h("p", { class: "soft small" }, t("backup_text")),
     health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),
     may("download_backup") && h(Download, { onDownload }),
   );

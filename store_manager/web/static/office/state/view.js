@@ -4,13 +4,12 @@ import { describeAlarms, judgeDisk, judgeMachines, judgeNodes, judgeSelling } fr
 import { call, Unanswered } from "../../ui/api.js";
 import { Heading } from "../../ui/heading.js";
 import { loaded, useLoad } from "../../ui/loading.js";
-import { Action } from "../../ui/notice.js";
 import { TECHNICAL_PAGES } from "../../ui/pages.js";
 import { h } from "../../ui/preact.js";
 import { pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
-import { Entry, entryList, Finding, Section } from "../section.js";
+import { Entry, entryList, Finding, iconButton, Section } from "../section.js";
 import { Backup } from "./backup.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -38,7 +37,7 @@ export function View() {
     h(Entry, { name: h("a", { href: pageUrl(`/${name}`) }, texts("ui")(`page_${name}`)), note: t(`about_${name}`) }),
   );
   return [
-    h(Heading, { title: t("title") }, h(Action, { run: health.reload, class: "quiet" }, t("check"))),
+    h(Heading, { title: t("title") }, iconButton("again", t("check"), health.reload)),
     loaded(health, (found) =>
       found ? describe(found, health.reload) : h("div", { class: "card" }, show({ kind: "bad", text: "unreachable" })),
     ),
@@ -75,7 +74,7 @@ function describe(health, reload) {
         describeAlarms(health).map((text) => h(Finding, { kind: "bad" }, text)),
         show(judgeSelling(health)),
         judgeDisk(health).map(show),
-        h("p", { class: "soft small" }, t("version", { version: health.version, build: health.build })),
+        h("p", { class: "soft small card-foot" }, t("version", { version: health.version, build: health.build })),
       ),
       h(Section, { title: t("nodes") }, describeMachines(health)),
     ),

@@ -11,6 +11,7 @@ import { nameOf } from "../goods/catalogue.js";
 import { MAX_BATCH_LINES } from "../goods/tally.js";
 import { TallyView } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits } from "../goods/units.js";
+import { tipList } from "../section.js";
 
 /** @import { PlacedLine, Send } from "../goods/tally-view.js" */
 
@@ -103,4 +104,11 @@ async function review(lines) {
   return isConfirmed ? rows.filter((row) => row.allowsShort).map((row) => row.product.product_id) : null;
 }
 
-export const View = () => h(TallyView, { area: "stocktake", send, review });
+export function View() {
+  const tips = tipList([
+    ["sales", t("tip_sales")],
+    ["stock", t("tip_all_units")],
+    ["check", t("tip_uncounted")],
+  ]);
+  return h(TallyView, { area: "stocktake", send, review, tips });
+}
