@@ -93,13 +93,16 @@ class _Converter(HTMLParser):
         self._styles = _STYLES
         self._row_classes: list[str] = []
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        classes = (dict(attrs).get("class") or "").split()
+    def _enter(self, tag: str, classes: list[str]) -> list[str]:
+        """Note the layout and the row that begin here, and return the selectors that fit the element."""
         if tag == "body" and "sheet" in classes:
             self._styles = _SHEET_STYLES
         elif tag == "tr":
             self._row_classes = classes
-        selectors = [tag, *(f".{name} {tag}" for name in self._row_classes), *(f".{name}" for name in classes)]
+        return [tag, *(f".{name} {tag}" for name in self._row_classes), *(f".{name}" for name in classes)]
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        selectors = self._enter(tag, (dict(attrs).get("class") or "").split())
         if tag in ("link", "img") and ".logo" not in selectors:
             return
         if tag in _LINES:
