@@ -6,7 +6,7 @@ import { OTHER_LANGUAGE } from "../ui/language.js";
 import { useLoad } from "../ui/loading.js";
 import { useLocation } from "../ui/locations.js";
 import { h, useState } from "../ui/preact.js";
-import { href, useRoute } from "../ui/routes.js";
+import { useRoute } from "../ui/routes.js";
 import { may, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
 import { icon } from "./icons.js";
@@ -46,7 +46,7 @@ export function Menu({ isUnfolded, onChoose }) {
     return h(
       "li",
       { key: group, class: isOpen ? "open" : "" },
-      h("a", linkTo(href(views[0].name), current?.name === group), icon(group), t(group)),
+      h("a", linkTo(linksTo(views[0], parts)[0].address, current?.name === group), icon(group), t(group)),
       others.length > 0 && h("ul", { hidden: !(isOpen || isUnfolded) }, others),
     );
   });
