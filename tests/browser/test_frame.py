@@ -15,6 +15,8 @@ def test_the_ring_and_the_api_are_under_system_and_a_clerk_has_no_link_to_them(p
     page.click("Settings")
     page.see("Staff and devices", "System and backup")
     page.click("System and backup")
+    page.see("The server works")
+    page.click("Technical details")
     page.see("The ring", "The API")
     assert page.find("a", "The ring").get_attribute("href").endswith("/ring?lang=en")
     page.open("/")

@@ -75,7 +75,7 @@ def test_a_product_shows_its_sales_its_open_orders_and_what_is_on_order(page, si
     page.wait(lambda: page.driver.switch_to.active_element.text == "More", "the focus on the menu's button")
     page.see_no("Archive")
     page.click(supplier["name"], row=f"{supplier['name']} 19")
-    page.see(f"Purchase order {sent['number']}")
+    page.see(f"Purchase orders {sent['number']}")
 
 
 def test_a_price_changes_without_undoing_what_a_colleague_changed(page, site):

@@ -71,7 +71,7 @@ def test_an_owner_sets_up_a_tax_a_later_rate_a_class_and_cash_rounding(page, sit
     page.fill("Premier jour de ce taux", "2099-01-01")
     page.check("tax-phone")
     page.click("Enregistrer")
-    page.see("taux normal", "taux zéro")
+    page.see("Taux normal", "Taux zéro")
     page.click("Ajouter une classe")
     page.fill("Nom de la classe", "livres")
     page.click("TVP")

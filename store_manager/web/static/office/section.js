@@ -24,11 +24,14 @@ export function Section({ title, note, buttons, class: look = "", children }) {
   );
 }
 
-/** A sentence with the sign of its state, where a coloured box would shout. @param {{ kind: "good" | "warn" | "bad", children?: ComponentChildren }} props */
-export const Finding = ({ kind, children }) =>
+/**
+ * A sentence with the sign of its state. Only a banner stands on its colour.
+ * @param {{ kind: "good" | "warn" | "bad", isBanner?: boolean, children?: ComponentChildren }} props
+ */
+export const Finding = ({ kind, isBanner, children }) =>
   h(
     "div",
-    { class: `finding ${kind}`, role: kind === "bad" ? "alert" : "status" },
+    { class: `finding ${kind} ${isBanner ? "finding-banner" : ""}`, role: kind === "bad" ? "alert" : "status" },
     icon(kind === "good" ? "check" : "warning"),
     h("div", null, children),
   );
@@ -62,11 +65,12 @@ export const entriesEnd = (...buttons) => h("div", { class: "entries-end" }, but
 /** A list whose entries wrap on a phone, where a table with buttons would not fit. @param {ComponentChildren} entries */
 export const entryList = (entries) => h("ul", { class: "entries" }, entries);
 
-/** @param {{ name: ComponentChildren, note?: ComponentChildren, children?: ComponentChildren }} props `children` are its buttons. */
-export const Entry = ({ name, note, children }) =>
+/** @param {{ name: ComponentChildren, sign?: IconName, note?: ComponentChildren, children?: ComponentChildren }} props `children` are its buttons. */
+export const Entry = ({ name, sign, note, children }) =>
   h(
     "li",
     null,
+    sign && h("span", { class: "entry-sign" }, icon(sign)),
     h("div", null, h("div", { class: "entry-name" }, name), h("div", { class: "soft small" }, note)),
     h("div", { class: "buttons" }, children),
   );

@@ -145,8 +145,10 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
     );
   }
 
-  return [
-    h("div", { class: "card stack" }, children),
+  return h(
+    "div",
+    { class: "draft" },
+    h(Section, { title: texts("records")("details") }, children),
     h(
       Section,
       { title: t("lines"), class: "scanned" },
@@ -155,8 +157,8 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
       total,
     ),
     h(
-      "div",
-      { class: "card columns" },
+      Section,
+      { title: t("delivery") },
       input(t("expected_on_optional"), day, setDay, { type: "date", class: day ? "" : "is-empty" }),
       input(texts(area)("note"), note, setNote, { maxLength: 500 }),
     ),
@@ -166,5 +168,5 @@ export function DraftEditor({ area, draft, lines, setLines, unitsOfScan, fieldsO
       linkButton(draft ? href(area, idOf(draft)) : href(area), texts("ui")("cancel")),
       h(Action, { run: onSave, disabled: isScanning }, t("save_draft")),
     ),
-  ];
+  );
 }

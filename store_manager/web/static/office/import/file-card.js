@@ -3,7 +3,7 @@
 import { h, useId } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
-import { opener } from "../section.js";
+import { iconButton } from "../section.js";
 import { FILE_TYPES } from "./options.js";
 
 const t = texts("import");
@@ -23,7 +23,8 @@ export function FileCard({ file, intro, isBusy, onChoose, onOptions }) {
   const chooser = h(
     "label",
     { for: id, class: file ? "button quiet" : "button" },
-    t(file ? "other_file" : "choose_file"),
+    file && icon("upload"),
+    h("span", null, t(file ? "other_file" : "choose_file")),
     input,
   );
   return h(
@@ -33,7 +34,7 @@ export function FileCard({ file, intro, isBusy, onChoose, onOptions }) {
     file
       ? [
           h("span", { class: "entry-name" }, file.name),
-          h("div", { class: "buttons" }, opener(t("options"), onOptions), chooser),
+          h("div", { class: "buttons" }, iconButton("setup", t("options"), onOptions), chooser),
         ]
       : [
           h("h2", null, t("import")),

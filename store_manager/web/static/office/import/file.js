@@ -346,7 +346,7 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
     isDone &&
       h(Finding, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
     isPartOfDelivery &&
-      h(Finding, { kind: "warn" }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
+      h(Finding, { kind: "warn", isBanner: true }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
     invoice && !isDone && before > 0 && h(Finding, { kind: "warn" }, t("invoice_known")),
     !isDone && !hasWork && !isPartOfDelivery && h(Finding, { kind: "good" }, t("nothing_to_do")),
     !isDone && h(Surprises, { sheet }),

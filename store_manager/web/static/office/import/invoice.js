@@ -5,6 +5,7 @@ import { Action, Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { table } from "../../ui/table.js";
 import { hasText, texts } from "../../ui/texts.js";
+import { usePictured } from "../goods/thumbnails.js";
 import { icon } from "../icons.js";
 import { MAX_SHOWN_ROWS } from "./batches.js";
 import { describeMatch, likelyAnswers, RowDialog, useSuggestions } from "./matching.js";
@@ -51,6 +52,7 @@ const priceOf = ({ amount, quantity }) => (amount !== null && quantity ? precise
 export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
   const [asked, setAsked] = useState(/** @type {Item | null} */ (null));
   const suggest = useSuggestions();
+  const pictured = usePictured();
   const { charges, net, total } = invoice;
   const items = new Map(sheet.items.map((one) => [one.row, one]));
   const wrong = new Map(sheet.wrong.map((one) => [rowOf(one.cell), one]));
@@ -74,11 +76,9 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
         ),
       skip && h("div", { class: "soft small" }, t("line_skipped", { why: skip.message })),
       fault &&
-        h(
-          "div",
-          { class: "open-line small" },
-          fault.reason === "no_such_product" ? t("unknown_product") : fault.message,
-        ),
+        (fault.reason === "no_such_product"
+          ? h("span", { class: "open-line mark warn" }, t("unknown_product"))
+          : h("div", { class: "open-line small" }, fault.message)),
     ];
   }
 
@@ -104,12 +104,12 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
   /** @param {Line} line */
   function itemCell(line) {
     const answers = onAnswer ? listAnswers(line.row, onAnswer) : [];
-    return h(
-      "div",
-      { class: "invoice-item" },
-      h("div", null, h("div", { class: "entry-name" }, line.name || items.get(line.row)?.code), showOutcome(line.row)),
-      answers.length > 0 && h("div", { class: "buttons" }, answers),
-    );
+    const item = items.get(line.row);
+    const name = line.name || item?.code || "";
+    return pictured({ product_id: item?.product?.product_id, name }, [
+      h("div", { class: "entry-name" }, name),
+      h("div", { class: "line-outcome" }, showOutcome(line.row), answers),
+    ]);
   }
 
   /** @param {Line} line */
@@ -142,7 +142,6 @@ export function InvoiceLines({ invoice, sheet, outcomes, supplier, onAnswer }) {
         rows,
         keyOf: (line) => String(line.row),
         columns: [
-          { title: t("row"), hasHiddenTitle: true, isWide: true, cell: (line) => line.row },
           { title: texts("orders")("item"), cell: itemCell },
           { title: t("field_quantity"), isNumber: true, isWide: true, cell: quantityOf },
           net !== null && { title: t("field_price"), isNumber: true, isWide: true, cell: priceOf },

@@ -6,6 +6,7 @@ import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { money, number, preciseMoney } from "../../ui/formats.js";
+import { useLoad } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { Action, notify } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -28,8 +29,10 @@ import {
   useSteps,
 } from "../consignments/parts.js";
 import { nameCell } from "../goods/catalogue.js";
+import { usePictured } from "../goods/thumbnails.js";
 import { priceUnitOf, showUnits } from "../goods/units.js";
-import { columns, RecordPage } from "../record.js";
+import { columns, mailLink, phoneLink, RecordPage } from "../record.js";
+import { Section } from "../section.js";
 import { CorrectCosts } from "./costs.js";
 import { partiesOf } from "./list.js";
 
@@ -55,12 +58,21 @@ export const packsCell = (units, packs, product) =>
 /** Return a unit cost with all its decimal places. @param {string | null} cost @param {Measured} product */
 export const showCost = (cost, product) => cost && [preciseMoney(cost), priceUnitOf(product)].filter(Boolean).join("/");
 
+/** @param {string} amount */
+export const linesTotal = (amount) => h("p", { class: "lines-sum" }, t("total"), " ", h("strong", null, amount));
+
+/** Return how to reach an order's supplier, for those who may open its page. @param {string} supplier_id */
+const readContact = async (supplier_id) =>
+  may("create_supplier") ? call("GET", "/suppliers/{supplier_id}", { path: { supplier_id } }) : null;
+
 /** @param {{ order: Order, reload: () => Promise<void> }} props */
 export function OneOrder({ order, reload }) {
   const { purchase_order_id: id, status, items, version, total } = order;
   const path = { purchase_order_id: id };
   const [isClosing, setClosing] = useState(false);
   const { make, notice } = useSteps("purchases", order, reload);
+  const pictured = usePictured();
+  const contact = useLoad(() => readContact(String(order.supplier_id)), []).data;
   const has = (/** @type {string} */ action) => order.steps.some((step) => step.action === action);
   const isDraft = status === "DRAFT";
   const seesCosts = may("report_margins");
@@ -130,7 +142,7 @@ export function OneOrder({ order, reload }) {
     label: shared("lines"),
     rows: items,
     columns: [
-      { title: shared("product"), cell: (line) => nameCell(itemOf(line), "products") },
+      { title: shared("product"), cell: (line) => pictured(itemOf(line), nameCell(itemOf(line), "products")) },
       items.some((line) => line.supplier_sku) && {
         title: t("supplier_sku"),
         isWide: true,
@@ -161,11 +173,18 @@ export function OneOrder({ order, reload }) {
       },
     ],
   });
+  const linesCard = h(
+    Section,
+    { title: shared("lines"), class: "ordered-lines" },
+    lines,
+    total && linesTotal(money(total)),
+  );
+  const needsWholeWidth = has("ARRIVAL") || items.some((line) => line.supplier_sku);
   return h(
     RecordPage,
     {
       back: [href("purchases"), t("title")],
-      title: t("one", { number: order.number }),
+      title: String(order.number),
       marks: stageMark("purchases", order),
       note: partiesOf(order),
       actions: [isDraft && may("dispatch_purchase_order") && h(Action, { run: dispatch }, t("dispatch")), receiving],
@@ -210,13 +229,16 @@ export function OneOrder({ order, reload }) {
       ],
     },
     notice,
-    h("div", { class: "card record-table" }, lines),
+    needsWholeWidth && linesCard,
     columns(
-      history("purchases", order, (index) => costsOf(order.steps[index])),
+      [!needsWholeWidth && linesCard, history("purchases", order, (index) => costsOf(order.steps[index]))],
       details(
         order,
         [
           [t("supplier"), supplier],
+          [texts("suppliers")("contact"), contact?.contact],
+          [texts("suppliers")("email"), mailLink(contact?.email ?? null)],
+          [texts("suppliers")("phone"), phoneLink(contact?.phone ?? null)],
           [t("deliver_to"), isChain() && locationName(order.location)],
           [t("returned_value"), returnedValue && money(returnedValue)],
           [t("waiting_freight"), waitingFreight && Number(waitingFreight) > 0 && money(waitingFreight)],

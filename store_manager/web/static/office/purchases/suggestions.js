@@ -4,6 +4,7 @@ import { sum, toDecimal } from "../../shared/amounts.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
 import { money } from "../../ui/formats.js";
+import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
 import { Chip, LocationChip } from "../../ui/list/chips.js";
 import { loaded, useLoad } from "../../ui/loading.js";
@@ -14,12 +15,14 @@ import { go, href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { table } from "../../ui/table.js";
 import { language, texts } from "../../ui/texts.js";
+import { avatar } from "../avatar.js";
 import { amountOf } from "../consignments/lines.js";
 import { nameCell } from "../goods/catalogue.js";
+import { usePictured } from "../goods/thumbnails.js";
 import { showUnits, unitsInput } from "../goods/units.js";
 import { Section } from "../section.js";
 import { findOrAddSupplier } from "../suppliers/form.js";
-import { packsCell, showCost } from "./one.js";
+import { linesTotal, packsCell, showCost } from "./one.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @typedef {Schema<"ReorderSuggestion"> & import("../goods/units.js").Measured} Suggestion */
@@ -29,7 +32,9 @@ const t = texts("purchases");
 const PERIODS = [7, 14, 30, 90, 365];
 const MAX_LINES = 500;
 
-export function Suggestions() {
+/** @param {{ back: string[] }} props */
+export function Suggestions({ back }) {
+  const pictured = usePictured();
   const location = useLocation();
   const state = useListState({ days: ["30", ...PERIODS.map(String)] });
   const days = Number(state.values.days);
@@ -40,17 +45,18 @@ export function Suggestions() {
     ]);
     return { groups, drafts: drafts.purchase_orders };
   }, [location, days]);
+  const chips = h(
+    "div",
+    { class: "list-chips reorder-basis" },
+    h(LocationChip, null),
+    h(Chip, {
+      label: t("period"),
+      ...state.bind("days"),
+      options: PERIODS.map((count) => [String(count), t("sales_of_days", { count })]),
+    }),
+  );
   return [
-    h(
-      "div",
-      { class: "list-chips" },
-      h(LocationChip, null),
-      h(Chip, {
-        label: t("period"),
-        ...state.bind("days"),
-        options: PERIODS.map((count) => [String(count), t("sales_of_days", { count })]),
-      }),
-    ),
+    h(Heading, { title: t("suggestions"), back }, chips),
     loaded(load, ({ groups, drafts }) =>
       groups.length === 0
         ? h(
@@ -65,9 +71,11 @@ export function Suggestions() {
               basis: { location, days },
               drafts: drafts.filter((draft) => draft.supplier_id === key),
               reload: load.reload,
+              pictured,
             }),
           ),
     ),
+    load.data && explainDays(load.data.groups.flatMap(([, rows]) => rows)),
   ];
 }
 
@@ -121,10 +129,17 @@ const describeLevels = (row) =>
     target: showUnits(Number(row.target), row),
   });
 
-/** Say how sales give the levels. All products of a supplier have the same days. @param {Suggestion[]} rows */
+/** Say how sales give the levels. Where suppliers differ in their days, name them. @param {Suggestion[]} rows */
 function explainDays(rows) {
-  const row = rows.find((one) => one.reason === "SALES");
-  return row && t("days_covered", { wait: Number(row.lead_days) + Number(row.safety_days), cover: row.cover_days });
+  /** @type {Map<string, Set<string>>} */
+  const suppliersByText = new Map();
+  for (const row of rows.filter((one) => one.reason === "SALES")) {
+    const text = t("days_covered", { wait: Number(row.lead_days) + Number(row.safety_days), cover: row.cover_days });
+    suppliersByText.set(text, (suppliersByText.get(text) ?? new Set()).add(row.supplier ?? t("no_supplier")));
+  }
+  return [...suppliersByText].map(([text, names]) =>
+    h("p", { class: "soft small" }, suppliersByText.size > 1 && `${[...names].join(", ")} · `, text),
+  );
 }
 
 /** @param {Suggestion[]} rows */
@@ -137,8 +152,8 @@ function totalOf(rows) {
   return money(toDecimal(sum(amounts), places));
 }
 
-/** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], reload: () => Promise<void> }} props */
-function Group({ rows, basis, drafts, reload }) {
+/** @param {{ rows: Suggestion[], basis: Basis, drafts: Schema<"PurchaseOrder">[], reload: () => Promise<void>, pictured: ReturnType<typeof usePictured> }} props */
+function Group({ rows, basis, drafts, reload, pictured }) {
   const { supplier, supplier_id } = rows[0];
   /** What the person has ticked or unticked. */
   const [ticks, setTicks] = useState(/** @type {Record<string, boolean>} */ ({}));
@@ -182,13 +197,12 @@ function Group({ rows, basis, drafts, reload }) {
   const describe = (row) => [
     nameCell({ ...row, options: null }, "products"),
     h("div", { class: "soft small narrow" }, describeUnits(row)),
-    h("div", { class: "soft small" }, describeLevels(row)),
+    h("div", { class: "soft small wide" }, describeLevels(row)),
     lacksCost(row) && h("span", { class: "failure" }, t("lacks_cost")),
     drafted.has(row.product_id) && h("span", { class: "mark" }, t("is_drafted")),
   ];
   const button =
-    mayDraft &&
-    h(Action, { run: createDraft, class: "quiet", "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
+    mayDraft && h(Action, { run: createDraft, "aria-label": t("draft_for", { name: supplier }) }, t("draft"));
   const note = supplier_id
     ? drafts.length > 0 &&
       drafts.map(({ purchase_order_id, number }) => [
@@ -198,14 +212,14 @@ function Group({ rows, basis, drafts, reload }) {
     : t(supplier ? "unknown_supplier" : "no_supplier_text");
   return h(
     Section,
-    { title: supplier ?? t("no_supplier"), note, class: "to-reorder" },
+    { title: [supplier && avatar({ name: supplier }), supplier ?? t("no_supplier")], note, class: "to-reorder" },
     table({
       label: supplier ?? t("no_supplier"),
       rows: [...rows].sort((a, b) => a.name.localeCompare(b.name, language, { numeric: true })),
       keyOf: (row) => row.product_id,
       columns: [
         mayDraft && { title: t("chosen"), hasHiddenTitle: true, cell: tick },
-        { title: texts("goods")("product"), cell: describe },
+        { title: texts("goods")("product"), cell: (row) => pictured(row, describe(row)) },
         {
           title: t("in_stock"),
           isNumber: true,
@@ -222,12 +236,7 @@ function Group({ rows, basis, drafts, reload }) {
         },
       ],
     }),
-    h(
-      "div",
-      { class: "to-reorder-end" },
-      h("p", { class: "soft small" }, explainDays(rows)),
-      seesCosts && h("p", { class: "lines-total" }, t("total"), " ", totalOf(rows.filter(isChosen))),
-      button,
-    ),
+    (seesCosts || button) &&
+      h("div", { class: "to-reorder-end" }, seesCosts && linesTotal(totalOf(rows.filter(isChosen))), button),
   );
 }

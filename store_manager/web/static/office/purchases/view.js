@@ -26,7 +26,7 @@ export function View({ parts: [id, step], query }) {
     ];
   }
   if (id === "suggestions") {
-    return [h(Heading, { title: t("suggestions"), back }), h(Suggestions, null)];
+    return h(Suggestions, { back });
   }
   if (id) {
     return h(Page, { key: `${id} ${step}`, id, step });

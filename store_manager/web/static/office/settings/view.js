@@ -11,7 +11,7 @@ import { href, pageUrl } from "../../ui/routes.js";
 import { loadShop, useSession } from "../../ui/session.js";
 import { nameOfClass, nameOfTax, signedBy, tillLabel } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
-import { adder, Entry, entriesEnd, entryList, entryOpener, opener, Section } from "../section.js";
+import { adder, Entry, entriesEnd, entryList, entryOpener, iconButton, opener, Section } from "../section.js";
 import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
@@ -119,20 +119,19 @@ function taxes(shop, open) {
   const add = open((props) => h(TaxDialog, props));
   const entries = shop.taxes.map((tax) => {
     const edit = open((props) => h(TaxDialog, { ...props, tax }));
-    const note = [describeRates(tax), tax.number].filter(Boolean).join(" · ");
-    return h(Entry, { name: nameOfTax(tax), note }, editArrow(`${nameOfTax(tax)} ${describeRates(tax)}`, edit));
+    const [name, rates] = [nameOfTax(tax), describeRates(tax)];
+    const arrow = editArrow(`${name} ${rates}`, edit);
+    return h(Entry, { name, sign: "percent", note: tax.number }, h("strong", null, rates), arrow);
   });
   return h(
     Section,
     {
       title: t("tax_rates"),
       note: t(entries.length ? "taxes_text" : "no_taxes"),
+      buttons: [opener(t("use_preset"), choosePreset), iconButton("plus", t("add_tax"), add)],
+      class: "tax-card",
     },
     entries.length > 0 && entryList(entries),
-    entriesEnd(
-      adder(t("add_tax"), add),
-      h("button", { type: "button", class: "bare", onClick: choosePreset }, t("use_preset")),
-    ),
   );
 }
 
@@ -143,15 +142,21 @@ function classes(shop, open) {
     const edit = open((props) => h(ClassDialog, { ...props, taxClass }));
     const usual = taxClass.name === shop.default_tax_class && h("span", { class: "mark good" }, t("usual"));
     const name = nameOfClass(taxClass.name);
-    return h(Entry, { name, note: describeClass(taxClass, shop.taxes) }, usual, editArrow(name, edit));
+    const title = [name.replace(/^./u, (letter) => letter.toUpperCase()), " ", usual];
+    const note = describeClass(taxClass, shop.taxes);
+    return h(Entry, { name: title, sign: "products", note }, editArrow(name, edit));
   });
   return (
     entries.length > 0 &&
     h(
       Section,
-      { title: t("classes"), note: t("classes_text") },
+      {
+        title: t("classes"),
+        note: t("classes_text"),
+        buttons: iconButton("plus", t("add_class"), add),
+        class: "tax-card",
+      },
       entryList(entries),
-      entriesEnd(adder(t("add_class"), add)),
     )
   );
 }

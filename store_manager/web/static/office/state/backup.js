@@ -16,13 +16,18 @@ const t = texts("state");
 export function Backup({ health, onDownload }) {
   return h(
     Section,
-    { title: t("backup") },
+    { title: t("backup"), class: "state-card backup-card" },
     [judgeBackup(health), ...judgeBackupDisk(health), ...judgeSchedule(health)].map(({ kind, text, values }) =>
-      h(Finding, { kind }, t(text, values)),
+      h(Finding, { kind, isBanner: kind !== "good" }, t(text, values)),
     ),
-    h("p", { class: "soft small" }, t("backup_text")),
     health.backup_file && h("p", { class: "details" }, t("backup_file", { file: health.backup_file })),
     may("download_backup") && h(Download, { onDownload }),
+    h(
+      "details",
+      { class: "section" },
+      h("summary", null, t("backup_advice")),
+      h("p", { class: "soft" }, t("backup_text")),
+    ),
   );
 }
 

@@ -28,21 +28,36 @@ async function readHealth() {
   }
 }
 
-/** @param {import("../../shared/health.js").Finding} finding */
-const show = ({ kind, text, values }) => h(Finding, { kind }, t(text, values));
+/** @param {import("../../shared/health.js").Finding} finding @param {string} [word] The state in short. */
+const show = ({ kind, text, values }, word) =>
+  h(Finding, { kind }, word && h("strong", { class: "state-word" }, word), t(text, values));
 
 export function View() {
   const health = useLoad(readHealth, []);
-  const pages = TECHNICAL_PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
-    h(Entry, { name: h("a", { href: pageUrl(`/${name}`) }, texts("ui")(`page_${name}`)), note: t(`about_${name}`) }),
-  );
   return [
     h(Heading, { title: t("title") }, iconButton("again", t("check"), health.reload)),
     loaded(health, (found) =>
       found ? describe(found, health.reload) : h("div", { class: "card" }, show({ kind: "bad", text: "unreachable" })),
     ),
-    pages.length > 0 && h(Section, { title: t("technical") }, entryList(pages)),
+    technicalDetails(health.data),
   ];
+}
+
+/** @param {Schema<"Health"> | null | undefined} health */
+function technicalDetails(health) {
+  const facts = health && [
+    h(Entry, { name: t("server"), note: t("version", { version: health.version, build: health.build }) }),
+    h(Entry, { name: t("nodes"), note: health.nodes.map((node) => node.address).join(", ") }),
+  ];
+  const pages = TECHNICAL_PAGES.filter(([, operation]) => may(operation)).map(([name]) =>
+    h(Entry, { name: h("a", { href: pageUrl(`/${name}`) }, texts("ui")(`page_${name}`)), note: t(`about_${name}`) }),
+  );
+  return h(
+    "details",
+    { class: "card section technical-details" },
+    h("summary", null, t("technical")),
+    entryList([facts, pages]),
+  );
 }
 
 /** @param {boolean} isUp */
@@ -53,30 +68,31 @@ function describeMachines(health) {
   const { machines, nodes } = health;
   if (!machines?.members.length) {
     const entries = nodes.map(({ address, clock_skew_s: skew }) => h(Entry, { name: address }, mark(skew !== null)));
-    return [show(judgeNodes(health)), entryList(entries)];
+    const count = nodes.filter((node) => node.clock_skew_s !== null).length;
+    return [show(judgeNodes(health), t("online", { count })), nodes.length > 1 && entryList(entries)];
   }
   const entries = machines.members.map(({ number, name, address, up }) =>
     h(Entry, { name: t("machine", { number }), note: `${name} · ${address}` }, mark(up)),
   );
-  return [show(judgeMachines(machines)), entryList(entries)];
+  return [show(judgeMachines(machines), t("online", { count: machines.up })), entryList(entries)];
 }
 
 /** @param {Schema<"Health">} health @param {() => unknown} reload */
 function describe(health, reload) {
   const reasons = health.reasons.map((reason) => h("li", null, reason));
+  const selling = judgeSelling(health);
   return [
     h(
       "div",
       { class: "side-by-side" },
       h(
         Section,
-        { title: t("server") },
+        { title: t("server"), class: "state-card" },
         describeAlarms(health).map((text) => h(Finding, { kind: "bad" }, text)),
-        show(judgeSelling(health)),
-        judgeDisk(health).map(show),
-        h("p", { class: "soft small card-foot" }, t("version", { version: health.version, build: health.build })),
+        show(selling, t(selling.kind === "good" ? "running" : "disrupted")),
+        judgeDisk(health).map((finding) => show(finding)),
       ),
-      h(Section, { title: t("nodes") }, describeMachines(health)),
+      h(Section, { title: t("nodes"), class: "state-card" }, describeMachines(health)),
     ),
     h(Backup, { health, onDownload: reload }),
     reasons.length > 0 &&
