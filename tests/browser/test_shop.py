@@ -24,6 +24,7 @@ def test_an_empty_shop_leads_its_owner_to_the_first_sale(page, site):
     page.see("Premiers pas", "Importer un fichier", "Configurer la connexion")
     page.check("home-empty-phone")
     page.open("/office")
+    open_reminders(page)
     page.see("First steps", "Everybody at this computer may do everything.")
     page.check("home-empty")
     page.click("Enter the details")

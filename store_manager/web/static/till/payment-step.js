@@ -329,13 +329,13 @@ export function PaymentStep({
   const cash = roundCash(due, step);
 
   /** @param {string} label @param {() => Promise<unknown>} action */
-  const button = (label, action) =>
+  const button = (label, action, look = "quiet") =>
     h(
       "button",
       {
         key: label,
         type: "button",
-        class: "quiet",
+        class: look,
         "data-once": "",
         "aria-disabled": isOff,
         onClick: () => run(action),
@@ -346,9 +346,10 @@ export function PaymentStep({
   /** A round sum is paid in cash at once. A share only fills the field. */
   function drawQuickAmounts() {
     if (!isSplitting) {
-      return roundSums(due, step, places).map((offered) =>
+      const sums = roundSums(due, step, places).map((offered) =>
         button(format(offered), () => put({ method: "CASH", offered })),
       );
+      return [button(own("exact"), () => payCash(""), "quiet exact"), ...sums];
     }
     return equalShares(due, step).map(({ parts, amount }) =>
       h(

@@ -53,7 +53,7 @@ function describeReminders(warnings) {
   const sentences = reminders.map((one) => h("li", null, sentenceOf(one)));
   const task = {
     title: t("warnings", { count: reminders.length }),
-    hint: reminders.map((one) => one.text).join(" "),
+    hint: [...new Set(reminders.map((one) => t(one.isAboutSystem ? "topic_system" : "topic_sign_in")))].join(" · "),
     text: h("ul", null, sentences),
   };
   return reminders.length > 0 ? [{ name: "reminders", picture: "warning", tone: "warn", ...task }] : [];

@@ -61,7 +61,10 @@ function counted(name, entries, isPartial, rest) {
 }
 
 /** @param {{ name: string }[]} entries */
-const firstNames = (entries) => [...new Set(entries.slice(0, 3).map((entry) => entry.name))].join(", ");
+function firstNames(entries) {
+  const [name = "", other] = new Set(entries.map((entry) => entry.name));
+  return other ? t("and_others", { name }) : name;
+}
 
 /** @param {Place} place */
 const locationsOf = ({ location }) =>

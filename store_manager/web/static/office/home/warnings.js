@@ -8,7 +8,7 @@ import { may, session } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import { Operation } from "../../ui/schema.js" */
-/** @typedef {{ text: string, link: string, address: string, isUrgent?: boolean }} Warning An urgent one stands above the tasks. */
+/** @typedef {{ text: string, link: string, address: string, isUrgent?: boolean, isAboutSystem?: boolean }} Warning An urgent one stands above the tasks. */
 
 const t = texts("home");
 const state = texts("state");
@@ -58,7 +58,7 @@ const CHECKS = [
 const warning = (name, address, values) => ({ text: t(name, values), link: t(`${name}_link`), address });
 
 /** @param {string} text @returns {Warning} */
-const systemWarning = (text) => ({ text, link: state("title"), address: href("state") });
+const systemWarning = (text) => ({ text, link: state("title"), address: href("state"), isAboutSystem: true });
 
 /** Return the warnings that the caller may see. A check that fails is a warning, too. */
 export async function findWarnings() {

@@ -80,11 +80,21 @@ function describeEarlier({ until, ...earlier }, endsDayEarly) {
   return endsDayEarly ? t("compared_until", { days, time: timeOfDay(until) }) : t("compared_whole", { days });
 }
 
+/** A phone has one line for it. The chip already names a single day. @param {Span["days"]} days @param {Earlier} earlier @param {boolean} endsDayEarly */
+function describeBriefly(days, earlier, endsDayEarly) {
+  const versus = t("versus", { value: dayRange(earlier) });
+  if (days.from !== days.to) {
+    return `${dayRange(days)} ${versus}`;
+  }
+  return earlier.until && endsDayEarly ? `${versus}, ${timeOfDay(earlier.until)}` : versus;
+}
+
 /** Say which days are shown, and with which they are compared. @param {Span} span @param {boolean} endsDayEarly Whether the figures heed `until`. */
 export const describeDays = ({ days, earlier }, endsDayEarly) => [
   h("span", { class: "shown-days" }, dayRange(days), earlier && ","),
   " ",
   earlier && h("span", { class: "earlier-days" }, describeEarlier(earlier, endsDayEarly)),
+  earlier && h("span", { class: "brief-days" }, describeBriefly(days, earlier, endsDayEarly)),
 ];
 
 /** The line of chips, and the days that they mean. @param {ComponentChildren} chips @param {ComponentChildren} description */

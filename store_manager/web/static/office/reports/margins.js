@@ -74,9 +74,9 @@ export function Margins(props) {
   /** @param {Margin[]} rows @param {Margin[]} [before] */
   function show(rows, before) {
     const sums = sumMargins(rows);
-    const sumsBefore = before && sumMargins(before);
+    const sumsBefore = before?.length ? sumMargins(before) : undefined;
     const writtenOff = totalFigure("written_off", rows, before, (row) => row.written_off);
-    const note = before?.length === 0 && t("no_earlier_sales");
+    const isFirstPeriod = before?.length === 0;
     const hasWriteOffs = Number(writtenOff.value) > 0;
     // As with the whole, a margin that leaves out some sales is not compared.
     const isCosted = (/** @type {Margin} */ row) => Number(row.revenue) === Number(row.costed_revenue);
@@ -84,17 +84,17 @@ export function Margins(props) {
     return [
       keyFigures(
         [
-          { ...totalFigure("revenue", rows, before, (row) => row.revenue), note },
+          totalFigure("revenue", rows, before, (row) => row.revenue),
           {
             name: "margin",
             value: sums.margin,
             before: sumsBefore?.margin,
-            note: explainMargin(sums, sumsBefore) || note,
+            note: explainMargin(sums, sumsBefore),
           },
-          { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true, note },
+          { name: "margin_rate", value: sums.rate, before: sumsBefore?.rate, write: percent, isRate: true },
           hasWriteOffs && { ...writtenOff, wish: "less" },
         ],
-        contrastWith(props.earlier),
+        isFirstPeriod ? "none" : contrastWith(props.earlier),
       ),
       isOverTime && card(t("margin"), marginPlot(props, rows, before)),
       table({
@@ -105,13 +105,19 @@ export function Margins(props) {
           moneyColumn("revenue", (row) => row.revenue, true),
           moneyColumn("cost", (row) => row.cost, true),
           moneyColumn("margin", marginOf),
-          { title: t("margin_rate"), isNumber: true, isWide: by === "supplier", cell: (row) => percent(row.percent) },
+          {
+            title: t("rate_of_margin"),
+            isNumber: true,
+            isWide: by === "supplier",
+            cell: (row) => percent(row.percent),
+          },
           !isOverTime && changeColumn(props.earlier, before, keyOf, marginOf, true),
           by === "supplier" && moneyColumn("purchases", (row) => row.purchases ?? "0"),
           hasWriteOffs && moneyColumn("written_off", (row) => row.written_off, true),
         ],
       }),
       rows.length > MAX_ROWS && cutNote(MAX_ROWS),
+      isFirstPeriod && footnote(t("nothing_earlier")),
       sums.uncosted !== 0 && footnote(t("uncosted", { amount: money(sums.uncosted) })),
       groupingNote(
         by,

@@ -75,6 +75,10 @@ function section(title, rows, { days, earlier }) {
   return rows.length > 0 && h("section", { class: "card period-books" }, table);
 }
 
+/** @param {Books} books */
+const isBlank = ({ revenue, gross_profit, result, closing_stock }) =>
+  [revenue, gross_profit, result, closing_stock].every((amount) => Number(amount) === 0);
+
 /** @param {ReportProps} props */
 export function Period(props) {
   const read = (/** @type {Days} */ query) => call("GET", "/journal/period", { query, timeoutMs: 60_000 });
@@ -86,7 +90,7 @@ export function Period(props) {
         { name: "result", value: books.result, before: before?.result },
         { name: "figure_closing", value: books.closing_stock, before: before?.closing_stock, wish: "neither" },
       ],
-      contrastWith(props.earlier),
+      before && isBlank(before) ? "none" : contrastWith(props.earlier),
     ),
     !books.revenues_agree && h(Notice, { kind: "warn" }, t("revenues_differ")),
     books.sold_ahead_lacks_number &&

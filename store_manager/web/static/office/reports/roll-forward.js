@@ -15,7 +15,7 @@ import { showChange } from "../goods/units.js";
 import { keyFigures } from "./figures.js";
 import { PAGE_SIZE, stockName, TIMEOUT_MS } from "./goods.js";
 import { readPages, useLongLoad } from "./long-load.js";
-import { cutNote, footnote, lateNote, MAX_ROWS, total } from "./parts.js";
+import { cutNote, footnote, lateNote, MAX_ROWS, rankedColumn, total } from "./parts.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Measured } from "../goods/units.js" */
@@ -64,8 +64,8 @@ export function RollForward({ days }) {
       })).filter((row) => row.figure !== "sold_ahead" || Number(row.value) !== 0);
       const hasUnknown = rows.some((row) => row.unknown);
       const late = total(pages, (page) => page.booked_late ?? "0");
-      /** @param {Figure} figure */
-      const opener = (figure) =>
+      /** @param {(typeof rows)[number]} row */
+      const opener = ({ figure, unknown }) =>
         h(
           "button",
           {
@@ -75,6 +75,7 @@ export function RollForward({ days }) {
             onClick: () => setChosen(figure === chosen ? null : figure),
           },
           t(`figure_${figure}`),
+          unknown !== 0 && [" ", h("span", { class: "soft small" }, t("unknown_count", { count: unknown }))],
         );
       const main = rows.filter((row) => KEY_FIGURES.includes(row.figure));
       const details = h(
@@ -87,18 +88,16 @@ export function RollForward({ days }) {
             label: t("report_roll-forward"),
             rows,
             columns: [
-              { title: t("figure"), cell: (row) => opener(row.figure) },
+              rankedColumn(t("figure"), rows, opener, (row) => row.value),
               {
                 title: t("at_cost"),
                 isNumber: true,
-                cell: (row) => [
+                cell: (row) =>
                   h(
                     isBalance(row.figure) ? "strong" : "span",
                     { class: Number(row.value) ? undefined : "soft" },
                     money(row.value),
                   ),
-                  row.unknown !== 0 && h("div", { class: "soft small" }, t("unknown_count", { count: row.unknown })),
-                ],
               },
             ],
           }),

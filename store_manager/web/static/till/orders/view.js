@@ -35,7 +35,7 @@ export function OrdersView({ till, path: [first = "", deposit = ""] }) {
   }
   return h(
     "div",
-    { class: "stack" },
+    { class: "stack order-lists" },
     first === "return" ? h(UnlistedReturn, { till }) : h(Lists, { till, text: first, period, setPeriod }),
   );
 }
@@ -51,11 +51,12 @@ function Lists({ till, text, period, setPeriod }) {
     h(
       "section",
       { class: "open-orders" },
-      h("h2", null, t(`list_${status}`)),
+      h("h3", null, t(`list_${status}`)),
       h(OrderList, {
         label: t(`list_${status}`),
         query: { status, sort: "oldest", location: till.namedLocation },
         isByPickup: true,
+        pictureOf: () => icon("orders"),
         linkTo,
         empty: h("p", { class: "soft" }, icon("check"), t(`none_${status}`)),
       }),
@@ -70,14 +71,15 @@ function Lists({ till, text, period, setPeriod }) {
     });
   return [
     h(
-      "nav",
-      { class: "pills", "aria-label": t("lists") },
-      link("open"),
-      link("past", "past"),
-      till.mayAsk("return_without_order") && link("unlisted_return", "return"),
+      "div",
+      { class: "pane-head" },
+      h("div", { class: "pane-title" }, h("h2", null, t("all_orders"))),
+      till.mayAsk("return_without_order") &&
+        h("a", { class: "button quiet", href: href("orders", "return") }, t("unlisted_return")),
     ),
+    h("nav", { class: "pills", "aria-label": t("lists") }, link("open"), link("past", "past")),
     text === ""
-      ? [openOrders("PAID"), openOrders("CONFIRMED")]
+      ? h("div", { class: "order-board" }, openOrders("PAID"), openOrders("CONFIRMED"))
       : text === "past"
         ? past()
         : h(OrderSearch, { key: text, text, linkTo }),
