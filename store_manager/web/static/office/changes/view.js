@@ -131,11 +131,11 @@ export function View() {
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("no_match"), text: t(query.by ? "whole_name" : "none_text") },
       columns: [
-        { title: t("what"), cell: nameChange, note: describeDetails },
-        {
+        { title: t("what"), share: 68, cell: nameChange, note: describeObject },
+        Boolean(pages.data?.some((change) => change.by)) && {
           title: t("who"),
           place: "note",
-          cell: (change) => h("span", { class: change.by ? "number" : "number soft" }, namePerson(change)),
+          cell: (change) => change.by && h("span", { class: "number" }, namePerson(change)),
           note: nameOther,
           brief: (change) => [namePerson(change), nameOther(change)].filter(Boolean).join(", "),
         },
@@ -155,7 +155,7 @@ function namePerson({ by }) {
   if (other) {
     return name;
   }
-  return by && by !== "store-manager" ? by : t(by ? "the_store" : "nobody");
+  return by === "store-manager" ? t("the_store") : by;
 }
 
 /** Return who approved a change, or sent it later. @param {Change} change */
@@ -171,13 +171,17 @@ function addressOf({ kind, action, id }) {
 }
 
 /** @param {Change} change */
-function nameChange(change) {
-  const { kind, action, id, label } = change;
+const nameChange = ({ kind, action }) =>
+  translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
+
+/** Return what was changed, and how. @param {Change} change */
+function describeObject(change) {
+  const { kind, id, label } = change;
   // The list keeps no name of a customer, so that erasing the customer leaves none.
   const customer = kind === "USER" && addressOf(change) && may("get_user") && h(CustomerName, { id });
   const name = NAME_OF_CODE[kind ?? ""]?.(label ?? "") ?? (customer || label);
-  const what = translate(`${kind}_${action}`, `${translate(`kind_${kind}`, kind ?? "")} · ${action}`);
-  return [what, " ", h("span", { class: "soft details change-name" }, name)];
+  const details = describeDetails(change);
+  return name ? [h("span", { class: "details change-name" }, name), details && [" ", details]] : details;
 }
 
 /** @param {Change} change */

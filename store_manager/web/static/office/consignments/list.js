@@ -19,6 +19,7 @@ import { stageMark } from "./parts.js";
 
 const t = texts("consignments");
 const NUMBER_LENGTH = 8;
+const FEW_ROWS = 5;
 const STATUSES = ["OPEN", "CLOSED", ""];
 
 /** @param {Consignment} consignment */
@@ -26,11 +27,11 @@ export const idOf = (consignment) =>
   "transfer_id" in consignment ? consignment.transfer_id : consignment.purchase_order_id;
 
 /**
- * Return the list. `parties` is the column that says between whom the goods move.
+ * Return the list. `parties` is the column that says between whom the goods move. On a card, a few rows need no search.
  * @template {Consignment} Row
- * @param {{ area: Area, load: (query: Query) => Promise<{ rows: Row[], next?: string | null }>, parties: Column<Row>, columns?: (Column<Row> | false)[], status?: string }} options
+ * @param {{ area: Area, load: (query: Query) => Promise<{ rows: Row[], next?: string | null }>, parties: Column<Row> | false, isOnCard?: boolean, columns?: (Column<Row> | false)[], status?: string }} options
  */
-export function useList({ area, load, parties, columns = [], status: firstStatus = "OPEN" }) {
+export function useList({ area, load, parties, isOnCard, columns = [], status: firstStatus = "OPEN" }) {
   const own = texts(area);
   const places = locationOptions(allLocations().filter((one) => worksAt(one.location)));
   const state = useListState({
@@ -50,15 +51,17 @@ export function useList({ area, load, parties, columns = [], status: firstStatus
     [status, location, state.words],
   );
   const statuses = STATUSES.map((one) => [one, t(`status_${one || "ALL"}`)]);
+  const hasBar = !isOnCard || state.isFiltered || Number(pages.data?.length) > FEW_ROWS || pages.hasMore;
   return list({
     label: own("title"),
     state,
-    search: t("search"),
+    search: hasBar && t("search"),
     // A number finds its document whatever the filters say.
-    chips: !state.words && [
-      h(Chip, { label: t("status"), options: statuses, ...state.bind("status") }),
-      h(LocationChip, { options: [["", t("all_locations")], ...places], ...state.bind("location") }),
-    ],
+    chips: hasBar &&
+      !state.words && [
+        h(Chip, { label: t("status"), options: statuses, ...state.bind("status") }),
+        h(LocationChip, { options: [["", t("all_locations")], ...places], ...state.bind("location") }),
+      ],
     rows: pages,
     keyOf: idOf,
     linkTo: (row) => href(area, idOf(row)),
@@ -70,8 +73,12 @@ export function useList({ area, load, parties, columns = [], status: firstStatus
         cell: (row) => h("span", { class: "number" }, row.number),
         note: (row) => h("span", { class: "number" }, date(String(row.created_at))),
       },
-      { ...parties, place: "note", isLong: true },
-      { title: t("lines"), cell: (row) => h("span", { class: "number" }, t("products", { count: row.items.length })) },
+      parties && { ...parties, place: "note", isLong: true, share: 22 },
+      {
+        title: t("lines"),
+        place: parties ? undefined : "note",
+        cell: (row) => h("span", { class: "number" }, t("products", { count: row.items.length })),
+      },
       {
         title: t("expected_on"),
         cell: (row) => row.expected_on && h("span", { class: "number" }, date(row.expected_on)),

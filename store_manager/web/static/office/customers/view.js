@@ -65,7 +65,7 @@ function Customers() {
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("none_found", { words: state.words }) },
       columns: [
-        { title: t("name"), isLong: true, cell: (user) => user.name },
+        { title: t("name"), isLong: true, share: 30, cell: (user) => user.name },
         { title: t("phone"), place: "note", cell: (user) => user.phone && h("span", { class: "number" }, user.phone) },
         { title: t("email"), place: "note", isLong: true, cell: (user) => user.email },
         { title: t("since"), cell: (user) => h("span", { class: "number soft" }, date(String(user.created_at))) },

@@ -9,7 +9,7 @@ import { usePages } from "../../ui/loading.js";
 import { isLimited } from "../../ui/locations.js";
 import { Empty } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
-import { go, href } from "../../ui/routes.js";
+import { go, href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
@@ -37,8 +37,12 @@ export function Lookup() {
   });
   return [
     h(Heading, { title: t("title") }),
-    h("div", { class: "card card-lookup" }, h(Form, { form, submit: t("look_up"), onSubmit }, field)),
-    may("report_card_balances") && !isLimited() ? h(Cards, null) : h("p", { class: "soft" }, t("about")),
+    h(
+      "div",
+      { class: "list card-lookup" },
+      h(Form, { form, submit: t("look_up"), onSubmit }, h("div", { class: "list-search" }, icon("scan"), field)),
+      may("report_card_balances") && !isLimited() ? h(Cards, null) : h("p", { class: "soft" }, t("about")),
+    ),
   ];
 }
 
@@ -52,7 +56,15 @@ function Cards() {
     rows: pages,
     keyOf: (card) => card.card_id,
     linkTo: (card) => href("gift-cards", card.card_id),
-    empty: h(Empty, { title: t("none_owed"), text: t("none_owed_text"), picture: icon("gift") }),
+    empty: h(
+      Empty,
+      {
+        title: t("none_owed"),
+        text: t("none_owed_text"),
+        picture: h("div", { class: "drawn-gift-card" }, icon("gift")),
+      },
+      may("make_sale") && h("a", { class: "button", href: pageUrl("/counter") }, t("sell")),
+    ),
     summary: t("about"),
     columns: [
       {

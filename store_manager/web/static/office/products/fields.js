@@ -1,6 +1,7 @@
 // The fields of a product. What most products need comes first; the rest is folded away.
 
 import { Field } from "../../ui/form.js";
+import { money } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { currentLocation, isChain, locationName, MAIN, ownLocations } from "../../ui/locations.js";
 import { h, useId, useState } from "../../ui/preact.js";
@@ -53,16 +54,18 @@ export function ProductFields({ values, measured, isNew }) {
   const quantityLabel = isChain() ? `${t("quantity")}, ${locationName(currentLocation())}` : t("quantity");
   const units = ["piece", "g", "ml", "mm"].map((unit) => [unit === "piece" ? "" : unit, t(`unit_${unit}`)]);
   const isPack = Boolean(values.pack_of);
+  /** @param {string} text */
+  const example = (text) => (isNew ? text : undefined);
   const basics = [
-    field("name", { required: true, maxLength: 200 }),
+    field("name", { required: true, maxLength: 200, placeholder: example(t("name_example")) }),
     columns(
-      amount("price", { required: true }),
-      !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint") }),
+      amount("price", { required: true, placeholder: example(money(0)) }),
+      !isPack && may("report_margins") && amount("cost", { hint: t("cost_hint"), placeholder: example(money(0)) }),
     ),
     isPack
       ? h(PackLossWarning, { values, baseId: values.pack_of, units: measured.pack_units ?? 0 })
       : h(LossWarning, { values }),
-    field("category", { maxLength: 64, list: categoriesId }),
+    field("category", { maxLength: 64, list: categoriesId, placeholder: example(t("category_example")) }),
     h(
       "datalist",
       { id: categoriesId },
@@ -81,7 +84,12 @@ export function ProductFields({ values, measured, isNew }) {
   ];
   const stock = [
     isNew && field("unit", { kind: "select", options: units }),
-    isNew && field("quantity", { ...unitsField(quantityLabel, measured), hint: t("quantity_hint") }),
+    isNew &&
+      field("quantity", {
+        ...unitsField(quantityLabel, measured),
+        placeholder: t("quantity_empty"),
+        hint: t("quantity_hint"),
+      }),
     minimumField(measured),
     isNew && Boolean(parseUnits(values.quantity, measured)) && originField(values),
   ];
@@ -161,7 +169,7 @@ export function ProductFields({ values, measured, isNew }) {
   const title = texts("records")("details");
   const foldedCard = h("div", { class: "card" }, folded);
   return isNew
-    ? recordColumns(h(Section, { title }, basics), [h(Section, { title: t("stock") }, stock), foldedCard], "neither")
+    ? recordColumns(h(Section, { title }, basics), [h(Section, { title: t("stock") }, stock), foldedCard])
     : [h(Section, { title }, basics, values.tracked && stock), foldedCard];
 }
 

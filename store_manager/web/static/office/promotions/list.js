@@ -13,6 +13,7 @@ import { href } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
+import { icon } from "../icons.js";
 import { Report } from "./report.js";
 import { Rules } from "./rules.js";
 import { dealOf } from "./sorts.js";
@@ -23,6 +24,9 @@ import { describe, describeDates, describeLimits, MAX_NAMED, statusMark, useProd
 const t = texts("promotions");
 
 const STATUSES = ["open", "ended"];
+
+/** @type {Record<string, import("../icons.js").IconName | undefined>} */
+const ICON_OF_SORT = { each: "products", bundle: "bag", spend: "payments" };
 
 export function Overview() {
   const load = useLoad(async () => (await call("GET", "/promotions")).promotions, []);
@@ -39,19 +43,23 @@ export function Overview() {
   );
   const showsOrder = !state.isFiltered && open.length > 1;
 
-  /** @param {Promotion} promotion */
+  /** The first of its rank moves down, and the others up. @param {Promotion} promotion */
   function moveButton(promotion) {
-    const { promotion_id, name } = promotion;
-    const earlier = open[open.indexOf(promotion) - 1];
+    const peers = open.filter((one) => rankOf(one) === rankOf(promotion));
+    const place = peers.indexOf(promotion);
+    const [earlier, later] = peers.slice(Math.max(place - 1, 0));
     async function run() {
       await call("PATCH", "/promotions/{promotion_id}", {
-        path: { promotion_id },
+        path: { promotion_id: later.promotion_id },
         body: { position: earlier.position },
       });
       await load.reload();
     }
-    const canMove = earlier && rankOf(earlier) === rankOf(promotion);
-    return canMove && h(Action, { run, class: "bare move-up", "aria-label": t("move_up", { name }) }, "↑");
+    const { name } = promotion;
+    const label = place > 0 ? t("move_up", { name }) : t("move_down", { name });
+    return (
+      later && h(Action, { run, class: "quiet move-promotion", "aria-label": label }, icon(place > 0 ? "up" : "down"))
+    );
   }
 
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
@@ -69,16 +77,23 @@ export function Overview() {
         ended.length > 0
           ? h(Empty, { title: t("none_open"), text: t("ended", { count: ended.length }) })
           : h(Empty, { title: t("none"), text: t("none_text") }),
-      summary: showsOrder && t("order_hint"),
+      summary: showsOrder && [t("order_hint"), open.some(rankOf) && ` ${t("spend_hint")}`],
+      pictureOf: (one) => h("span", { class: "kind-icon deal-icon" }, icon(ICON_OF_SORT[dealOf(one).sort] ?? "gift")),
       wraps: true,
       columns: [
-        { title: t("promotion"), isLong: true, cell: (one) => one.name, note: (one) => describe(dealOf(one)) },
+        {
+          title: t("promotion"),
+          isLong: true,
+          share: 52,
+          cell: (one) => one.name,
+          note: (one) => describe(dealOf(one)),
+        },
         {
           title: t("when"),
           place: "note",
           cell: describeDates,
-          note: describeLimits,
-          brief: (one) => h("span", { class: "promotion-when" }, `${describeDates(one)}. ${describeLimits(one)}`),
+          note: limitsOf,
+          brief: briefTerms,
         },
         { title: t("status"), place: "figure", cell: statusMark },
         showsOrder && { title: t("order"), place: "action", cell: moveButton },
@@ -87,6 +102,19 @@ export function Overview() {
     all.length > 0 && may("report_promotions") && h(Report, null),
     h(Rules, null),
   ];
+}
+
+/** Return its limits to locations and to a code, if it has any. @param {Promotion} promotion */
+function limitsOf({ locations, code }) {
+  const places = describeLimits({ locations, code: null });
+  return (places || code) && [places, " ", code && h("span", { class: "mark promotion-code" }, `${t("code")} ${code}`)];
+}
+
+/** A narrow list leaves out the dates of a promotion that runs without an end. @param {Promotion} promotion */
+function briefTerms(promotion) {
+  const dates = Boolean(promotion.status !== "RUNNING" || promotion.ends_at) && `${describeDates(promotion)}. `;
+  const limits = limitsOf(promotion);
+  return (dates || limits) && h("span", { class: "promotion-when" }, dates, limits);
 }
 
 /** @param {Promotion} promotion */

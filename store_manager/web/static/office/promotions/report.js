@@ -48,7 +48,11 @@ export function Report() {
   const menu = h(ActionMenu, { name: texts("list")("actions") }, h(Action, { run: save }, t("export")));
   return h(
     Section,
-    { title: t("report"), buttons: [h("div", { class: "list-chips" }, periodChip, chip), menu] },
+    {
+      title: t("report"),
+      class: "promotion-report",
+      buttons: [h("div", { class: "list-chips" }, periodChip, chip), menu],
+    },
     loaded(load, (rows) =>
       rows.length === 0
         ? h("p", { class: "soft" }, t("unused"))

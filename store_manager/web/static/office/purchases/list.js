@@ -22,7 +22,10 @@ export const OrderList = ({ supplierId }) =>
       const page = await call("GET", "/purchase-orders", { query: { ...query, supplier_id: supplierId } });
       return { rows: page.purchase_orders, next: page.next };
     },
-    parties: { title: t("supplier"), cell: partiesOf },
+    isOnCard: Boolean(supplierId),
+    parties: supplierId
+      ? isChain() && { title: texts("ui")("location"), cell: (order) => locationName(order.location) }
+      : { title: t("supplier"), cell: partiesOf },
     columns: [
       may("report_margins") && {
         title: t("total"),

@@ -5,12 +5,14 @@ import { Heading } from "../../ui/heading.js";
 import { useListState } from "../../ui/list/address.js";
 import { Chip } from "../../ui/list/chips.js";
 import { list } from "../../ui/list/list.js";
-import { usePages } from "../../ui/loading.js";
+import { useLoad, usePages } from "../../ui/loading.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
+import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
+import { showCount } from "../record-lists.js";
 import { SupplierForm } from "./form.js";
 
 const t = texts("suppliers");
@@ -28,6 +30,16 @@ export function List() {
     },
     [query.search, query.retired],
   );
+  const { data: open } = useLoad(
+    async () =>
+      may("list_purchase_orders") ? call("GET", "/purchase-orders", { query: { status: "OPEN", limit: 100 } }) : null,
+    [],
+  );
+  /** @param {string} id */
+  function countOpenOrders(id) {
+    const count = open?.purchase_orders.filter((order) => order.supplier_id === id).length ?? 0;
+    return open && h("span", { class: count ? "mark warn" : "soft" }, showCount(count, !open.next));
+  }
   const options = STATUSES.map((one) => [one, t(`show_${one}`)]);
   return [
     h(Heading, { title: t("title") }, h("button", { type: "button", onClick: () => setAdding(true) }, t("new"))),
@@ -43,14 +55,20 @@ export function List() {
       empty: h(Empty, { title: t("none"), text: t("none_text") }),
       noMatch: { title: t("no_match") },
       columns: [
-        { title: t("name"), isLong: true, cell: (supplier) => supplier.name, note: (supplier) => supplier.contact },
+        { title: t("name"), isLong: true, share: 32, cell: (supplier) => supplier.name },
         {
           title: texts("records")("contact"),
           place: "note",
           isLong: true,
-          cell: ({ phone, email }) => phone || email,
-          note: ({ phone, email }) => phone && email,
-          brief: ({ phone }) => phone,
+          share: 30,
+          cell: ({ contact, phone, email }) => contact || phone || email,
+          note: ({ contact, phone, email }) => [contact, phone, email].filter(Boolean).slice(1).join(" · "),
+          brief: ({ contact, phone }) => [contact, phone].filter(Boolean).join(" · "),
+        },
+        may("list_purchase_orders") && {
+          title: texts("records")("open_orders"),
+          isNumber: true,
+          cell: (supplier) => countOpenOrders(supplier.supplier_id),
         },
         {
           title: t("lead_time"),

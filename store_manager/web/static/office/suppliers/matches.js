@@ -5,10 +5,11 @@ import { call } from "../../ui/api.js";
 import { preciseMoney } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
 import { usePages } from "../../ui/loading.js";
-import { Action } from "../../ui/notice.js";
+import { Action, Empty } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { icon } from "../icons.js";
 import { describeMatch, MatchDialog, nameItem } from "../import/matching.js";
 import { opener } from "../section.js";
 
@@ -54,7 +55,7 @@ export function Matches({ supplier }) {
       wraps: true,
       keyOf: (match) => match.code,
       onOpen: mayChange ? setEdited : undefined,
-      empty: h("p", { class: "soft" }, t("no_matches")),
+      empty: h(Empty, { title: t("no_matches"), text: t("no_matches_text"), picture: icon("file") }),
       columns: [
         { title: t("item"), cell: nameItem },
         {

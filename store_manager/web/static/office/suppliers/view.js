@@ -75,6 +75,7 @@ function OneSupplier({ id }) {
         back,
         title: name,
         picture: avatar(supplier),
+        note: supplier.contact,
         marks: supplier.retired_at && h("span", { class: "mark warn" }, records("archived")),
         actions: supplier.retired_at
           ? h(Action, { run: () => restore(supplier) }, t("restore"))

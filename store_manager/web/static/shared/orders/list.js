@@ -71,7 +71,13 @@ export function orderList({ query, linkTo, ...options }) {
       },
       isChain() && !query.location && { title: texts("ui")("location"), place: "note", cell: placeOf },
       !query.user_id && { title: t("customer"), cell: customerOf },
-      { title: t("list_goods"), isLong: true, place: "note", cell: goodsOf, note: pickupOf },
+      {
+        title: t("list_goods"),
+        isLong: true,
+        place: "note",
+        cell: options.wraps ? goodsOf : firstGoodsOf,
+        note: pickupOf,
+      },
       {
         title: t("list_status"),
         place: "mark",
@@ -117,10 +123,20 @@ export const pickupOf = ({ status, pickup_at, location }) =>
   isOpen({ status }) && pickup_at && t("pickup_at", { time: showPickup(pickup_at, location) });
 
 /** @param {Order} order */
-function goodsOf(order) {
-  const lines = order.lines.filter((line) => !line.given_up || line.given_up < line.quantity);
-  const named = lines
-    .slice(0, MAX_NAMED_LINES)
+const nameLines = ({ lines }) =>
+  lines
+    .filter((line) => !line.given_up || line.given_up < line.quantity)
     .map((line) => nameUnits(line, line.quantity - (line.given_up ?? 0)) + (line.note ? ` (${line.note})` : ""));
-  return named.join(", ") + (lines.length > named.length ? ", …" : "");
+
+/** @param {Order} order */
+function goodsOf(order) {
+  const names = nameLines(order);
+  return names.slice(0, MAX_NAMED_LINES).join(", ") + (names.length > MAX_NAMED_LINES ? ", …" : "");
+}
+
+/** A row has room for the first item, and the number of the others. @param {Order} order */
+function firstGoodsOf(order) {
+  const names = nameLines(order);
+  const others = names.length > 1 && h("span", { class: "order-others" }, `+${names.length - 1}`);
+  return names[0] && h("span", { class: "order-goods", title: names.join(", ") }, names[0], " ", others);
 }

@@ -27,6 +27,7 @@ import { readSort, sortRows } from "./sorting.js";
  * @property {(row: Row) => ComponentChildren} [brief] The cell in a narrow list, which has no titles: "3 in stock".
  * @property {boolean} [isNumber]
  * @property {boolean} [isLong] It shares the width that is left, and its text is cut off there.
+ * @property {number} [share] Its percentage of the width, where the usual one leaves a gap.
  * @property {string} [sort] The name of its order in the state's field `sort`. Without a `sortValue`, the caller sorts.
  * @property {SortValue<Row>} [sortValue] The list sorts the rows that it has by it, and says so if there are more.
  */

@@ -21,6 +21,9 @@ export const classes = (...names) => names.filter(Boolean).join(" ");
 const classOf = (column) =>
   classes(column.isNumber && "number", column.isLong && "list-long", column.place === "action" && "list-action");
 
+/** @template Row @param {Column<Row>} column */
+const lookOf = (column) => ({ class: classOf(column), style: { width: column.share ? `${column.share}%` : "" } });
+
 /** @template Row @param {Table<Row>} table */
 export function drawTable(table) {
   const { label, rows, folding, keyOf, columns } = table;
@@ -64,7 +67,7 @@ function drawHead({ columns, selection, state, isNarrow }) {
     const direction = order.isDescending ? "descending" : "ascending";
     return h(
       "th",
-      { scope: "col", class: classOf(column), "aria-sort": isSorted ? direction : undefined },
+      { scope: "col", ...lookOf(column), "aria-sort": isSorted ? direction : undefined },
       sort
         ? h("button", { type: "button", onClick }, title)
         : h("span", { class: place === "action" ? "unseen" : "" }, title),
@@ -120,7 +123,7 @@ function wideCells({ columns, pictureOf }, row, name) {
   return columns.map((column, index) => {
     const note = column.note?.(row);
     const lines = [index === 0 ? name : column.cell(row), note && h("div", { class: "list-note" }, note)];
-    return h("td", { class: classOf(column) }, index === 0 ? besidePicture(pictureOf?.(row), lines) : lines);
+    return h("td", lookOf(column), index === 0 ? besidePicture(pictureOf?.(row), lines) : lines);
   });
 }
 
