@@ -154,7 +154,8 @@ const Orders = ({ orders }) =>
     orderRows({
       label: t("orders"),
       rows: useFirstRows(orders),
-      describe: ({ order }) => order.lines.map((line) => line.name).join(", "),
+      describe: ({ order: { lines } }) =>
+        lines.length > 1 ? `${lines[0].name} +${lines.length - 1}` : (lines[0]?.name ?? ""),
       figureTitle: texts("orders")("total"),
       figureOf: ({ order }) => money(order.lines.length ? order.total : `-${order.refunded}`, order.currency),
       empty: nothing(t("no_orders")),
