@@ -47,7 +47,7 @@ export function Suggestions({ back }) {
   }, [location, days]);
   const chips = h(
     "div",
-    { class: "list-chips reorder-basis" },
+    { class: "list-chips" },
     h(LocationChip, null),
     h(Chip, {
       label: t("period"),
