@@ -146,7 +146,7 @@ function explainDays(rows) {
 function totalOf(rows) {
   const places = shop()?.decimal_places ?? 2;
   const amounts = rows.map((row) => {
-    const product = { ...row, options: null };
+    const product = { ...row, options: null, price_per: row.price_per ?? undefined };
     return amountOf({ product, quantity: unitsInput(row.quantity, row), cost: row.unit_cost ?? "" }, places) ?? 0n;
   });
   return money(toDecimal(sum(amounts), places));
