@@ -158,7 +158,7 @@ def test_a_clerk_browses_a_category_and_can_change_nothing(page, site):
     page.open("/office#/products")
     page.fill("Category", category)
     page.wait(lambda: page.text().endswith(" 1 product"), "the one product of the category")
-    assert page.row(lamp["name"]).endswith("$4.35 $3.00")
+    assert page.row(lamp["name"]).endswith("$3.00 $4.35")
     page.check("products")
     assert not any(text in page.text() for text in ("New product", "Stocktake", "Margin"))
     assert not page.find("input", "Select all")
