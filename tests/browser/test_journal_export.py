@@ -5,9 +5,10 @@ from tests.support.browser.order_pages import save_file
 
 def test_the_owner_numbers_the_accounts_and_saves_the_journal_for_xero(page, site, seller, tmp_path):
     seller.sell(site.product(price="10.00"))
-    page.open("/office#/reports/journal", width=390)
+    page.open("/office#/reports/journal")
     groups = page.field("All reports").find_elements("tag name", "optgroup")
     assert [one.get_attribute("label") for one in groups] == ["Sales", "Stock", "Money"]
+    page.resize(390)
     page.fill("Period", "Today")
     page.click("Save for an accounting program")
     page.fill("Program", "Xero")
