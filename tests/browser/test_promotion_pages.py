@@ -62,8 +62,7 @@ def test_an_owner_creates_three_for_two_reads_what_it_cost_and_ends_it(page, sit
     site.post("/promotions", {"name": "Half", "kind": "each", "percent": 50})
     page.open("/office#/promotions")
     page.click("Move Half up")
-    page.wait(lambda: page.find("button", "Move Tea time up"), "the new order")
-    page.wait(lambda: page.find("button", "Move Half down"), "the way down for the first")
+    page.wait(lambda: page.find("button", "Move Tea time up") and page.find("button", "Move Half down"), "the order")
     assert sell(site, tea, 3, apply_promotions=True)["discount"] == "6.00"
     page.click("Half")
     page.click("Delete")

@@ -102,7 +102,7 @@ export function addUnits(lines, product, unitsOf) {
   return [{ ...line, quantity, packs: undefined }, ...lines.filter((other) => other !== before)];
 }
 
-/** Return what a line costs in minor units, or null while it is incomplete. @param {Required<DraftLine>} line @param {number} places */
+/** Return what a line costs in minor units, or null while it is incomplete. @param {Pick<Required<DraftLine>, "product" | "quantity" | "cost">} line @param {number} places */
 export function amountOf({ product, quantity, cost }, places) {
   const [units, unitCost] = [parseQuantity(quantity, product), parseCost(cost)];
   if (units === null || unitCost === null) {
