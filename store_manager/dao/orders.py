@@ -75,7 +75,7 @@ _PUT = {
         "card_debits",
         "stock_values",
         "deposit_totals",
-        "web_shop_payments",
+        "booked_by_web_shop",
     )
 }
 """For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
@@ -310,7 +310,7 @@ def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, d
 
 
 def _mark_payments(payments: Sequence[Entry], web_shop: str | None) -> dict[str, dict[Any, Any]]:
-    return {"web_shop_payments": {payment.number: web_shop for payment in payments}} if web_shop else {}
+    return {"booked_by_web_shop": {payment.number: web_shop for payment in payments}} if web_shop else {}
 
 
 def _advance(

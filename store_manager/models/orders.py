@@ -234,8 +234,11 @@ class OrderRow(VersionedModel):
     """Whether it was fully paid by then. Its points are then earned at that time, and not by its last payment."""
     web_shop = hidden(columns.Text(static=True))
     """The normalized name of the key with the role `webshop` that has placed it. It never changes."""
-    web_shop_payments = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
-    """For each payment that a key with that role has booked, by the number of its entry: the key's normalized name."""
+    booked_by_web_shop = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
+    """For each payment that a key with that role has booked, by the number of its entry: the key's normalized name.
+
+    Its name sorts before those of the other maps, so that it is no late column (`schema.late_columns`).
+    """
 
     product_id = shown(columns.UUID(), "The ordered product", nullable=False)
     sku = shown(columns.Text(), "Its SKU when it was ordered", example="MOUSE-7", nullable=False)

@@ -101,7 +101,7 @@ def find_own_payments(order: Order) -> set[int]:
 
     The staff may have corrected one to cash, or to an account.
     """
-    taken = {number for number, name in order.head.web_shop_payments.items() if name == callers.web_shop()}
+    taken = {number for number, name in order.head.booked_by_web_shop.items() if name == callers.web_shop()}
     if not taken:
         return taken
     payments = money_taken.present_payments(order)
@@ -135,7 +135,7 @@ def hide_staff_additions(order: OrderT) -> OrderT:
         head = head.replace(user_id=None)
         terms = replace(terms, points_rule=None)
     entries = [
-        one if one.number in head.web_shop_payments else replace(one, reference=None, till=None)
+        one if one.number in head.booked_by_web_shop else replace(one, reference=None, till=None)
         for one in order.entries
     ]
     if OrderStatus.PAID in head.reached:

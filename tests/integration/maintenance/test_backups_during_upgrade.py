@@ -35,7 +35,7 @@ WAITING_FOR_1_4 = {
     "type:recount": {"closed_shift", "more_counted", "more_left", "next_counted_shift"},
 }
 WAITING_FOR_1_5 = {
-    "orders": {"web_shop", "web_shop_payments"},
+    "orders": {"web_shop", "booked_by_web_shop"},
     "shop_versions": {"set_up_until"},
     "users": {"web_shop"},
 }
