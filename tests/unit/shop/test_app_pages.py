@@ -81,3 +81,10 @@ def test_no_text_has_a_word_that_the_glossary_replaces(language, folder, words):
     texts = {text for file in files for text in json.loads(file.read_text("utf-8")).values()}
     found = {text for text in texts - IN_EXPORTED_FILES if replaced.search(GAP.sub("", text))}
     assert found == set(), "see docs/reference/glossary.md"
+
+
+def test_no_style_sheet_of_the_till_makes_a_scan_restyle_the_whole_page():
+    """Chromium does that at every change of the page, if `:has()` leads to every element or to a part of a field."""
+    sheets = [path for path in (TEXTS.parent / "static").rglob("*.css") if "office" not in path.parts]
+    too_wide = re.compile(r"^[^{\n]*:has\(.*(?:::placeholder|\) > \* [{,]).*|^[^{\n]*\bmain :has\(.*", re.MULTILINE)
+    assert [(path.name, rule) for path in sheets for rule in too_wide.findall(path.read_text("utf-8"))] == []

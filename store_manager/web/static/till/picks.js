@@ -115,7 +115,7 @@ export function Picks({ till, cart = till.cart }) {
     { class: "picks", "aria-label": t("products") },
     h(
       "div",
-      { class: "picks-head" },
+      { class: mayArrange ? "picks-head with-step" : "picks-head" },
       h("div", { class: "categories", role: "group", "aria-label": t("categories"), onWheel }, tabs.map(tabButton)),
       mayArrange && iconButton("star", t("arrange"), arrange),
     ),

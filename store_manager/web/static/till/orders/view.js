@@ -72,12 +72,12 @@ function Lists({ till, text, period, setPeriod }) {
   return [
     h(
       "div",
-      { class: "pane-head" },
+      { class: "pane-head lists-head" },
       h("div", { class: "pane-title" }, h("h2", null, t("all_orders"))),
+      h("nav", { class: "pills", "aria-label": t("lists") }, link("open"), link("past", "past")),
       till.mayAsk("return_without_order") &&
         h("a", { class: "button quiet", href: href("orders", "return") }, t("unlisted_return")),
     ),
-    h("nav", { class: "pills", "aria-label": t("lists") }, link("open"), link("past", "past")),
     text === ""
       ? h("div", { class: "order-board" }, openOrders("PAID"), openOrders("CONFIRMED"))
       : text === "past"
