@@ -185,6 +185,37 @@ def test_an_exchange_costs_or_refunds_only_the_difference(page, site, seller):
     }
 
 
+def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(page, site, seller):
+    cheese = site.product(1200, price="10.00", unit="g", price_per=1000)
+    user_id = site.post("/users", {"name": "Zoé Roy"})["user_id"]
+    details = {"user_id": user_id, "note": "In one piece", "reference": "WEB-7", "pickup_at": "2031-05-06T14:00:00Z"}
+    kilo = {"product_id": cheese["product_id"], "quantity": 1000, "unit": "g"}
+    old = seller.place(cheese, 1000, {"method": "CARD"}, items=[kilo], **details)
+    open_order(page, old)
+    page.click("Swap")
+    page.field("Scan the new items")
+    scan(page, cheese["barcode"])
+    page.wait(lambda: page.driver.find_element("css selector", ".missing input"), "the weight").send_keys(
+        "1.05", Keys.ENTER
+    )
+    page.see("To pay: $0.58")
+    page.check("order-swap")
+    site.line.is_cut_by = f"/orders/{old['order_id']}/cancellations"
+    page.click("Save the swap")
+    page.see("was interrupted")
+    site.line.mend()
+    page.driver.refresh()
+    page.click("Finish the swap")
+    page.see("The swap is recorded.", "Take payment of $0.58", "Ready: all goods are in stock.")
+
+    new, _ = site.get(f"/orders?user_id={user_id}")["orders"]
+    assert {name: new[name] for name in details} == {name: old[name] for name in details}
+    assert (new["paid"], site.get(f"/stocks/{cheese['product_id']}")["reserved"]) == ("11.50", 1050)
+    page.see_no("was interrupted")
+    page.click(f"Replaces items of order {old['number']}")
+    page.see(f"Swapped for order {new['number']}")
+
+
 def test_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):
     sold, other = site.product(), site.product(price="10.00")
     order = seller.sell(sold)

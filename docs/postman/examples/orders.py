@@ -7,6 +7,8 @@ ORDER = "{{web_order_id}}"
 NEW_ORDER = {"user_id": CUSTOMER, "reference": "WEB-1001", "items": teas(3)}
 ONCE = {"Idempotency-Key": "order-WEB-1001"}
 REPEATED_ORDER = "{{repeated_order_id}}"
+OLD_ORDER = "{{old_order_id}}"
+NEW_ORDER_ID = "{{new_order_id}}"
 SALE = "{{sale_id}}"
 
 ORDERS = (
@@ -32,6 +34,34 @@ ORDERS = (
     Example("repeat_order", ORDER, saves={"repeated_order_id": "answer.order_id"}),
     Example("list_orders", query={"statuses": "CONFIRMED,PAID", "waiting": "false", "limit": "2"}),
     Example("cancel_order", REPEATED_ORDER),
+    Example(
+        "place_order",
+        name="Place an order whose goods will be swapped",
+        body={"items": teas(2)},
+        saves={"old_order_id": "answer.order_id", "old_order_number": "answer.number"},
+    ),
+    Example("pay_order", OLD_ORDER, name="Pay that order", body={"method": "CARD"}),
+    Example(
+        "place_order",
+        name="Swap, step 1: place the new order",
+        body={"items": teas(1)},
+        saves={"new_order_id": "answer.order_id", "swap_credit": "answer.total"},
+    ),
+    Example(
+        "give_up_items",
+        OLD_ORDER,
+        name="Swap, step 2: cancel the old units",
+        note="The new order costs less. Its total becomes store credit, and the rest goes back to the card.",
+        body={"items": teas(2), "swap_to": NEW_ORDER_ID},
+    ),
+    Example(
+        "pay_order",
+        NEW_ORDER_ID,
+        name="Swap, step 3: pay with the credit",
+        body={"store_credit": OLD_ORDER, "amount": "{{swap_credit}}", "reference": "Swap from {{old_order_number}}"},
+        checks=("answer.status === 'PAID'",),
+    ),
+    Example("cancel_order", NEW_ORDER_ID, name="Cancel the new order"),
     Example(
         "place_order",
         name="Place the order of a guest",

@@ -91,11 +91,11 @@ def exchange(
     def return_items(order: Order) -> Order | None:
         items = _choose_returned(order, returned)
         stamp = fulfilments.make_return_stamp(order, till, location, key)
-        personal, in_money = _find_spendable(order, items, stamp)
+        personal, in_money = find_spendable(order, items, stamp)
         if user is None:  # the sale has no customer, so neither points nor an account can pay for it
             personal = {}
         paid_by_return = _check_sale(basket, items, sum(personal.values(), in_money), tenders, stamp)
-        ways = [*_plan_refunds_for_sale(paid_by_return, personal), *refund_methods]
+        ways = [*plan_refunds_for_goods(paid_by_return, personal, EXCHANGE), *refund_methods]
         return fulfilments.add_handover(order, HandoverKind.RETURNED, items, stamp, refund_methods=ways)
 
     # 1. Book the return.
@@ -111,7 +111,7 @@ def exchange(
     return Exchange(order, sale)
 
 
-def _plan_refunds_for_sale(amount: Decimal, personal: dict[str, Decimal]) -> list[Tender]:
+def plan_refunds_for_goods(amount: Decimal, personal: dict[str, Decimal], reference: str) -> list[Tender]:
     """Return the ways to refund the amount that pays for the new goods.
 
     Each `personal` kind gets up to what it can spend, and the rest becomes store credit. Of 30, if the points can spend
@@ -121,7 +121,7 @@ def _plan_refunds_for_sale(amount: Decimal, personal: dict[str, Decimal]) -> lis
     left = amount
     for kind, spendable in (*personal.items(), (methods.STORE_CREDIT, amount)):
         part = min(spendable, left)
-        ways.append(Tender(kind, EXCHANGE, part))
+        ways.append(Tender(kind, reference, part))
         left -= part
     return ways
 
@@ -163,7 +163,7 @@ def _choose_returned(order: Order, returned: Sequence[ReturnedItem]) -> list[Han
         raise type(error)(error.message, named) from error
 
 
-def _find_spendable(
+def find_spendable(
     order: Order, returned: list[HandoverItem], stamp: payment_entries.Stamp
 ) -> tuple[dict[str, Decimal], Decimal]:
     """Return what a return can pay for new goods: by each of the `PERSONAL` kinds, and in money."""

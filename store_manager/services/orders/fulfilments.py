@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -28,7 +28,7 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
     from decimal import Decimal
     from uuid import UUID
 
@@ -36,6 +36,9 @@ if TYPE_CHECKING:
     from store_manager.services.orders.baskets import Item
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+RefundPlanner: TypeAlias = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
+"""Returns ways with amounts for the refund of some units of an order."""
 
 MAX_HANDOVERS = 100
 """How many partial fulfilments, cancellations and returns one order can have, because each reader gets them all."""
@@ -107,6 +110,7 @@ def give_up(
     items: Sequence[ReturnedItem],
     *,
     refund_methods: Sequence[Tender] = (),
+    plan_first_refunds: RefundPlanner | None = None,
     till: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
@@ -114,6 +118,7 @@ def give_up(
     """Release and refund units that were not handed over; without `items`, all of them. Raises as `return_items`.
 
     If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over.
+    `refund_methods` get what the ways of `plan_first_refunds` leave.
     """
 
     def step(order: Order) -> Order | None:
@@ -129,12 +134,12 @@ def give_up(
         ]
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], HandoverKind.GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
+        stamp = make_stamp(till, key)
+        ways = [*(plan_first_refunds(order, chosen, stamp) if plan_first_refunds else ()), *refund_methods]
         if is_last and not is_begun:
-            return lifecycle.end(order, OrderStatus.CANCELLED, make_stamp(till, key), refund_methods)
+            return lifecycle.end(order, OrderStatus.CANCELLED, stamp, ways)
         moved = refunds.for_units(order, chosen)
-        return add_handover(
-            order, HandoverKind.GIVEN_UP, moved, make_stamp(till, key), refund_methods=refund_methods, fulfils=is_last
-        )
+        return add_handover(order, HandoverKind.GIVEN_UP, moved, stamp, refund_methods=ways, fulfils=is_last)
 
     return lifecycle.advance(order_id, version, key, step)
 

@@ -105,6 +105,13 @@ def refund(operation, shop):
     return Call(f"{url}/{step}", body, vary | {"method": "CHEQUE", "gift_card": gift_card(shop)["code"]}, read=url)
 
 
+@case("give_up_items")
+def swap_to(shop):
+    url, body = plain_call("give_up_items", shop, shop.product(9))
+    new_order = shop.send("POST", "/orders", one_unit(shop.product(9)))
+    return Call(url, body, {"swap_to": new_order["order_id"]})
+
+
 @case("return_without_order")
 def return_without_order(shop):
     body, card = one_unit(shop.product(9)), gift_card(shop)

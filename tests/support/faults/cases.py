@@ -189,6 +189,13 @@ def give_up(shop, handed_over=0):
 case("give_up_items-rest")(partial(give_up, handed_over=1))
 
 
+@case("give_up_items-swap")
+def give_up_for_a_cheaper_order(shop):
+    call = give_up(shop)
+    new_order = shop.send("POST", "/orders", units(shop.product(9), quantity=1))
+    return Call(call.url, call.body | {"swap_to": new_order["order_id"]})
+
+
 @case("return_items")
 def return_items(shop):
     products = two_products(shop)

@@ -14,6 +14,7 @@ import { SlipLines } from "./last-sale.js";
 import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
 import { WaitingSales } from "./offline/waiting-sales.js";
+import { UnfinishedSwap } from "./orders/swap-outcome.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
@@ -135,6 +136,7 @@ export function Notices({ till }) {
     h(Waiting, { till }),
     !till.isLocked && [
       h(RefusedMails, { till }),
+      till.may("place_order") && till.swaps.unfinished.map((swap) => h(UnfinishedSwap, { key: swap.id, till, swap })),
       [...till.outbox.refused, ...till.outbox.differing].map((sale) => h(Unsettled, { key: sale.id, till, sale })),
     ],
     till.may("make_sale") &&

@@ -27,6 +27,7 @@ import { PartPayments } from "./offline/part-payments.js";
 import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
+import { Swaps } from "./offline/swaps.js";
 import { isOrderNumber } from "./scan/codes.js";
 
 /**
@@ -70,6 +71,8 @@ export class Till {
     this.changed();
   });
   ownPartPayment = new OwnPartPayment(this, () => this.#saveTab());
+  #swapDatabase = new Database(`${NAME}/swaps`, ["swaps"]);
+  swaps = new Swaps(this.#swapDatabase.table("swaps"), this.changed);
   /** @type {Promise<boolean> | undefined} */
   #leavingSlip;
   cart = new Cart(this, () => this.#remember());
@@ -241,7 +244,13 @@ export class Till {
     const tab = JSON.parse(sessionStorage.getItem(NAME) ?? "null") ?? { basket: adoptBasket(sessionStorage, ROOT) };
     this.copy.moveTo(this.namedLocation);
     try {
-      await Promise.all([this.copy.open(), this.promotions.open(), this.partPayments.read(), this.parking.read()]);
+      await Promise.all([
+        this.copy.open(),
+        this.promotions.open(),
+        this.partPayments.read(),
+        this.parking.read(),
+        this.swaps.read(),
+      ]);
     } catch {
       this.hasStorage = false;
     }
@@ -314,7 +323,12 @@ export class Till {
     const send = async () => {
       await this.#uploadRecords(() => this.code); // first, so that waiting sales get higher receipt numbers
       const [adoption] = await Promise.allSettled([adoptSales(localStorage, ROOT, this.outbox)]);
-      await Promise.all([this.outbox.send(options), this.parking.read(), this.ownPartPayment.followOtherTabs()]);
+      await Promise.all([
+        this.outbox.send(options),
+        this.parking.read(),
+        this.swaps.read(),
+        this.ownPartPayment.followOtherTabs(),
+      ]);
       await sendWaitingMails(this);
       return adoption.status === "fulfilled";
     };
@@ -413,10 +427,14 @@ export class Till {
     }
   }
 
-  /** Forget the products, baskets and choices of this store. Its sales, part payments and records stay. */
+  /** Forget the products, baskets, swaps and choices of this store. Its sales, part payments and records stay. */
   async forgetStore() {
     await this.outbox.retryOfOtherStores();
-    await Promise.all([this.#database.clear("copies"), this.#database.clear("parked")]);
+    await Promise.all([
+      this.#database.clear("copies"),
+      this.#database.clear("parked"),
+      this.#swapDatabase.clear("swaps"),
+    ]);
     localStorage.removeItem(TILL_KEY);
     localStorage.removeItem(`${NAME}/lock`);
     sessionStorage.removeItem(NAME);

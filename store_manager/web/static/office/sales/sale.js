@@ -40,7 +40,7 @@ export function Sale({ id }) {
         figures: figuresOf(order),
       },
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
-      columns(h(OrderDetails, { order }), [h(Buyer, { order }), h(Details, { order })]),
+      columns(h(OrderDetails, { order, view: "sales" }), [h(Buyer, { order }), h(Details, { order })]),
     ),
   );
 }

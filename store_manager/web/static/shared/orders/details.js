@@ -14,6 +14,7 @@ import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js"
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, Readiness } from "./readiness.js";
+import { SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Line, Order } from "./refunds.js" */
@@ -30,9 +31,10 @@ export function taxName({ code, percent }) {
 export const collected = ({ kind, amount, rounding }) =>
   (unitsOf(amount) + unitsOf(rounding)) * (kind === "REFUND" ? -1n : 1n);
 
-/** One column of cards. @param {{ order: Order }} props */
-export function OrderDetails({ order }) {
+/** One column of cards. `view` is the one that shows orders on this page. @param {{ order: Order, view: string }} props */
+export function OrderDetails({ order, view }) {
   return [
+    h(SwapLinks, { order, view }),
     order.lines.length > 0 && h(OrderGoods, { order }),
     order.entries.length > 0 && h(Entries, { key: order.order_id, order }),
     drawHistory(order),

@@ -21,7 +21,7 @@ import { correctableEntries } from "./steps.js";
 const t = texts("orders");
 
 const NEXT_STEPS = ["pay", "hand_over", "return"];
-const FREQUENT = ["change_items", "print_order", "exchange", "print_receipt"];
+const FREQUENT = ["change_items", "print_order", "exchange", "swap", "print_receipt"];
 const MAX_FREQUENT = 2;
 
 /** @param {Order} order */
@@ -54,6 +54,7 @@ export function listActions(till, order, begin) {
     status === "PAID" && isHere && may("fulfil_order") && step("hand_over"),
     hasGoodsOut && till.mayAsk("return_items") && step("return"),
     hasGoodsOut && till.mayAsk("exchange_items") && step("exchange"),
+    status === "PAID" && isHere && may("place_order") && till.mayAsk("give_up_items") && step("swap"),
     isUnpaid && isHere && may("change_items") && action("change_items", () => till.changeOrder(order)),
     isUnpaid && may("print_order") && action("print_order", () => printOrder(order_id, versionOf(order))),
     hasReceipt && may("print_receipt") && action("print_receipt", () => printReceipt(order_id, undefined, { copy })),

@@ -82,35 +82,47 @@ function useBooking(till, cart) {
 }
 
 /** @param {Cart} cart */
-function requireGoods(cart) {
+export function requireGoods(cart) {
   if (cart.scans.entries.length > 0 || cart.isEmpty) {
     throw new Mistake(t(cart.scans.entries.length > 0 ? "scans_wait" : "no_goods"));
   }
 }
 
 /** Say that a total has taxes, which its lines may lack. @param {Cart} cart @param {string} name */
-const nameTotal = (cart, name) =>
+export const nameTotal = (cart, name) =>
   Object.values(cart.priced.taxes).some(Boolean) ? t("with_taxes", { name: t(name) }) : t(name);
 
 /** @param {Cart} cart */
-const nameGoods = (cart) =>
+export const nameGoods = (cart) =>
   cart.basket.lines.map(({ product, quantity }) => nameUnits({ name: nameOf(product), unit: product.unit }, quantity));
 
 /** @param {Till} till @param {Cart} cart @param {string} hint */
-const drawCart = (till, cart, hint) =>
+export const drawCart = (till, cart, hint) =>
   cart.isEmpty && cart.scans.entries.length === 0 ? h("p", { class: "soft" }, t(hint)) : h(CartLines, { till, cart });
 
 /** Return a text that changes with the goods of a cart. @param {Cart} cart */
-const contentsOfCart = (cart) => [...nameGoods(cart), cart.scans.entries.length].join();
+export const contentsOfCart = (cart) => [...nameGoods(cart), cart.scans.entries.length].join();
 
 /** Draw the tiles first, so that nothing that grows can move them. @param {Till} till @param {Cart} cart @param {ComponentChildren} form */
-const withTiles = (till, cart, form) =>
+export const withTiles = (till, cart, form) =>
   h(
     "div",
     { class: "goods-step" },
     h("div", { class: "goods-tiles" }, h(Picks, { till, cart })),
     h("div", { class: "card order-step" }, form),
   );
+
+/** The customer's tax exemption applies. Without it, the store refuses the total that the page expects. @param {Order} order @param {Cart} cart */
+export function useCustomerOf({ user_id }, cart) {
+  useEffect(() => {
+    if (user_id) {
+      call("GET", "/users/{user_id}", { path: { user_id } }).then(
+        (user) => cart.setCustomer({ ...user, name: user.name ?? "" }),
+        () => {},
+      );
+    }
+  }, []);
+}
 
 /**
  * Leave out what a colleague has booked meanwhile, as during an approval. The entries of one step have the same time.
@@ -128,15 +140,7 @@ export function Exchange({ till, order, onEnd }) {
   const { book, question } = useBooking(till, cart);
   const path = { order_id: order.order_id };
   useScanField(till, { label: t("scan_new"), cart });
-  useEffect(() => {
-    // The customer's tax exemption applies. Without it, the store refuses the total that the page expects.
-    if (order.user_id) {
-      call("GET", "/users/{user_id}", { path: { user_id: order.user_id } }).then(
-        (user) => cart.setCustomer({ ...user, name: user.name ?? "" }),
-        () => {},
-      );
-    }
-  }, []);
+  useCustomerOf(order, cart);
   const opened = withOpenPacks(order, form.values);
   const chosen = chosenUnits(opened, form.values, unitsToReturn);
   const credit = refundFor(order, chosen, places());

@@ -10,7 +10,7 @@ import { dateTime, money } from "../../ui/formats.js";
 import { loaded, useLoad } from "../../ui/loading.js";
 import { locationName } from "../../ui/locations.js";
 import { Action } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { describeBalances } from "../balances.js";
@@ -26,6 +26,7 @@ import { Exchange } from "./goods.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { Cancellation, Correction, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
+import { Swap } from "./swap.js";
 
 /** @import { Paid, Payment } from "../basket/tenders.js" */
 /** @import { Till } from "../till.js" */
@@ -44,7 +45,7 @@ const DIALOGS = {
   notes: Notes,
 };
 
-/** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "customer"} Step */
+/** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "swap" | "customer"} Step */
 
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
@@ -106,6 +107,15 @@ export function OrderPage({ till, id, deposit }) {
 
   const onCancel = () => end(null);
 
+  // A swap may end on another page than the one that shows its outcome.
+  const { ended } = till.swaps;
+  useEffect(() => {
+    if (ended?.orderId === id) {
+      till.swaps.ended = undefined;
+      end(ended.outcome);
+    }
+  }, [ended]);
+
   /** @param {Order} order */
   function drawPayment(order) {
     // Only an order's last payment can have a rounding, so a deposit is the cash that was really taken.
@@ -135,9 +145,13 @@ export function OrderPage({ till, id, deposit }) {
     if (step === "exchange") {
       return [h(PaneHead, head), h(Exchange, { till, order, onEnd: end })];
     }
+    if (step === "swap") {
+      return [h(PaneHead, head), h(Swap, { till, order, onLeave: () => setStep(null) })];
+    }
     // An outcome offers its own receipt.
     const isOffered = (/** @type {OrderAction} */ { name }) => name !== "print_receipt" || !outcome?.receipts?.length;
-    const { next, frequent, rare } = arrange(listActions(till, order, setStep).filter(isOffered));
+    const actions = till.swaps.involve(order) ? [] : listActions(till, order, setStep);
+    const { next, frequent, rare } = arrange(actions.filter(isOffered));
     const nextPane = [
       outcome && drawOutcome(outcome),
       h("div", { class: "order-standing" }, drawCustomer(order), drawBalance(order)),
@@ -156,7 +170,7 @@ export function OrderPage({ till, id, deposit }) {
         { ...head, note: dateTime(order.created_at) },
         rare.map((action) => drawAction(action, action.name === "cancel" ? "danger" : "quiet")),
       ),
-      h(Panes, { next: nextPane, rest: h(OrderCards, { till, order }) }, h(OrderDetails, { order })),
+      h(Panes, { next: nextPane, rest: h(OrderCards, { till, order }) }, h(OrderDetails, { order, view: "orders" })),
       step &&
         h(
           Dialog,

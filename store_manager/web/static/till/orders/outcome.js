@@ -3,6 +3,7 @@
 import { collected } from "../../shared/orders/details.js";
 import { methodKey, methodName, moneyOf } from "../../shared/orders/labels.js";
 import { printReceipt } from "../../shared/orders/printing.js";
+import { SWAP_TO } from "../../shared/orders/swaps.js";
 import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
@@ -28,8 +29,10 @@ export function moneyToGive(order, entries) {
   let kept = 0n;
   /** @type {Map<string, bigint>} */
   const refunds = new Map();
-  // The credit of an exchange is spent at once.
-  for (const entry of entries.filter((one) => one.kind === "REFUND" && one.reference !== "Exchange")) {
+  // The credit of an exchange or a swap is spent at once.
+  const isSpent = (/** @type {string | null} */ reference) =>
+    reference === "Exchange" || reference?.startsWith(SWAP_TO);
+  for (const entry of entries.filter((one) => one.kind === "REFUND" && !isSpent(one.reference))) {
     const method = methodKey(entry.method);
     if (method === "STORE_POINTS" && entry.changes_card && !inPoints.includes(entry.payment ?? 0)) {
       kept -= collected(entry);
