@@ -79,6 +79,7 @@ def test_a_damaged_file_is_named_until_it_is_put_back(node, part):
         Inventory(node).check_before_start()
 
 
+@pytest.mark.repeats
 @pytest.mark.parametrize("folders", [["data/shop/orders-*"], ["data"], ["commitlog"], ["data", "commitlog"]])
 def test_a_lost_folder_is_noticed(node, folders):
     for pattern in folders:
@@ -117,6 +118,7 @@ def test_a_large_file_is_read_after_the_start_and_a_large_index_for_a_backup(nod
                 refusing()
 
 
+@pytest.mark.repeats
 @pytest.mark.parametrize("damage", damages.DAMAGES)
 def test_without_an_inventory_the_checksums_of_cassandra_still_count(node, damage):
     damage(node / "inventory", Random(1))

@@ -16,10 +16,10 @@ def server(settings, database):
 
 
 def with_marks(case):
-    """`--sample` keeps the first case of every operation, and a part of the further ones."""
+    """`--sample` keeps the first case of every operation on orders and stock, and a part of all other cases."""
     operation, _, situation = case.partition("-")
     marks = [pytest.mark.area(AREAS[operation]), pytest.mark.area("fault_sweep")]
-    if situation:
+    if situation or AREAS[operation] not in ("orders", "stock"):
         marks.append(pytest.mark.repeats)
     if case == "make_sale":
         marks.append(pytest.mark.quick)

@@ -38,6 +38,7 @@ def test_the_books_close_after_every_action(new_keeper, seed):
     assert audit(keeper) == []
 
 
+@pytest.mark.repeats
 @pytest.mark.parametrize(("plant", "action", "words", "code"), BUGS)
 def test_a_planted_leak_is_found(new_keeper, monkeypatch, plant, action, words, code):
     keeper = new_keeper()

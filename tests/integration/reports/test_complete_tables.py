@@ -30,6 +30,7 @@ def shop(app):
         yield shop
 
 
+@pytest.mark.repeats
 @pytest.mark.parametrize("operation", LISTS)
 def test_every_table_that_is_cut_links_to_its_next_row(shop, monkeypatch, operation):
     url = next(call.url for case in CASES[operation] for call in prepare(case, shop) if "?cursor" in call.vary)
