@@ -38,7 +38,7 @@ line_values = attrgetter(*LINE_COLUMNS)
 
 ROWS = VersionedRows(
     OrderRow,
-    also_changes=("edit_id",),
+    also_changes=("edit_id", "has_cleared_notes"),
     unlisted=("change_id", "edit_id", "request_digest", "short_lines", "step_keys", "card_debits", "stock_values"),
     max_rows=FIRST_ROWS,
 )
@@ -56,11 +56,12 @@ _CHANGE_MONEY = ROWS.prepare_change(
     "status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"
 )
 _SET_CUSTOMER = ROWS.prepare_change(
-    "user_id", "customer_set_at", "has_late_points", "terms", "updated_at", "settled", "edit_id"
+    "user_id", "customer_set_at", "has_late_points", "customer_changes", "terms", "updated_at", "settled", "edit_id"
 )
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
     *("note", "pickup_at", "reference", "user_id", "customer_set_at", "has_late_points"),
+    *("customer_changes", "has_cleared_notes"),
 )
 _PUT = {
     name: prepare(
@@ -147,13 +148,14 @@ def change_status(
     step_key: str = "",
     method: str | None = None,
     web_shop: str | None = None,
+    notes: Mapping[int, str | None] | None = None,
 ) -> Order | None:
     """Move an order to a status if it still has the version that was read; return the new order, else None.
 
     `at` is naive UTC, `by` the name of the caller. `settled` is false if the status has yet to be applied to the stock.
     `entries` are the payment or the refunds that go with it. `short_lines` says why the order was rejected.
     `step_key` identifies the request. `method` is that of the payment, as the caller has spelled it.
-    `web_shop` has taken the payment.
+    `web_shop` has taken the payment. `notes` are those that a fulfilment gives its lines.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
@@ -163,7 +165,8 @@ def change_status(
         added = _reach([status], at, by) | {"step_keys": {status: step_key}} | _mark_payments(entries, web_shop)
         return _advance(order, changed, added, entries)
     items = {"reached": (status, at), "reached_by": (status, by), "step_keys": (status, step_key)}
-    return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items))
+    order, noted = _note_lines(order, notes)
+    return _with_head(order, ROWS.apply(_CHANGE_STATUS, order.head, changed, entries=items, others=noted))
 
 
 def complete_sale(
@@ -211,26 +214,23 @@ def change_terms(order: Order, terms: Terms) -> Order | None:
     return _advance(order, {"terms": terms.encode()}, {})
 
 
-def change(order: Order, values: dict[str, Any], edit_id: UUID, *, clear_line_notes: bool = False) -> Order | None:
-    """Change what callers can change of an order, if it still has the version that was read.
+def change(order: Order, values: dict[str, Any], edit_id: UUID, *, notes: Mapping[int, str | None]) -> Order | None:
+    """Change what callers can change of an order, and these notes of lines, if it still has the version that was read.
 
     Returns the new order, else None.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    cleared = [_replace_line(row.replace(line_note=None)) for row in order.lines if clear_line_notes and row.line_note]
-    if cleared:
-        order = Order(tuple(row.replace(line_note=None) for row in order.lines))
-    return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values | {"edit_id": edit_id}, others=cleared))
+    order, noted = _note_lines(order, notes)
+    return _with_head(order, ROWS.apply(ROWS.change_query, order.head, values | {"edit_id": edit_id}, others=noted))
 
 
-def set_customer(order: Order, user_id: UUID, terms: Terms, edit_id: UUID, *, at: datetime) -> Order | None:
-    """Store a customer with these terms; return the new, unsettled order, or None if the order has changed.
+def set_customer(order: Order, edit_id: UUID, *, at: datetime) -> Order | None:
+    """Store the customer and the terms of this copy; return the new, unsettled order, or None if the order has changed.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
-    changed = {"user_id": user_id, "customer_set_at": at, "has_late_points": OrderStatus.PAID in order.head.reached}
-    changed |= {"terms": terms.encode(), "updated_at": at, "settled": False, "edit_id": edit_id}
+    changed = {"updated_at": at, "settled": False, "edit_id": edit_id}
     return _with_head(order, ROWS.apply(_SET_CUSTOMER, order.head, changed))
 
 
@@ -245,18 +245,24 @@ def fence(order: Order) -> bool:
 
 
 def add_handover(
-    order: Order, handover: Handover, refunds: Sequence[Entry] = (), *, fulfils: bool = False
+    order: Order,
+    handover: Handover,
+    refunds: Sequence[Entry] = (),
+    *,
+    fulfils: bool = False,
+    notes: Mapping[int, str | None] | None = None,
 ) -> Order | None:
     """Record a `Handover` as the next version of an order, if the order still has the version that was read.
 
     Returns the new order, else None. It is not settled: the stock has yet to be updated. With `fulfils` the
-    handover leaves nothing to hand over.
+    handover leaves nothing to hand over. `notes` are those that it gives its lines.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """
     changed = {"updated_at": handover.at, "status": OrderStatus.FULFILLED if fulfils else order.head.status}
     added = _reach([OrderStatus.FULFILLED] if fulfils else [], handover.at, handover.by)
-    return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds)
+    order, noted = _note_lines(order, notes)
+    return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds, others=noted)
 
 
 def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None = None, *, at: datetime) -> Order | None:
@@ -303,6 +309,14 @@ def overwrite(stored: Order, later: Order) -> bool:
 
 def _replace_line(line: OrderRow) -> BatchPart:
     return _INSERT_LINE.part(line, pricing=line.pricing, line_note=line.line_note)  # named, so that nulls are written
+
+
+def _note_lines(order: Order, notes: Mapping[int, str | None] | None) -> tuple[Order, list[BatchPart]]:
+    """Return an order with these notes of lines, and their writes for a batch with a condition on `version`."""
+    if not notes:
+        return order, []
+    noted = order.with_line_notes(notes)
+    return noted, [_replace_line(noted.lines[line]) for line in notes]
 
 
 def _reach(statuses: Sequence[str], at: datetime, by: str | None) -> dict[str, dict[Any, Any]]:

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID
 
 from cassandra.cqlengine import columns
+from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
@@ -41,10 +42,11 @@ from store_manager.models.order_money import (
     read_terms,
     sum_taxes,
 )
+from store_manager.models.stocks import FrozenList
 from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
     from datetime import datetime
 
 
@@ -120,6 +122,17 @@ def number_of(order_id: UUID) -> str:
     return f"{digits[:4]}-{digits[4:]}"
 
 
+class CustomerChange(UserType):
+    """An order has got another customer, or lost its customer. The next change, or else the order, has the new one."""
+
+    at = columns.DateTime()
+    made_by = columns.Text()
+    former_id = columns.UUID()
+    """The customer until then. Null if an earlier change had removed the customer."""
+    moves_points = columns.Boolean()
+    """Whether the order had already earned its points."""
+
+
 class OrderRow(VersionedModel):
     """A line of an order; the static columns hold the order itself. Serves: read by id.
 
@@ -139,6 +152,7 @@ class OrderRow(VersionedModel):
 
     __table_name__ = "orders"
     __written_by__ = "store_manager.services.orders.lifecycle"
+    __keeps_null__ = frozenset({"customer_changes"})
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
@@ -229,9 +243,13 @@ class OrderRow(VersionedModel):
     deposit_totals = hidden(columns.Map(columns.SmallInt(), columns.Decimal(), static=True))
     """For each entry after which the items were changed, the total that its receipt shows."""
     customer_set_at = hidden(columns.DateTime(static=True))
-    """When it got its customer, if it was placed without one."""
+    """When its customer last changed, if that was before it had earned its points."""
     has_late_points = hidden(columns.Boolean(static=True))
     """Whether it was fully paid by then. Its points are then earned at that time, and not by its last payment."""
+    customer_changes = hidden(FrozenList(columns.UserDefinedType(CustomerChange), static=True, default=None))
+    """The changes after its first customer, oldest first. `Order.customer_changes` reads them."""
+    has_cleared_notes = hidden(columns.Boolean(static=True))
+    """Whether the note of a line was cleared after its handover. A new note then counts as overwriting it."""
     web_shop = hidden(columns.Text(static=True))
     """The normalized name of the key with the role `webshop` that has placed it. It never changes."""
     booked_by_web_shop = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
@@ -340,6 +358,26 @@ class Order:
     def replace(self, **values: Any) -> Order:
         """Return a copy with these values in its static columns. Nothing is written."""
         return Order((self.head.replace(**values), *self.lines[1:]))
+
+    def with_line_notes(self, notes: Mapping[int, str | None]) -> Order:
+        """Return a copy with these notes, by line. Nothing is written."""
+        return Order(tuple(row.replace(line_note=notes[row.line]) if row.line in notes else row for row in self.lines))
+
+    @property
+    def customer_changes(self) -> list[CustomerChange]:
+        """The changes after its first customer, oldest first."""
+        return self.head.customer_changes or []
+
+    @property
+    def former_customers(self) -> set[UUID]:
+        """The customers whom it has had, apart from the present one."""
+        return {change.former_id for change in self.customer_changes} - {None, self.head.user_id}
+
+    @property
+    def customer_changed_at(self) -> datetime | None:
+        """When its customer was last named, replaced or removed (naive UTC); None if it has the one of its placing."""
+        changed_at: datetime | None = self.head.customer_set_at
+        return self.customer_changes[-1].at if self.customer_changes else changed_at
 
     @property
     def was_refused(self) -> bool:

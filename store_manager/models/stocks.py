@@ -18,7 +18,7 @@ The key column `product_id` holds a `StockId`, which is the product's id only at
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, NamedTuple, NewType
+from typing import TYPE_CHECKING, Any, NamedTuple, NewType
 from uuid import UUID, uuid5
 
 from cassandra.cqlengine import columns
@@ -146,8 +146,8 @@ class FrozenMap(columns.Map):
 class FrozenList(columns.List):
     """A list that is written whole, for the same reason."""
 
-    def __init__(self, value_type: columns.Tuple) -> None:
-        super().__init__(value_type)
+    def __init__(self, value_type: columns.Column, **options: Any) -> None:
+        super().__init__(value_type, **options)
         self._freeze_db_type()
 
 

@@ -69,6 +69,18 @@ ORDERS = (
         saves={"guest_order_id": "answer.order_id"},
     ),
     Example("set_customer", "{{guest_order_id}}", body={"user_id": CUSTOMER}),
+    Example(
+        "set_customer",
+        "{{guest_order_id}}",
+        name="Remove a customer who was named by mistake",
+        body={"user_id": None, "replaces": CUSTOMER},
+    ),
+    Example(
+        "change_order",
+        ORDER,
+        name="Enter a serial number afterwards",
+        body={"line_notes": [{"line": 0, "note": "WTU123456789"}]},
+    ),
 )
 
 SALES = (

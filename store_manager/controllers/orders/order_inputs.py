@@ -23,8 +23,9 @@ from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
-from store_manager.services.orders import lifecycle
+from store_manager.services.orders import lifecycle, line_notes
 from store_manager.services.orders.baskets import Basket, CardLoad, Item, find_product_ids, have_open_prices
+from store_manager.services.orders.line_notes import MAX_ITEM_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
 from store_manager.services.orders.promotion_lines import Asked, GivenSaving
 from store_manager.services.orders.refunds import ReturnedItem
@@ -37,7 +38,6 @@ MAX_LINES = 1_500
 MAX_DISCOUNTS = 100
 MAX_GIFT_CARDS = 20
 MAX_CODES = 10
-MAX_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES = 200, 10_000
 MAX_SAVINGS = 10_000
 
 PAYS_OUT = "pay_out_gift_card"
@@ -86,29 +86,40 @@ _UNITS = {
     "quantity": given_field(OrderRow.column("quantity"), minimum=1, maximum=MAX_QUANTITY),
     "unit": DETAILS["unit"],
 }
-ITEM = Input(
-    "OrderItem",
-    {
-        **_UNITS,
-        "sku": _sku_field("In place of `product_id`: the SKU that the order shows, or else the product's present one"),
-        "line": WholeField(description="The line that gives the units, if the product has several", example=0),
-    },
-    example=ITEM_EXAMPLE,
-)
+_ORDERED_UNITS = {
+    **_UNITS,
+    "sku": _sku_field("In place of `product_id`: the SKU that the order shows, or else the product's present one"),
+    "line": WholeField(description="The line that gives the units, if the product has several", example=0),
+}
 NEW_ITEM = Input(
     "NewOrderItem",
     {
         **_UNITS,
         "sku": _sku_field("The product's SKU, in place of `product_id`"),
         "unit_price": given_field(Product.column("price"), required=False),
-        "note": given_field(OrderRow.column("line_note"), required=False, maxLength=MAX_NOTE_LENGTH, format="code"),
+        "note": given_field(
+            OrderRow.column("line_note"), required=False, maxLength=MAX_ITEM_NOTE_LENGTH, format="code"
+        ),
+    },
+    example=ITEM_EXAMPLE,
+)
+HANDED_OVER_ITEM = Input(
+    "OrderItem",
+    {
+        **_ORDERED_UNITS,
+        "note": TextField(
+            description="A text that is added to the note of its line, such as a serial number",
+            limits={"maxLength": MAX_ITEM_NOTE_LENGTH, "format": "code"},
+            nullable=True,
+            example="WTU123456789",
+        ),
     },
     example=ITEM_EXAMPLE,
 )
 SOLD_ITEM = Input(
     "SoldItem",
     {
-        **ITEM.model,
+        **_ORDERED_UNITS,
         "unit_price": _amount_field("The price at which the units were sold", attribute="price"),
     },
     example=ITEM_EXAMPLE,
@@ -309,14 +320,15 @@ def _read_items(given: list[dict[str, Any]]) -> list[Item]:
     items = []
     for item in _add_product_ids(given, "items"):
         if "line_note" in item:
-            item["note"] = " ".join((item.pop("line_note") or "").split())
+            item["note"] = line_notes.clean(item.pop("line_note")) or ""
         items.append(Item(**item))
     return items
 
 
 def read_ordered_items(body: dict[str, Any], param: str = "items") -> list[ReturnedItem]:
     """Return the units of an order that a request hands over, cancels or returns. Raises `RequestInvalid`."""
-    return [ReturnedItem(**item) for item in _add_product_ids(body.get(param, []), param)]
+    items = _add_product_ids(body.get(param, []), param)
+    return [ReturnedItem(**item | {"note": line_notes.clean(item.get("note"))}) for item in items]
 
 
 def _add_product_ids(given: list[dict[str, Any]], param: str) -> list[dict[str, Any]]:

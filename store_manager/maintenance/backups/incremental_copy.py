@@ -268,9 +268,9 @@ class IncrementCopy(StoreCopy):
             keys["open_order_listing"] |= {partition_of(listing_rows.OPEN_ORDERS, one) for one in scopes}
         keys["order_numbers"] |= {(one,) for one in (order.number.upper(), order.terms.slip_number) if one}
         keys["order_search_terms"] |= {row.values[:2] for row in order_search.rows_of(order)}
-        if head.user_id:
-            keys["user_order_listing"].add(partition_of(listing_rows.USER_ORDERS, str(head.user_id)))
-            keys["user_order_listing_directory"].add((str(head.user_id),))
+        for user_id in filter(None, (head.user_id, *order.former_customers)):
+            keys["user_order_listing"].add(partition_of(listing_rows.USER_ORDERS, str(user_id)))
+            keys["user_order_listing_directory"].add((str(user_id),))
 
     def _copy_stock(self, stock_id: UUID) -> None:
         if not self._stocks[stock_id].version:  # find lower bounds of what the earlier backups have

@@ -46,7 +46,7 @@ The row itself comes last, because the other steps find their rows by its detail
 
 KEPT = {
     "invoices": "An issued invoice is a tax record. It keeps its buyer's name, address and numbers.",
-    "orders": "An order is a tax record. It keeps the customer's id, the reason for a tax exemption, and its notes.",
+    "orders": "An order is a tax record. It keeps its customers' ids, the reason for a tax exemption, and its notes.",
     "order_search_terms": "It finds the kept orders by the notes of their lines. It has only digests of the words.",
     "user_order_listing": "It finds the kept orders by the customer's id.",
     "gift_cards": "Credit, points and the account are part of the books. They have only the customer's id.",

@@ -123,6 +123,12 @@ def remove_search_terms(before: Order, after: Order) -> None:
             index_rows.remove(rows)
 
 
+def remove_from_former_customers(order: Order) -> None:
+    """Take an order off the lists of the customers whom it no longer has. Idempotent."""
+    position = INDEXED.position_of(order)
+    index_rows.remove([listing_rows.USER_ORDERS.row(str(user_id), *position) for user_id in order.former_customers])
+
+
 def add_interrupted(order: Order) -> None:
     """List an order that a crash interrupted and recovery has rejected, wherever the crash was. Idempotent."""
     INDEXED.add(order)

@@ -31,7 +31,7 @@ ACCOUNT_PAYMENT = "ACCOUNT_PAYMENT"
 """The kind of booking by which a customer pays a debt."""
 
 LATE_POINTS = "LATE_POINTS"
-"""The kind of booking by which a paid order earns points when it gets its customer. It has no receipt."""
+"""The kind of booking by which a paid order earns points with a customer, or loses both. It has no receipt."""
 
 ORDER, CARD, TILL = "order", "card", "till"
 """The sources of bookings."""
@@ -87,17 +87,27 @@ def of_order(order: Order) -> list[Booking]:
 
 
 def of_late_points(order: Order) -> list[Booking]:
-    """Return the booking of the points that a paid order has earned by getting its customer, if there are any."""
+    """Return the bookings of the points that a paid order has earned by getting a customer, or lost with one.
+
+    Points that move between two customers have none: the shop owes as much as before.
+    """
     head = order.head
+    first = loyalty.list_changes(order)[:1] if head.has_late_points else []
+    earned = [("points", change.entry, change.amount) for change in first]
+    earned += [
+        (f"points-{move.number}", move.entry, move.amount if move.to_id else -move.amount)
+        for move in loyalty.list_moves(order)
+        if not (move.from_id and move.to_id)
+    ]
     return [
         Booking(
-            Position(entry.at, ORDER, str(head.order_id), "points"),
+            Position(entry.at, ORDER, str(head.order_id), part),
             LATE_POINTS,
             (entry,),
             Figures().add(Figure.POINTS_EARNED, amount).mark(entry.location or order.location),
             head.order_id,
         )
-        for entry, amount in (loyalty.list_changes(order)[:1] if head.has_late_points else ())
+        for part, entry, amount in earned
     ]
 
 

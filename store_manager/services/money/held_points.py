@@ -33,7 +33,7 @@ def read_held_value(user_id: UUID, planned: Mapping[UUID, Sequence[Entry]] | Non
     changes = (
         change
         for order_id, order in order_rows.find_many(own).items()
-        if any(map(_is_made_up, order.terms.flags)) and not order.terms.review
+        if order.head.user_id == user_id and any(map(_is_made_up, order.terms.flags)) and not order.terms.review
         for change in loyalty.list_changes(order, (planned or {}).get(order_id, ()))
     )
     return sum((change.amount for change in changes), ZERO)

@@ -22,6 +22,7 @@ from store_manager.services.money import methods
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Iterator, Sequence
     from decimal import Decimal
+    from uuid import UUID
 
     from store_manager.models.orders import Order
 
@@ -31,6 +32,21 @@ class Change(NamedTuple):
 
     entry: Entry
     amount: Decimal
+    user_id: UUID
+    """Who was the customer at that time."""
+
+
+class Move(NamedTuple):
+    """The value of the points that a change of the customer passes on. `entry` has its time and its caller.
+
+    `number` counts the moves of an order from 1. Without a `from_id` or a `to_id`, the shop gives or takes the points.
+    """
+
+    number: int
+    entry: Entry
+    amount: Decimal
+    from_id: UUID | None
+    to_id: UUID | None
 
 
 class Summary(NamedTuple):
@@ -79,7 +95,8 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
     earning_payments = {entry.number: entry for entry in order.entries if _earns(entry)}
     paid, paid_net = _find_paid_for_goods(order, earning_payments.values())
     earned = _value_of_points(paid_net, rule, order.head.currency)
-    changes = [Change(last_payment, earned)]
+    earner_id = next((one.former_id for one in order.customer_changes if one.moves_points), order.head.user_id)
+    changes = [Change(last_payment, earned, earner_id)]
     kept = earned
     for so_far in _sum_refunds((*order.entries, *planned), earning_payments):
         if so_far.amount >= paid:
@@ -87,9 +104,29 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
         else:
             reversed_value = _value_of_points(Fraction(so_far.net), rule, order.head.currency)
             still_earned = min(max(earned - reversed_value, ZERO), kept)
-        changes.append(Change(so_far.last_entry, still_earned - kept))
+        changes.append(Change(so_far.last_entry, still_earned - kept, order.head.user_id))
         kept = still_earned
-    return [change for change in changes if change.amount]
+    return [change for change in changes if change.amount and change.user_id]
+
+
+def list_moves(order: Order) -> list[Move]:
+    """Return how the earned points have followed the customer, oldest first. No refund comes before a move."""
+    moving = [change for change in order.customer_changes if change.moves_points]
+    earned = list_changes(order)[:1] if moving else []
+    if not earned:
+        return []
+    last_payment, amount, _ = earned[0]
+    successors = [*(change.former_id for change in moving[1:]), order.head.user_id]
+    return [
+        Move(
+            number,
+            replace(last_payment, at=change.at, by=change.made_by, till=None, shift=None),
+            amount,
+            change.former_id,
+            to_id,
+        )
+        for number, (change, to_id) in enumerate(zip(moving, successors, strict=True), start=1)
+    ]
 
 
 def _value_of_points(net: Fraction, rule: AppliedLoyaltyRule, currency: str) -> Decimal:

@@ -57,6 +57,11 @@ def operation_of(change: loyalty.Change) -> str:
     return f"{_BY_RULE}{change.entry.number}"
 
 
+def operation_of_move(move: loyalty.Move) -> str:
+    """Return the name that a move has among the operations of its order, on the cards of both customers."""
+    return f"{_BY_RULE}move {move.number}"
+
+
 def read_value(user_id: UUID) -> Decimal:
     """Return the value of a customer's points. It is negative if points are missing."""
     card = card_rows.find_points(user_id)
@@ -124,7 +129,7 @@ def find_balance_after(order: Order, entries: Sequence[Entry]) -> Decimal | None
     # In the sequence in which they are applied: what is reversed, the entries, what is earned.
     names = [*(operation_of(one) for one in changes if one.amount < 0), *names]
     names += [operation_of(one) for one in changes if one.amount > 0]
-    if not names:
+    if not names or order.head.user_id is None:
         return None
     key = gift_cards.operation_key(order.head.order_id, names[-1])
     done = card_rows.find_operation(PointsBalance.id_for(order.head.user_id), key)

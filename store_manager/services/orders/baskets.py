@@ -42,6 +42,8 @@ if TYPE_CHECKING:
     from store_manager.models.order_money import Discount
     from store_manager.models.products import Product
     from store_manager.models.users import User
+    from store_manager.services.orders.line_notes import LineNote
+    from store_manager.services.orders.refunds import ReturnedItem
 
 FIRST_VERSION = 1
 """An order with this version was changed by no other call than the one that wrote it."""
@@ -159,7 +161,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     return Draft(order, found)
 
 
-def require_storable(items: Sequence[Item] = (), reference: str | None = None) -> None:
+def require_storable(items: Sequence[Item | ReturnedItem | LineNote] = (), reference: str | None = None) -> None:
     """Raise `UpgradeUnfinished` for a note or a reference while older servers would neither show nor keep it."""
     if reference or any(item.note for item in items):
         upgrades.TO_1_4.require_finished("A `reference`" if reference else "A `note` on an item")

@@ -257,20 +257,32 @@ def _version_of_fulfilment(order: Order) -> int:
 def credits_of(order: Order) -> Iterator[Credit]:
     """Yield what a decided order adds to cards and takes from them.
 
-    The points that it earns or reverses come first. Then comes each entry with a card. The gift cards that the order
-    has sold follow the payment that completes it.
+    The points that it earns, reverses or moves come first. Then comes each entry with a card. The gift cards that
+    the order has sold follow the payment that completes it.
     """
     order_id = order.head.order_id
     # Points are reversed before a refund gives any, so that nobody can spend those in between.
     for change in loyalty.list_changes(order):
         version = _version_of(order, change.entry)
-        card_id = PointsBalance.id_for(order.head.user_id)
+        card_id = PointsBalance.id_for(change.user_id)
         yield PointsCredit(version, order_id, card_id, points.operation_of(change), change.amount, entry=change.entry)
+    for move in loyalty.list_moves(order):
+        yield from _credits_of_move(order, move)
     for entry in order.entries:
         if entry.card_id and entry.operation:
             yield _credit_of_entry(order, entry, entry.card_id, entry.operation)
         if entry.completes:
             yield from _loads_of(order, entry)
+
+
+def _credits_of_move(order: Order, move: loyalty.Move) -> Iterator[Credit]:
+    """Yield what the former customer loses, and then what the new one gets, so that never both can spend it."""
+    version = _version_of(order, move.entry)
+    operation = points.operation_of_move(move)
+    for user_id, amount in ((move.from_id, -move.amount), (move.to_id, move.amount)):
+        if user_id:
+            card_id = PointsBalance.id_for(user_id)
+            yield PointsCredit(version, order.head.order_id, card_id, operation, amount, entry=move.entry)
 
 
 def _credit_of_entry(order: Order, entry: Entry, card_id: UUID, operation: str) -> Credit:
@@ -312,14 +324,14 @@ def unused_debits_of(order: Order) -> Iterator[UndoDebit]:
 
 
 def books_of(order: Order) -> Iterator[Book]:
-    """Yield the bookings of an order's entries, oldest first, and then that of its late points."""
+    """Yield the bookings of an order's entries, oldest first, and then those of its late points."""
     for booking in (*bookings.of_order(order), *bookings.of_late_points(order)):
         yield Book(_version_of(order, booking.entries[-1]), booking)
 
 
 def _version_of(order: Order, entry: Entry) -> int:
     """Return the version that added an entry. One that is not stored knows only whether it is the latest."""
-    if entry.at == order.head.customer_set_at == order.head.updated_at:  # it stands for the late points
+    if entry.at == order.customer_changed_at == order.head.updated_at:  # it stands for late or moved points
         return int(order.head.version)
     if order.head.entries:
         return entry.version

@@ -20,15 +20,15 @@ from store_manager.models.handovers import Handover, HandoverItem, HandoverKind
 from store_manager.models.order_money import read_pricing
 from store_manager.models.orders import OrderStatus
 from store_manager.services.documents.protocol import step_key_of
-from store_manager.services.indexes import change_log
+from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import pricing
-from store_manager.services.orders import lifecycle, payment_entries, refunds, settling, waiting
+from store_manager.services.orders import baskets, lifecycle, line_notes, payment_entries, refunds, settling, waiting
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Mapping, Sequence
     from decimal import Decimal
     from uuid import UUID
 
@@ -57,6 +57,7 @@ def hand_over(
     Raises `OrderNotFound`, `OrderStateConflict` also for more units than are left, `ReferenceInvalid` for a product
     that is not in the order, `StockShort`, `VersionStale`; with an idempotency key also `KeyReused`.
     """
+    baskets.require_storable(items)
 
     def step(order: Order) -> Order | None:
         lifecycle.check_allowed(order, OrderStatus.FULFILLED)
@@ -70,10 +71,12 @@ def hand_over(
             for _, line, quantity in chosen:
                 units[line.row.product_id] += quantity
             waiting.require_ready(order, units)
+        if notes := line_notes.plan_handover(order, chosen):
+            order_listings.add_search_terms(order.with_line_notes(notes))
         if _leaves_nothing(order, chosen):
-            return lifecycle.end(order, OrderStatus.FULFILLED, make_stamp(None, key))
+            return lifecycle.end(order, OrderStatus.FULFILLED, make_stamp(None, key), notes=notes)
         moved = [HandoverItem(line.row.line, line.row.product_id, quantity) for _, line, quantity in chosen]
-        return add_handover(order, HandoverKind.HANDED_OVER, moved, make_stamp(None, key))
+        return add_handover(order, HandoverKind.HANDED_OVER, moved, make_stamp(None, key), notes=notes)
 
     return lifecycle.advance(order_id, version, key, step)
 
@@ -154,10 +157,11 @@ def add_handover(
     *,
     fulfils: bool = False,
     money: Decimal | None = None,
+    notes: Mapping[int, str | None] | None = None,
 ) -> Order | None:
     """Store a handover and its refunds by one write, and settle the order. Return None if the order has changed.
 
-    `refund_methods` and `money` are those of `payment_entries.plan_refunds`.
+    `refund_methods` and `money` are those of `payment_entries.plan_refunds`. `notes` are the new ones of its lines.
     """
     head, number = order.head, len(order.handovers) + 1
     if number > MAX_HANDOVERS:
@@ -174,7 +178,7 @@ def add_handover(
         order, pricing.Refund(handover.refund, handover.taxes), refund_methods, stamp, number, money
     )
     with lifecycle.changing(order, stamp.at, change_log.additions_of_order(head.order_id, stamp.at, stamp.by)):
-        changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils)
+        changed = order_rows.add_handover(order, handover, paid_back, fulfils=fulfils, notes=notes)
         return changed and settling.ensure_settled(changed)
 
 

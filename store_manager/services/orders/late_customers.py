@@ -1,14 +1,15 @@
-"""Gives an order the customer whom nobody named when it was placed.
+"""Names, replaces or removes the customer of an order after it was placed.
 
-Invariant: the customer is set once, and no price, tax or earlier booking changes. So the points of a paid order get a
-booking of their own (`bookings.of_late_points`). After a mistake, a manager voids the points.
+Invariant: no price, tax or earlier booking changes. A paid order that gets its first customer earns its points by a
+booking of their own (`bookings.of_late_points`). Each later change moves these points (`loyalty.list_moves`). No
+change follows a return, so a return always takes the points from the present customer.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
@@ -16,41 +17,70 @@ from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid
 from store_manager.models.changes import CHANGED
 from store_manager.models.claims import ResourceState
+from store_manager.models.gift_cards import CustomerAccount, PointsBalance
 from store_manager.models.order_money import AppliedLoyaltyRule
-from store_manager.models.orders import SALE_STATUSES
+from store_manager.models.orders import SALE_STATUSES, CustomerChange, OrderStatus
 from store_manager.services.access import callers
+from store_manager.services.catalogue import packs
 from store_manager.services.indexes import change_log, change_plans
+from store_manager.services.money import gift_cards
 from store_manager.services.orders import invoices, lifecycle, settling
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from datetime import datetime
     from uuid import UUID
 
     from store_manager.models.orders import Order
+    from store_manager.models.users import User
+    from store_manager.services.shop.values import Shop
+
+MAX_CHANGES = 20
+"""How often the customer of one order can change, because each reader gets all changes."""
+
+_SELL_AGAIN = (
+    "Cancel it with POST /orders/{order_id}/cancellations, or take its goods back with "
+    "POST /orders/{order_id}/returns. Then sell them to the right customer."
+)
 
 
-def set_customer(order_id: UUID, user_id: UUID, version: int | None, require_right: Callable[[], None]) -> Order:
-    """Set the customer of an order. Idempotent. `require_right` may refuse an order that has a payment.
+class Rights(NamedTuple):
+    """Each of these refuses a caller who lacks its right."""
+
+    after_payment: Callable[[], None]
+    to_pass_on_prices: Callable[[], None]
+
+
+def set_customer(
+    order_id: UUID, user_id: UUID | None, version: int | None, rights: Rights, *, replaces: UUID | None = None
+) -> Order:
+    """Give an order this customer, or none, in the place of the one that it `replaces`. Idempotent.
 
     Raises `ReferenceInvalid`, `OrderStateConflict`, `UpgradeUnfinished`, and as `lifecycle.advance`.
     """
     upgrades.TO_1_4.require_finished("Naming the customer afterwards")
+    if replaces:
+        upgrades.TO_1_5.require_finished("Replacing the customer")
 
     def step(order: Order) -> Order | None:
         if order.head.user_id == user_id:
             return order
-        _require_possible(order, user_id)
+        _require_possible(order, replaces)
+        user = _get_active(user_id) if user_id else None
+        if replaces:
+            _require_nothing_personal(order, user)
         if order.entries:
-            require_right()
-        rule = shop.at_version(order.terms.shop_version).at(order.location).loyalty
-        terms = replace(order.terms, points_rule=AppliedLoyaltyRule(rule.points, rule.per) if rule else None)
-        # The time tells the points from the last payment, so it must be later, whatever this server's clock says.
-        at = max([clocks.now(), *(entry.at + clocks.TICK for entry in order.entries)])
+            rights.after_payment()
+        if replaces and _has_special_prices(order):
+            rights.to_pass_on_prices()
+        # The time tells the points from all that came before, so it must be later, whatever this server's clock says.
+        earlier = [order.head.updated_at, *(entry.at for entry in order.entries)]
+        at = max(clocks.now(), max(earlier) + clocks.TICK)
         listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details="customer")
         with lifecycle.changing(order, at):
-            write = partial(order_rows.set_customer, order, user_id, terms, at=at)
+            write = partial(order_rows.set_customer, _plan(order, user, at), at=at)
             if changed := change_plans.make_edit(listed, order.head.edit_id, write):
                 settling.apply_last_change(changed, product_ids=())
                 order_rows.mark_settled(changed)
@@ -59,20 +89,89 @@ def set_customer(order_id: UUID, user_id: UUID, version: int | None, require_rig
     return lifecycle.advance(order_id, version, None, step)
 
 
-def _require_possible(order: Order, user_id: UUID) -> None:
-    if obstacle := _find_obstacle(order):
-        raise OrderStateConflict(f"The order {obstacle}, so its customer can't be set.", order_status=order.head.status)
+def _plan(order: Order, user: User | None, at: datetime) -> Order:
+    """Return the order with this customer.
+
+    the order                                    its points
+    is not fully paid                            are earned by its last payment
+    is paid, and has had no customer since then  are earned now
+    is paid, and has had a customer since then   move
+    """
+    head = order.head
+    is_paid = OrderStatus.PAID in head.reached
+    moves_points = is_paid and (head.user_id is not None or any(one.moves_points for one in order.customer_changes))
+    planned = order.replace(user_id=user.user_id if user else None)
+    terms = order.terms
+    if not moves_points:
+        rule = _read_settings(order).loyalty
+        terms = replace(terms, points_rule=AppliedLoyaltyRule(rule.points, rule.per) if user and rule else None)
+        planned = planned.replace(customer_set_at=at, has_late_points=is_paid)
+    if user and terms.exemption:  # the reason may hold the number of the former customer's certificate
+        terms = replace(terms, exemption=user.tax_exemption)
+    if head.user_id or order.customer_changes:
+        change = CustomerChange(at=at, made_by=callers.caller_name(), former_id=head.user_id, moves_points=moves_points)
+        planned = planned.replace(customer_changes=[*order.customer_changes, change])
+    return planned.replace(terms=terms.encode())
+
+
+def _require_possible(order: Order, replaces: UUID | None) -> None:
+    """Raise `OrderStateConflict` that says why no customer can be set, and what to do instead."""
+    head = order.head
+    if head.status not in SALE_STATUSES:
+        message = f"The order is {head.status}, so its customer can't be set. Use POST /orders/{{order_id}}/repeat."
+    elif head.user_id and not replaces:
+        message = "The order has another customer. Name that one in `replaces` of PUT /orders/{order_id}/customer."
+    elif head.user_id != replaces:
+        message = "The order does not have the customer in `replaces`. Read its `user_id` with GET /orders/{order_id}."
+    elif order.returns:
+        message = f"The order has a refund, so its customer can't change. {_SELL_AGAIN}"
+    elif invoices.standing(head.order_id, serial=True):
+        message = "The order has an invoice. First cancel that with POST /invoices/{number}/cancellation."
+    elif len(order.customer_changes) >= MAX_CHANGES:
+        message = f"The customer of this order was changed too often. {_SELL_AGAIN}"
+    else:
+        return
+    raise OrderStateConflict(message, order_status=head.status)
+
+
+def _get_active(user_id: UUID) -> User:
     user = user_rows.find(user_id)
     if user is None or user.state != ResourceState.ACTIVE:
         unknown = FieldError("user_id", f"no such user, or the user was deleted: {user_id}")
         raise ReferenceInvalid("The customer does not exist.", [unknown])
+    return user
 
 
-def _find_obstacle(order: Order) -> str | None:
-    if order.head.status not in SALE_STATUSES:
-        return f"is {order.head.status}"
-    if order.head.user_id:
-        return "has another customer"
-    if order.returns:
-        return "has a refund"
-    return "has an invoice" if invoices.standing(order.head.order_id, serial=True) else None
+def _require_nothing_personal(order: Order, successor: User | None) -> None:
+    """Raise `OrderStateConflict` if an order has used its customer's balances, or an exemption that another lacks."""
+    owner_id = order.head.user_id
+    balances = {gift_cards.credit_id(owner_id), PointsBalance.id_for(owner_id), CustomerAccount.id_for(owner_id)}
+    if any(entry.card_id in balances for entry in order.entries):
+        obstacle = "The order has used the points, the store credit or the account of its customer."
+    elif not set(order.terms.exempt_from) <= set(_read_settings(order).exemptions(successor)):
+        obstacle = "The order has the tax exemption of its customer."
+    else:
+        return
+    raise OrderStateConflict(f"{obstacle} {_SELL_AGAIN}", order_status=order.head.status)
+
+
+def _has_special_prices(order: Order) -> bool:
+    """Tell whether an order has a discount, or a price below its product's, both of the order's time and of now.
+
+    A line does not store whether its price was chosen. So a price that has risen since then counts as a special one.
+    """
+    if order.terms.discounts:
+        return True
+    lines = [line for line in order.lines_as_sold if not line.pricing.open_price and not line.pricing.card_id]
+    found = packs.find_for_sale(line.row.product_id for line in lines)
+    times = (order.head.created_at, clocks.now())
+    return any(
+        line.row.unit_price < min(product.at(order.location).price_at(at) for at in times)
+        for line in lines
+        if (product := found.get(line.row.product_id))
+    )
+
+
+def _read_settings(order: Order) -> Shop:
+    """Return the settings with which an order was priced."""
+    return shop.at_version(order.terms.shop_version).at(order.location)

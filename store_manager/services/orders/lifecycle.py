@@ -36,19 +36,21 @@ from store_manager.services.documents.protocol import DocumentKind, is_repeated,
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import baskets, effects, payment_entries, settling, waiting
+from store_manager.services.orders import baskets, effects, line_notes, payment_entries, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
+from store_manager.services.system import upgrades
 from store_manager.services.text import actor_names
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
     from contextlib import AbstractContextManager
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
     from store_manager.models.order_money import Entry
+    from store_manager.services.orders.line_notes import LineNote
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 CONCURRENT_CHANGE_WAIT = timedelta(seconds=1)
@@ -96,59 +98,66 @@ class Details(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class DetailsChange:
-    """A request to change the details of an order."""
+    """A request to change the details of an order, or the notes of its lines."""
 
     details: Details
     clear_line_notes: bool = False
-
-    @property
-    def only_clears_notes(self) -> bool:
-        """Whether it changes nothing else than to clear the order's note, or those of its lines."""
-        return self.details in ({}, {"note": None})
-
-    def list_changed_fields(self, order: Order) -> list[str]:
-        """Return the fields to which it gives another value. The notes of the lines count as `note`."""
-        fields = [name for name, value in self.details.items() if value != getattr(order.head, name)]
-        clears_a_line_note = self.clear_line_notes and any(row.line_note for row in order.lines)
-        if clears_a_line_note and "note" not in fields:
-            fields.append("note")
-        return fields
+    line_notes: tuple[LineNote, ...] = ()
 
 
-def change(order_id: UUID, wanted: DetailsChange, version: int | None = None) -> Order:
-    """Change the details of an open order. Notes may hold personal data, so they can always be cleared.
+def change(
+    order_id: UUID,
+    wanted: DetailsChange,
+    version: int | None = None,
+    require_right: Callable[[], None] = lambda: None,
+) -> Order:
+    """Change the details of an order. `require_right` may refuse to overwrite the note of a line after its handover.
 
-    Raises `OrderNotFound`, `OrderStateConflict`, `VersionStale`, `UpgradeUnfinished`.
+    Notes may hold personal data, so clearing all of them needs no right.
+    Raises `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`, `VersionStale`, `UpgradeUnfinished`.
     """
-    reference = wanted.details.get("reference")
-    baskets.require_storable(reference=reference)
+    baskets.require_storable(wanted.line_notes, wanted.details.get("reference"))
     for _ in conditional.attempts():
         order = get(order_id, serial=True)
         check_version(order.head.version, version)
         _require_open_for(order, wanted)
-        fields = "; ".join(wanted.list_changed_fields(order))
+        values: dict[str, object] = dict(wanted.details)
+        if wanted.clear_line_notes:
+            notes = line_notes.plan_clearing(order)
+            if line_notes.overwrites_after_handover(order, notes) and upgrades.TO_1_5.is_finished():
+                values["has_cleared_notes"] = True
+        else:
+            notes = line_notes.plan_correction(order, wanted.line_notes)
+            if line_notes.overwrites_after_handover(order, notes):
+                require_right()
         at = clocks.now()
+        fields = "; ".join(_list_changed_fields(order, wanted.details, notes))
         listed = (
             change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=fields) if fields else None
         )
         with changing(settling.ensure_settled(order), at):
-            if reference:
-                order_listings.add_search_terms(order.replace(**wanted.details))
-            write = partial(order_rows.change, order, dict(wanted.details), clear_line_notes=wanted.clear_line_notes)
+            order_listings.add_search_terms(order.with_line_notes(notes).replace(**wanted.details))
+            write = partial(order_rows.change, order, values, notes=notes)
             changed = change_plans.make_edit(listed, order.head.edit_id, write)
         if changed is not None:
-            if wanted.clear_line_notes:
-                order_listings.remove_search_terms(order, changed)
+            order_listings.remove_search_terms(order, changed)
             return changed
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
+def _list_changed_fields(order: Order, details: Details, notes: Mapping[int, str | None]) -> list[str]:
+    """Return the fields that get another value. The notes of the lines count as `note`."""
+    fields = [name for name, value in details.items() if value != getattr(order.head, name)]
+    return [*fields, "note"] if notes and "note" not in fields else fields
+
+
 def _require_open_for(order: Order, wanted: DetailsChange) -> None:
-    """Raise `OrderStateConflict` unless an order is open, or it is decided and only its notes are cleared."""
+    """Raise `OrderStateConflict` for an order that is not decided, and for the pick-up time of one that is over."""
     present = order.head.status
-    may_clear_notes = wanted.only_clears_notes and present != OrderStatus.PENDING
-    if present not in OPEN_STATUSES and not may_clear_notes:
-        message = f"The order is {present}; it can only be changed while it is {' or '.join(OPEN_STATUSES)}."
+    if present == OrderStatus.PENDING:
+        raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=present)
+    if "pickup_at" in wanted.details and present not in OPEN_STATUSES:
+        message = "Nothing is left to pick up. To order the same again, use POST /orders/{order_id}/repeat."
         raise OrderStateConflict(message, order_status=present)
 
 
@@ -315,11 +324,16 @@ def _end_once(
 
 
 def end(
-    order: Order, status: OrderStatus, stamp: payment_entries.Stamp, refund_methods: Sequence[Tender] = ()
+    order: Order,
+    status: OrderStatus,
+    stamp: payment_entries.Stamp,
+    refund_methods: Sequence[Tender] = (),
+    *,
+    notes: Mapping[int, str | None] | None = None,
 ) -> Order | None:
     """Fulfil or cancel a settled order. Return None if it has changed.
 
-    `refund_methods` are those of `payment_entries.plan_refunds`.
+    `refund_methods` are those of `payment_entries.plan_refunds`. `notes` are those that a fulfilment gives its lines.
     """
     order_id = order.head.order_id
     refunds = payment_entries.plan_cancellation(order, refund_methods, stamp) if status == OrderStatus.CANCELLED else []
@@ -328,7 +342,7 @@ def end(
     )
     outcomes.locate(f"/orders/{order_id}")
     changed = order_rows.change_status(
-        order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key
+        order, status, at=stamp.at, by=stamp.by, settled=False, entries=refunds, step_key=stamp.step_key, notes=notes
     )
     return changed and settling.ensure_settled(changed)
 

@@ -449,7 +449,7 @@ def has_same_content(sale: OfflineSale, order: Order) -> bool:
     """Tell whether an order has the customer, the units, the prices and the total that an offline sale names."""
     basket = sale.basket
     return (
-        basket.user_id == order.head.user_id
+        basket.user_id in (order.head.user_id, *order.former_customers)
         and sale.location in (None, order.location)
         and basket.expected_total in (None, order.head.order_total)
         and len(basket.items) + len(basket.gift_cards) == len(order.lines)

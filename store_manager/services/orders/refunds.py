@@ -46,6 +46,8 @@ class ReturnedItem:
     unit: str | None = None
     sku: str | None = None
     """The SKU by which the caller has named the product. If the order shows it, it outranks `product_id`."""
+    note: str | None = None
+    """What a handover adds to the note of their line, such as a serial number."""
 
 
 class Units(NamedTuple):

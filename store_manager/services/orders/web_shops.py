@@ -131,7 +131,7 @@ def hide_staff_additions(order: OrderT) -> OrderT:
     promotions = tuple(replace(one, code=one.code and HIDDEN_CODE) for one in order.terms.promotions)
     discounts = tuple(replace(discount, reason=HIDDEN_CODE) for discount in order.terms.discounts)
     terms = replace(order.terms, promotions=promotions, discounts=discounts, exemption=None)
-    if head.customer_set_at is not None:  # a web shop names its customer when it places the order
+    if order.customer_changed_at is not None:  # a web shop names its customer when it places the order
         head = head.replace(user_id=None)
         terms = replace(terms, points_rule=None)
     entries = [

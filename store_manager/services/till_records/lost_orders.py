@@ -56,6 +56,7 @@ def bring_back(lost: Order, record: Record, restored_at: datetime) -> set[str]:
     order = _write(lost, restored_at)
     head = order.head
     order_listings.INDEXED.add(order, others=change_log.additions_of_placing(order))
+    order_listings.remove_from_former_customers(order)
     if not order.terms.is_sale or order.terms.review:
         left = [status for status in OPEN_STATUSES if status != head.status and status in head.reached]
         order_listings.remove_from_statuses(order, *left, *([FLAGGED] if order.terms.review else []))
@@ -90,13 +91,23 @@ def _locate(lost: Order) -> tuple[Order, Order | None]:
 
 
 def _continues(order: Order, earlier: Order) -> bool:
-    """Tell whether an order has all payments, refunds, handovers and statuses of another one, and its customer."""
+    """Tell whether an order has all payments, refunds, handovers and statuses of another one, and its customers."""
     return (
         order.entries[: len(earlier.entries)] == earlier.entries
         and order.handovers[: len(earlier.handovers)] == earlier.handovers
-        and earlier.head.customer_set_at in (None, order.head.customer_set_at)
+        and _has_had_customers_of(order, earlier)
         and order.head.reached.keys() >= earlier.head.reached.keys()
     )
+
+
+def _has_had_customers_of(order: Order, earlier: Order) -> bool:
+    """Tell whether an order has had each customer that another one got after its placing."""
+    known = len(earlier.customer_changes)
+    if order.customer_changes[:known] != earlier.customer_changes:
+        return False
+    if later := order.customer_changes[known:]:
+        return earlier.customer_changed_at is None or later[0].former_id == earlier.head.user_id
+    return earlier.customer_changed_at in (None, order.customer_changed_at)
 
 
 def _covers(stored: Order, lost: Order) -> bool:

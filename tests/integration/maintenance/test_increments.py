@@ -57,6 +57,8 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     product, user, (_, code) = new_product(), shops.new_user(), gift_cards.issue()
     untouched, sold = sell(new_product(), counter), sell(product, counter)
     placed = placing.place(Basket([Item(product.product_id, 1)], "CAD", user_id=user.user_id)).head.order_id
+    former = shops.new_user()
+    moved = placing.place(Basket([Item(product.product_id, 1)], "CAD", user_id=former.user_id)).head.order_id
     item = imported_sales.PastItem(product.sku, quantity=Decimal(1), price=Decimal(1))
     past = imported_sales.PastSale(uuid4().hex, clocks.now() - timedelta(days=90), (item,))
     imported_sales.add(imported := imported_sales.find(past)[0], past, "CAD")
@@ -66,6 +68,7 @@ def test_additions_changes_and_deletions_are_followed(chain, counter, app, monke
     imported_sales.remove(imported)
     placing.place(Basket([Item(product.product_id, 1, note="Frame 7")], "CAD", user_id=user.user_id, reference="WEB-7"))
     TillClient(app).call("PUT", f"/orders/{sold}/customer", user_id=user.user_id)
+    TillClient(app).call("PUT", f"/orders/{moved}/customer", user_id=user.user_id, replaces=former.user_id)
     invoices.cancel(invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))[0].number, UTC)
     invoices.issue(sold, UTC, details=ChosenDetails(buyer=Party(**BUYER)))
     sell(product, counter, gift_cards=[CardLoad(code, Decimal(5))])

@@ -53,7 +53,6 @@ def test_a_note_is_printed_as_text_and_found_by_its_words(counter):
 def test_the_notes_of_a_sales_lines_are_cleared_with_their_search_rows(api):
     item = new_item()
     sale = api.sell(item | {"note": "Ludivine"}, item | {"note": "Gaspard"}, reference="KEPT1")
-    api.on(sale, verb="PATCH", clear_line_notes=True, note="Other", status=409)
     assert api.on(sale, verb="PATCH", note=None)["lines"] == sale["lines"]
     rows = OrderSearchTerm.objects.count()
     cleared = api.on(sale, verb="PATCH", clear_line_notes=True)

@@ -115,7 +115,10 @@ def use_points(till, user_id):
     till.post(f"{url}/payment", {"method": "CARD", "amount": "1.00"})
     till.request("PUT", f"{url}/items", {"items": [*till.items(), till.items()[0] | {"note": "Frame 7"}]})
     till.post(f"{url}/payment", {"method": "CARD"})
-    till.request("PUT", f"{url}/customer", {"user_id": user_id})
+    wrong_id = till.post("/users", {"name": "Zoé Leroy"})["user_id"]
+    till.request("PUT", f"{url}/customer", {"user_id": wrong_id})
+    till.request("PUT", f"{url}/customer", {"user_id": user_id, "replaces": wrong_id})
+    till.request("PATCH", url, {"line_notes": [{"line": 1, "note": "Frame 8"}]})
     return till.get(f"/users/{user_id}/points/history")
 
 

@@ -1,6 +1,6 @@
 """The references, SKUs, notes and papers of orders, and a customer who is named afterwards."""
 
-from tests.support.effects import Call, case
+from tests.support.effects import Call, Refused, case
 from tests.support.effects.sales import plain_call, shared_case
 from tests.support.effects.tills import open_till, sell
 
@@ -40,6 +40,19 @@ def cleared_line_notes(shop):
     return Call(url, {"note": None}, {"clear_line_notes": True}, read=url)
 
 
+@case("change_order")
+def line_notes(shop):
+    url = shop.order(shop.product(9), shop.product(9))
+    vary = {"line_notes": [{"line": 1, "note": "Frame 9"}], "line_notes.line": 1, "line_notes.note": "Frame 8"}
+    return Call(url, {"line_notes": [{"line": 0, "note": "Frame 7"}]}, vary)
+
+
+@case("fulfil_order")
+def serial_number(shop):
+    url = shop.order(product_id := shop.product(9), steps=["payment"])
+    return Call(f"{url}/fulfilment", {"items": [{"product_id": product_id, "quantity": 1}]}, {"items.note": "Frame 7"})
+
+
 @case("list_orders")
 def lookups(shop):
     open_till(shop)
@@ -51,6 +64,13 @@ def lookups(shop):
 @case("set_customer")
 def set_customer(shop):
     return Call(f"{shop.order(shop.product(9))}/customer", {"user_id": shop.user()}, {"user_id": shop.user("bo")})
+
+
+@case("set_customer")
+def replaced_customer(shop):
+    url = shop.order(shop.product(9), user_id=(former_id := shop.user()))
+    other = Refused(shop.user("cy"), "ORDER_STATE_CONFLICT")
+    return Call(f"{url}/customer", {"user_id": shop.user("bo"), "replaces": former_id}, {"replaces": other})
 
 
 @case("print_order")

@@ -131,6 +131,29 @@ def set_the_customer_of_a_sale(shop):
     return Call(f"{sell(shop, shop.product(9), till=code)}/customer", {"user_id": shop.user()})
 
 
+def correct_the_customer_of_a_sale(shop, user_id):
+    code = shop.enter_context(configured_shop(loyalty=LoyaltyRule(points=5, per=Decimal(1))))
+    url = sell(shop, shop.product(9), till=code, user_id=(former_id := shop.user()))
+    return Call(f"{url}/customer", {"user_id": user_id, "replaces": former_id})
+
+
+case("set_customer-replaced")(lambda shop: correct_the_customer_of_a_sale(shop, shop.user("bo")))
+case("set_customer-removed")(lambda shop: correct_the_customer_of_a_sale(shop, None))
+
+
+@case("fulfil_order-note")
+def hand_over_with_a_serial_number(shop):
+    items = [{"product_id": shop.product(9), "quantity": 1}]
+    return Call(f"{shop.order(items=items, steps=['payment'])}/fulfilment", {"items": [items[0] | {"note": "Frame 7"}]})
+
+
+@case("change_order-serial_number")
+def correct_a_serial_number(shop):
+    items = [{"product_id": shop.product(9), "quantity": 1, "note": "Frame 7"}]
+    url = shop.order(items=items, steps=["payment", "fulfilment"])
+    return Call(url, {"line_notes": [{"line": 0, "note": "Frame 8"}]})
+
+
 case("pay_order-reference")(lambda shop: Call(f"{shop.order(shop.product(9))}/payment", CARD | {"reference": "ch_7"}))
 case("change_order-reference")(lambda shop: Call(shop.order(shop.product(9)), {"reference": "WEB-7"}))
 

@@ -496,7 +496,16 @@ class Clerk:
         order_id = self.alone("make_sale", {"items": self.items(self.dear, 2), "payments": [CARD]})["order_id"]
         self.approved("set_customer", me, order_id=order_id)
         self.approved("set_customer", friend, order_id=order_id)
+        self.pick(self.alone, self.approved)("set_customer", friend | {"replaces": me["user_id"]}, order_id=order_id)
         self.approved("return_items", {"items": self.items(self.dear, 2)}, order_id=order_id)
+
+    @scheme()
+    def pass_a_customers_prices_on(self):
+        me, friend = self.customers
+        order_id = self.approved("place_order", self.cheaper(self.items(self.dear, 2)) | {"user_id": me})["order_id"]
+        for user_id in (friend, None):
+            passed_on = self.alone("set_customer", {"user_id": user_id, "replaces": me}, order_id=order_id)
+            assert not passed_on, "another customer has got the prices that a manager gave to one"
 
     @scheme()
     def get_a_deposit_back(self):

@@ -208,7 +208,8 @@ class Oracle:
         account.was_refunded |= request.operation in REFUNDS
         account.earned += sum(holdings.points.values()) - sum(before.points.values()) + in_points
         paid_out = 0 if request.operation == "exchange_items" else in_points - funds
-        self._judge_points(account, before.points, paid_out)
+        is_move = request.operation == "set_customer" and consent.request
+        self._judge_points(account, before.points, paid_out, request.body.get("replaces") if is_move else None)
         if not account.is_flagged:
             allowance, promoted = self._allowance(account), self._promoted(account, account.ordered)
             least_total = self.worth(account.ordered) + account.loads - allowance - promoted
@@ -216,10 +217,11 @@ class Oracle:
             unpaid = account.goods - account.funds - account.written_off - account.rounding
             assert unpaid <= allowance + self._promoted(account, account.taken), "goods have left without payment"
 
-    def _judge_points(self, account, before, paid_out):
+    def _judge_points(self, account, before, paid_out, former_customer):
         """`paid_out` is what the request has given in other ways than points."""
         points = self.holdings.points
-        assert {key for key in points if points[key] != before[key]} <= {account.customer}, "another's points changed"
+        changed = {key for key in points if points[key] != before[key]}
+        assert changed <= {account.customer, former_customer}, "another's points changed"
         for_goods = account.funds - max(account.in_points, 0) + account.rounding
         assert for_goods >= 0 or account.in_points <= 0, "points have become money or a gift card"
         # A partial refund takes back whole steps, so it may leave one.
@@ -238,7 +240,7 @@ class Oracle:
             account.customer, account.is_flagged = body.get("user_id"), bool(order["flags"])
             account.loads = sum(cents(load["amount"]) for load in body.get("gift_cards", ()))
         elif request.operation == "set_customer" and (consent.request or not account.funds):
-            account.customer = account.customer or body["user_id"]
+            account.customer = body["user_id"] if "replaces" in body else account.customer or body["user_id"]
         if request.operation == "change_items" or (is_new and request.operation in ("place_order", "make_sale")):
             account.ordered = units_of(body.get("items", ()))
             if consent.request:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from datetime import date, timedelta
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
+from unittest.mock import ANY
 
 import pytest
 
@@ -137,7 +138,7 @@ def test_a_pickup_time_has_any_offset_and_is_answered_in_utc(client: Any, monkey
     offsets = ("2026-11-22T07:00-05:00", "2026-11-22T17:30:00+0530", "2026-11-22 13:00:00+01")
     for given in (*offsets, "2026-11-22t12:00:00.0009z", " 2026-11-22 12:00:00Z"):
         assert client.patch(f"/orders/{ID}", json={"pickup_at": given}).status_code == 200
-        change.assert_called_with(ID, lifecycle.DetailsChange({"pickup_at": NOW}, clear_line_notes=False), None)
+        change.assert_called_with(ID, lifecycle.DetailsChange({"pickup_at": NOW}, clear_line_notes=False), None, ANY)
 
 
 def test_the_filters_of_orders_reach_the_service_with_the_day_in_the_time_zone_of_the_store(
