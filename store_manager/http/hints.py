@@ -48,6 +48,11 @@ _BY_ORDER_FILTER: dict[tuple[str, ...], str] = {
     ("product", "productid", "sku", "barcode"): "GET /stocks/{product_id}/movements names a tracked product's orders",
 }
 
+_FOR_ANOTHER_LOCATION = (
+    "For another location, cancel the order with POST /orders/{order_id}/cancellations, and order there with "
+    "POST /orders"
+)
+
 
 def explain_path() -> str:
     """Return a sentence that leads from the request's unknown path to one that exists."""
@@ -92,7 +97,9 @@ def explain_field(error: FieldError, responses: Iterable[Representation]) -> Fie
         hint = _look_up(hints, re.sub(r"[^a-z]", "", error.param.lower()))
         return FieldError(error.param, f"{error.message}. {hint}") if hint and request.method == "GET" else error
     if any(error.param in response.model for response in responses):
-        return FieldError(error.param, error.message.replace(UNKNOWN_FIELD, "is read-only here; you can send"))
+        message = error.message.replace(UNKNOWN_FIELD, "is read-only here; you can send")
+        moves_an_order = error.param == "location" and _without_ids(request.path) == "/orders/*"
+        return FieldError(error.param, f"{message}. {_FOR_ANOTHER_LOCATION}" if moves_an_order else message)
     return error
 
 

@@ -22,7 +22,16 @@ from store_manager.models.orders import OrderStatus
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, order_listings
 from store_manager.services.money import pricing
-from store_manager.services.orders import baskets, lifecycle, line_notes, payment_entries, refunds, settling, waiting
+from store_manager.services.orders import (
+    baskets,
+    lifecycle,
+    line_notes,
+    payment_entries,
+    refunds,
+    refusals,
+    settling,
+    waiting,
+)
 from store_manager.services.orders.refunds import ReturnedItem
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
@@ -100,8 +109,8 @@ def return_items(
     """
 
     def step(order: Order) -> Order | None:
-        if not items:
-            _require_status(order, OrderStatus.PAID, OrderStatus.FULFILLED)
+        if not items and order.head.status not in (OrderStatus.PAID, OrderStatus.FULFILLED):
+            raise refusals.step_error(order, refusals.Step.REFUND)
         moved, stamp = refunds.for_return(order, items, refund), make_return_stamp(order, till, location, key)
         return add_handover(order, HandoverKind.RETURNED, moved, stamp, note, refund_methods, money=refund)
 
@@ -126,10 +135,10 @@ def give_up(
 
     def step(order: Order) -> Order | None:
         is_begun = any(line.handed_over for line in order.present_lines)
-        if items or is_begun:
-            _require_status(order, OrderStatus.PAID)
-        else:
+        if not items and not is_begun:
             lifecycle.check_allowed(order, OrderStatus.CANCELLED)
+        elif order.head.status != OrderStatus.PAID:
+            raise refusals.step_error(order, refusals.Step.CANCEL_UNITS)
         wanted = items or [
             ReturnedItem(line.row.product_id, left, unit=line.pricing.unit)
             for line in order.lines_as_sold
@@ -198,9 +207,3 @@ def make_return_stamp(order: Order, till: str | None, location: str | None, key:
 
 def _leaves_nothing(order: Order, chosen: Sequence[refunds.Units]) -> bool:
     return sum(units.quantity for units in chosen) == sum(order.remaining.values())
-
-
-def _require_status(order: Order, *statuses: OrderStatus) -> None:
-    present = order.head.status
-    if present not in statuses:
-        raise OrderStateConflict(f"The order is {present}; it must be {' or '.join(statuses)}.", order_status=present)

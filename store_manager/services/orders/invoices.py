@@ -44,7 +44,7 @@ from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts, bookings, receipts
-from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken
+from store_manager.services.orders import baskets, invoice_contents, lifecycle, money_taken, refusals
 from store_manager.services.orders.invoice_contents import ChosenDetails
 from store_manager.services.requests import outcomes, paging
 from store_manager.services.shop import locations, shop
@@ -75,6 +75,9 @@ def issue(
     upgrades.TO_1_2.require_finished("An invoice")
     edition = _choose_edition()
     order = lifecycle.get(order_id, serial=True)
+    was_sold = OrderStatus.PAID in order.head.reached or order.head.status == OrderStatus.FULFILLED
+    if entry is None and not was_sold:
+        raise refusals.step_error(order, refusals.Step.INVOICE)
     booking = receipts.choose_booking(order, entry)
     locations.require_allowed(order.location, booking.figures.location)
     details = (details or ChosenDetails()).cleaned()

@@ -36,7 +36,7 @@ from store_manager.services.documents.protocol import DocumentKind, is_repeated,
 from store_manager.services.indexes import change_log, change_plans, order_listings
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import baskets, effects, line_notes, payment_entries, settling, waiting
+from store_manager.services.orders import baskets, effects, line_notes, payment_entries, refusals, settling, waiting
 from store_manager.services.orders.payment_entries import Tender
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import check_version
@@ -59,6 +59,12 @@ CONCURRENT_CHANGE_WAIT = timedelta(seconds=1)
 
 MAX_CARD_DEBITS = 100
 """How many debits of cards an order can attempt, including those that failed."""
+
+_STEP_TO = {
+    OrderStatus.PAID: refusals.Step.PAY,
+    OrderStatus.FULFILLED: refusals.Step.HAND_OVER,
+    OrderStatus.CANCELLED: refusals.Step.CANCEL,
+}
 
 
 def get(order_id: UUID, *, serial: bool = False) -> Order:
@@ -360,11 +366,6 @@ def _is_already_done(order: Order, status: OrderStatus, version: int | None, key
 
 def check_allowed(order: Order, status: OrderStatus) -> None:
     """Raise `OrderStateConflict` if the order can't have this status next."""
-    present = order.head.status
-    if status not in TRANSITIONS[present]:
-        allowed = " or ".join(sorted(TRANSITIONS[present]))
-        rest = f"it can only become {allowed}" if allowed else "this status is final"
-        raise OrderStateConflict(f"The order is {present}; {rest}.", order_status=present)
-    if status == OrderStatus.CANCELLED and any(line.handed_over for line in order.present_lines):
-        message = "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
-        raise OrderStateConflict(message, order_status=present)
+    cancels_goods_that_left = status == OrderStatus.CANCELLED and any(line.handed_over for line in order.present_lines)
+    if status not in TRANSITIONS[order.head.status] or cancels_goods_that_left:
+        raise refusals.step_error(order, _STEP_TO[status])

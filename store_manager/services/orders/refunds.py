@@ -24,10 +24,18 @@ if TYPE_CHECKING:
 
     from store_manager.models.orders import Order, OrderLine
 
-VERBS = {
-    HandoverKind.HANDED_OVER: "handed over",
-    HandoverKind.RETURNED: "returned",
-    HandoverKind.GIVEN_UP: "given up",
+_TOO_FEW_UNITS = {
+    HandoverKind.HANDED_OVER: (
+        "Only {units} of product {product} can be handed over. For more, place another order with POST /orders."
+    ),
+    HandoverKind.RETURNED: (
+        "Only {units} of product {product} can be returned. "
+        "Cancel units that have not left with POST /orders/{{order_id}}/cancellations."
+    ),
+    HandoverKind.GIVEN_UP: (
+        "Only {units} of product {product} can be given up. "
+        "Take back units that have left with POST /orders/{{order_id}}/returns."
+    ),
 }
 
 MAX_PIECES = 9
@@ -88,7 +96,7 @@ def choose(
         sources = _list_sources(match, free_units)
         available = _count_available(sources, free_units)
         if available < item.quantity:
-            message = f"Only {available} of product {item.sku or item.product_id} can be {VERBS[kind]}."
+            message = _TOO_FEW_UNITS[kind].format(units=available, product=item.sku or item.product_id)
             raise OrderStateConflict(message, order_status=order.head.status)
         to_skip = min(skip_cheapest or 0, available - item.quantity)
         chosen += _take_units(item, sources, free_units, to_skip)

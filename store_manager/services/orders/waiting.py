@@ -77,7 +77,11 @@ def require_ready(order: Order, units: Mapping[UUID, int]) -> None:
     ]
     # If the order has changed meanwhile, the write of the handover fails, and its caller reads the order again.
     if lines and (order_rows.find(order.head.order_id, serial=True) or order).head.version == order.head.version:
-        raise StockShort("The order still waits for its goods; nothing was handed over.", lines=lines)
+        message = (
+            "The order still waits for its goods; nothing was handed over. First receive them with "
+            "POST /stocks/{product_id}/adjustments, or send `allow_short`."
+        )
+        raise StockShort(message, lines=lines)
 
 
 def _list_promised(order: Order) -> dict[StockId, int]:

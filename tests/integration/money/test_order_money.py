@@ -161,7 +161,7 @@ def test_a_refund_without_units_leaves_the_rest_for_a_return(api):
 def test_units_that_were_not_handed_over_can_be_given_up(api, taken, status, paid_back):
     item = new_item("10.00", quantity=3)
     order = api.place(item)
-    assert "it must be PAID" in api.on(order, "cancellations", items=[one(item)], status=409)["detail"]
+    assert "Only a fully paid order" in api.on(order, "cancellations", items=[one(item)], status=409)["detail"]
     api.on(order, "payment", **CARD)
     assert pick(api.on(order, "cancellations", items=[one(item)]), "status paid_back") == ("PAID", "10.00")
     assert stock_of(item) == (50, 2)

@@ -83,7 +83,7 @@ def test_only_a_paid_order_is_handed_over_in_parts() -> None:
     order_id = placing.place(
         Basket([Item(product.product_id, 2)], shops.CURRENCY, user_id=shops.new_user().user_id)
     ).head.order_id
-    with pytest.raises(OrderStateConflict, match="CONFIRMED"):
+    with pytest.raises(OrderStateConflict, match="Only a fully paid order"):
         fulfilments.hand_over(order_id, [Item(product.product_id, 1)])
 
 

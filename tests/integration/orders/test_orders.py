@@ -520,11 +520,11 @@ def test_an_outdated_plain_read_neither_refuses_nor_repeats_a_step(monkeypatch: 
     )
 
     assert lifecycle.pay(order_id, Tender("CASH")).paid == Decimal("59.98")
-    with pytest.raises(OrderStateConflict, match="PAID"):
+    with pytest.raises(OrderStateConflict, match="Nothing is left to pay"):
         lifecycle.pay(order_id, Tender("CASH"))
     paid = find(order_id)
     assert lifecycle.fulfil(order_id).head.status == "FULFILLED"
     outdated.append(paid)
-    with pytest.raises(OrderStateConflict, match="FULFILLED"):
+    with pytest.raises(OrderStateConflict, match="Nothing is left to hand over"):
         lifecycle.fulfil(order_id)
     assert balance(product_id) == (3, 0)

@@ -37,9 +37,10 @@ def test_every_sentence_that_a_script_names_exists():
     assert missing == []
 
 
-def test_the_api_still_has_each_message_about_a_field_that_the_pages_translate():
+@pytest.mark.parametrize("area", ["fields", "refusals"])
+def test_the_api_still_has_each_message_that_the_pages_translate(area):
     source = "".join(path.read_text("utf-8") for path in (ROOT / "store_manager").rglob("*.py"))
-    parts = [part for message in AREAS["en"]["fields"] for part in GAP.split(message.removeprefix("must be "))[::2]]
+    parts = [part for message in AREAS["en"][area] for part in GAP.split(message.removeprefix("must be "))[::2]]
     assert [part for part in parts if part not in source] == []
 
 

@@ -25,17 +25,25 @@ export function explain(error) {
   if (!hasText("errors", error.code)) {
     return error.message;
   }
+  const [reason] = error.message.split(/\.(?: |$)/);
+  const wayThatWorks = error.code === "ORDER_STATE_CONFLICT" && translate(reason, "refusals");
+  if (wayThatWorks) {
+    return wayThatWorks;
+  }
   const causes = error.problem.errors?.map(({ param, message }) => `${param}: ${translate(message) ?? message}`);
   return NEEDS_DETAIL.has(error.code) ? `${t(error.code)} (${causes?.join("; ") || error.message})` : t(error.code);
 }
 
-/** The area `fields` names each sentence by the API's message, with {gaps} for what varies. @param {string} message */
-function translate(message) {
-  for (const name of namesIn("fields")) {
+/**
+ * The areas `fields` and `refusals` name each sentence by the API's words, with {gaps} for what varies.
+ * @param {string} message
+ */
+function translate(message, area = "fields") {
+  for (const name of namesIn(area)) {
     const pattern = name.replace(/[.*+?^$()|[\]\\]/g, "\\$&").replace(/\{(\w+)\}/g, "(?<$1>.+)");
     const match = message.match(new RegExp(`^${pattern}$`));
     if (match) {
-      return texts("fields")(name, match.groups);
+      return texts(area)(name, match.groups);
     }
   }
   return undefined;
