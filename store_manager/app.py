@@ -16,7 +16,7 @@ from store_manager.controllers.customers import users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
-from store_manager.controllers.orders import invoices, order_changes, sales
+from store_manager.controllers.orders import addresses, invoices, order_changes, sales
 from store_manager.controllers.printers import printers
 from store_manager.controllers.purchasing import purchase_orders, transfers
 from store_manager.controllers.reports import (
@@ -61,6 +61,7 @@ NAMESPACES = (
     products.ns,
     stocks.ns,
     order_changes.ns,
+    addresses.ns,
     sales.ns,
     products.categories_ns,
     copies.ns,

@@ -12,6 +12,7 @@ from cassandra.query import UNSET_VALUE
 from store_manager.dao import chunks, conditional
 from store_manager.dao.versioned import VersionedRows
 from store_manager.database.queries import param, prepare, run_batch
+from store_manager.models.exposure import changeable_columns
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.orders import FULFILMENT, Order, OrderRow, OrderStatus
 
@@ -38,7 +39,7 @@ line_values = attrgetter(*LINE_COLUMNS)
 
 ROWS = VersionedRows(
     OrderRow,
-    also_changes=("edit_id", "has_cleared_notes"),
+    also_changes=("edit_id", "has_cleared_notes", "address_id"),
     unlisted=("change_id", "edit_id", "request_digest", "short_lines", "step_keys", "card_debits", "stock_values"),
     max_rows=FIRST_ROWS,
 )
@@ -60,7 +61,8 @@ _SET_CUSTOMER = ROWS.prepare_change(
 )
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
-    *("note", "pickup_at", "reference", "user_id", "customer_set_at", "has_late_points"),
+    *changeable_columns(OrderRow),
+    *("address_id", "user_id", "customer_set_at", "has_late_points"),
     *("customer_changes", "has_cleared_notes"),
 )
 _PUT = {

@@ -83,7 +83,7 @@ ORDER_COLUMNS = (
         "stock_version",
     ),
     *("reference", "line_note", "indexes_payments", "customer_set_at", "has_late_points", "web_shop"),
-    *("stock_values", "sku", "name", "customer_changes"),
+    *("stock_values", "sku", "name", "customer_changes", "note"),
 )
 """The columns of an order that the audit checks."""
 

@@ -157,7 +157,7 @@ def _read_object(fields: Fields, given: Any, path: str, errors: dict[str, str]) 
 
 def _read_value(field: restx.Raw, value: Any, path: str, errors: dict[str, str]) -> Any:
     if isinstance(field, restx.Nested):
-        return _read_object(field.model, value, path, errors)
+        return None if value is None and field.allow_null else _read_object(field.model, value, path, errors)
     try:
         if not isinstance(field, restx.List):
             return field.read(value)

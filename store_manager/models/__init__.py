@@ -25,6 +25,7 @@ from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, 
 from store_manager.models.journal import JournalDocument, JournalSum
 from store_manager.models.leases import Lease
 from store_manager.models.mails import Mail, MailListing
+from store_manager.models.order_addresses import OrderAddress
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.orders import (
     OpenOrderListing,
@@ -84,6 +85,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     StockMovement,
     LedgerMovement,
     OrderRow,
+    OrderAddress,
     OrderListing,
     OrderListingDirectory,
     UserOrderListing,
@@ -179,6 +181,7 @@ __all__ = [
     "OpenOrderListing",
     "OpenOrderListingDirectory",
     "Order",
+    "OrderAddress",
     "OrderIntent",
     "OrderIntentDirectory",
     "OrderListing",

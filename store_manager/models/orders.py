@@ -250,6 +250,8 @@ class OrderRow(VersionedModel):
     """The changes after its first customer, oldest first. `Order.customer_changes` reads them."""
     has_cleared_notes = hidden(columns.Boolean(static=True))
     """Whether the note of a line was cleared after its handover. A new note then counts as overwriting it."""
+    address_id = hidden(columns.UUID(static=True))
+    """Which `OrderAddress` it is delivered to, if any."""
     web_shop = hidden(columns.Text(static=True))
     """The normalized name of the key with the role `webshop` that has placed it. It never changes."""
     booked_by_web_shop = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
@@ -386,6 +388,11 @@ class Order:
         Only an order that was read with its `short_lines` can tell.
         """
         return bool(self.head.status == OrderStatus.REJECTED and self.head.short_lines)
+
+    @property
+    def has_address(self) -> bool:
+        """Whether it has a delivery address. That of a rejected order is deleted with the rejection."""
+        return self.head.address_id is not None and self.head.status != OrderStatus.REJECTED
 
     @property
     def takes_at_once(self) -> bool:

@@ -24,6 +24,9 @@ ORDERS = (
     Example("place_order", name="Refused: order more than there is", body={"items": teas(1000)}, status=409),
     Example("change_order", ORDER, body={"note": "Ring twice"}),
     Example("change_items", ORDER, body={"items": teas(4)}),
+    Example("set_address", ORDER, body={"name": "Jane Doe", **ADDRESS}),
+    Example("get_address", ORDER),
+    Example("list_addresses", CUSTOMER),
     Example("list_waiting_items", ORDER),
     Example("pay_order", ORDER, body={"method": "CARD", "reference": "receipt 4711"}),
     Example("correct_payment", ORDER, body={"method": "TRANSFER"}),
@@ -33,6 +36,7 @@ ORDERS = (
     Example("get_order", ORDER),
     Example("repeat_order", ORDER, saves={"repeated_order_id": "answer.order_id"}),
     Example("list_orders", query={"statuses": "CONFIRMED,PAID", "waiting": "false", "limit": "2"}),
+    Example("remove_address", REPEATED_ORDER),
     Example("cancel_order", REPEATED_ORDER),
     Example(
         "place_order",

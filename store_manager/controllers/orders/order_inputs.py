@@ -15,9 +15,10 @@ from store_manager.errors import GiftCardNotFound, InsufficientBalance, field_er
 from store_manager.http.access import CHANGES_PRICES, may, require_operation, require_price_change
 from store_manager.http.contexts import store
 from store_manager.http.fields import FlagField, IdField, MoneyField, PercentField, TextField, WholeField
-from store_manager.http.representations import Input, given_field
-from store_manager.models import OrderRow, Product
+from store_manager.http.representations import Input, fields_on_create, given_field
+from store_manager.models import OrderAddress, OrderRow, Product
 from store_manager.models.base import MAX_QUANTITY
+from store_manager.models.exposure import changeable_columns, fixed_columns
 from store_manager.models.locations import ALL, MAIN
 from store_manager.models.order_money import Discount
 from store_manager.services.access import callers
@@ -42,6 +43,8 @@ MAX_SAVINGS = 10_000
 
 PAYS_OUT = "pay_out_gift_card"
 """The operation that a role needs to load a gift card from a customer's store credit, or with an unchecked payment."""
+
+_FURTHER_COLUMNS = {*changeable_columns(OrderRow), *fixed_columns(OrderRow)} - {"note", "pickup_at", "reference"}
 
 CARD_ERRORS = (GiftCardNotFound, InsufficientBalance)
 
@@ -179,6 +182,7 @@ PRICING = {
     ),
     "expected_total": _amount_field("The total that the customer was told; another total is refused"),
 }
+ADDRESS_NEW = Input("OrderAddressNew", fields_on_create(OrderAddress))
 CARD_LOAD = Input(
     "GiftCardLoad",
     {
@@ -263,10 +267,16 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         note=body.get("note"),
         pickup_at=body.get("pickup_at"),
         reference=body.get("reference"),
+        further_columns=_read_further_columns(body),
         allow_short=not is_offline and check_allow_short(body),
         promotions=_read_promotions(body, is_offline=is_offline),
         location=MAIN if is_offline else (read_location(body) or MAIN),
     )
+
+
+def _read_further_columns(body: dict[str, Any]) -> dict[str, Any]:
+    """Return what a request gives to the columns that were added to `OrderRow`, so that a new one stays one line."""
+    return {name: body[name] for name in _FURTHER_COLUMNS if name in body}
 
 
 def _read_card_loads(given: list[dict[str, Any]]) -> list[CardLoad]:

@@ -373,6 +373,11 @@ ORDER = single_order(
             example="Jane Doe",
             **OPTIONAL,
         ),
+        "has_address": FlagField(
+            description="Whether it has a delivery address, which `/orders/{order_id}/address` shows",
+            required=True,
+            example=False,
+        ),
     },
 )
 

@@ -18,6 +18,7 @@ from store_manager.dao.conditional import retry_until_response
 from store_manager.database import context
 from store_manager.errors import StoreError
 from store_manager.maintenance.audit import indexes
+from store_manager.maintenance.audit.addresses import AddressCheck
 from store_manager.maintenance.audit.books import BookingCheck, JournalCheck, JournalSumCheck
 from store_manager.maintenance.audit.changes import ChangeCheck
 from store_manager.maintenance.audit.claims import PRODUCTS, USERS, ClaimCheck, HolderCheck
@@ -80,6 +81,7 @@ def plan(grace: GracePeriod) -> list[Check[Any, Any]]:
         JournalCheck(grace, bookings.checksums),
         JournalSumCheck(grace),
         InvoiceCheck(grace),
+        AddressCheck(grace),
     ]
 
 

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 BEFORE_THE_ORDERS = (
     *("schema_migrations", "recovery_marks", "batches", "changes", "location_sums", "sales_sums", "large_sales_sums"),
-    *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger"),
+    *("invoices", "journal_sums", "journal", "shifts", "gift_cards", "stocks", "stock_ledger", "order_addresses"),
 )
 """Each of these tables is read before the tables whose changes it records. All others are read after the orders."""
 
@@ -188,6 +188,8 @@ class StoreCopy:
         }
         units = order.stock_demand.items()
         self._recent[key[0]] = _Needs({stock_id_of(one, order.location): wanted for one, wanted in units}, money)
+        if order.has_address:  # it may be newer than the copy of the addresses
+            self._copy_again("order_addresses", *key)
         for entry in order.stored_entries:
             self._need_shift(entry.till, entry.shift)
 

@@ -14,6 +14,8 @@ _SOLD_ITEMS = (*_ITEMS, "items.line", "items.unit_price")
 _ORDER_DETAILS = ("note", "pickup_at", "reference")
 _ORDER_FILTERS = ("ids", "reference", "user_id", "status", "statuses", "waiting")
 _ADDRESS = ("street", "postcode", "city", "province", "country")
+_DELIVERY = ("name", "phone", *_ADDRESS)
+_ORDER_ADDRESS = ("address", *(f"address.{name}" for name in _DELIVERY))
 _CUSTOMER = ("name", "email", "phone", *_ADDRESS, "tax_number", "business_number")
 
 FIELDS: dict[str, tuple[str, ...]] = {
@@ -40,12 +42,15 @@ FIELDS: dict[str, tuple[str, ...]] = {
     "change_user": _CUSTOMER,
     # Its orders
     "quote_order": (*_BASKET, "user_id", "location"),
-    "place_order": (*_BASKET, *_ORDER_DETAILS, "user_id", "location", "expected_total"),
+    "place_order": (*_BASKET, *_ORDER_DETAILS, *_ORDER_ADDRESS, "user_id", "location", "expected_total"),
     "list_orders": (*_PAGE, *_ORDER_FILTERS, "day", "from", "to", "location", "sort"),
     "get_order": (),
     "list_waiting_items": (),
     "change_order": (*_ORDER_DETAILS, "clear_line_notes"),
     "change_items": (*_BASKET, "expected_total"),
+    "get_address": (),
+    "set_address": _DELIVERY,
+    "remove_address": (),
     "pay_order": ("method", "reference", "amount"),
     "cancel_order": (),
     "give_up_items": _SOLD_ITEMS,

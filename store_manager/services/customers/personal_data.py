@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import users as user_rows
 from store_manager.models.claims import ResourceState
+from store_manager.services.customers import erased_addresses
 from store_manager.services.customers.users import INDEXED, USERS
 from store_manager.services.mail import outbox
 from store_manager.services.unique_values import claims, locks
@@ -37,6 +38,7 @@ ERASED: dict[tuple[str, ...], Callable[[User], None]] = {
     ("search_terms", "words", "user_listing"): _remove_from_indexes,
     ("claims",): _release_addresses,
     ("mails",): outbox.delete_all_of,
+    ("order_addresses",): erased_addresses.delete_all_of,
     ("users",): _empty_row,
 }
 """The tables that an erasure clears, with the idempotent step that does it. Each step gets the DELETED row.
@@ -47,7 +49,7 @@ The row itself comes last, because the other steps find their rows by its detail
 KEPT = {
     "invoices": "An issued invoice is a tax record. It keeps its buyer's name, address and numbers.",
     "orders": "An order is a tax record. It keeps its customers' ids, the reason for a tax exemption, and its notes.",
-    "order_search_terms": "It finds the kept orders by the notes of their lines. It has only digests of the words.",
+    "order_search_terms": "It finds the kept orders by their notes. It has only digests of the words.",
     "user_order_listing": "It finds the kept orders by the customer's id.",
     "gift_cards": "Credit, points and the account are part of the books. They have only the customer's id.",
     "changes": "It shows who changed or erased the customer. It has the id and the names of fields, but no values.",

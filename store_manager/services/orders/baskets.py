@@ -7,10 +7,10 @@ both.
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import UUID, uuid4, uuid5
 from zoneinfo import ZoneInfo
 
@@ -119,6 +119,8 @@ class Basket:
     location: str = MAIN
     promotions: promotion_lines.Asked | None = None
     allow_short: bool = False
+    further_columns: Mapping[str, Any] = field(default_factory=dict)
+    """The values of those columns of `OrderRow` that callers may set, and that have no field here."""
 
 
 class Draft(NamedTuple):
@@ -223,6 +225,7 @@ def build_order(
         lines.append(_build_card_line(order_id, len(lines), load, allows_unknown=allows_unknown_cards))
     made_by = callers.caller_name()
     lines[0] = lines[0].replace(
+        **basket.further_columns,
         user_id=user.user_id if user else None,
         status=OrderStatus.PENDING,
         currency=basket.currency,

@@ -14,7 +14,7 @@ from store_manager.errors import VersionStale
 from store_manager.models.orders import FINAL_STATUSES, Order, OrderRow, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import lifecycle, sales, settling
+from store_manager.services.orders import lifecycle, sales, settling, unused_addresses
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -56,6 +56,7 @@ def finish_placing(order_id: UUID, *, pending_before: datetime) -> bool:
         order = _build_void_order(order_id)
         if not order_rows.insert(order):  # it was written meanwhile, by the call or by another recovery
             return finish_placing(order_id, pending_before=pending_before)
+        unused_addresses.delete(order_id, order)
     head = order.head
     if head.status == OrderStatus.PENDING:
         if order.terms.received_at:
@@ -107,13 +108,16 @@ def finish_change(order_id: UUID) -> bool:
     """Finish an order that a call began to change without ending it; return whether it is finished.
 
     It is settled if it was changed. Then its version is moved on, so that a late write of the call fails: a call that
-    has ended well withdraws its intent, so this one has not.
+    has ended well withdraws its intent, so this one has not. An address that the call has left is deleted.
     """
     order = order_rows.find(order_id, serial=True)
     if order is None or order.head.status in (OrderStatus.VOID, OrderStatus.PENDING):
         return True
     settling.ensure_settled(order)
-    return order_rows.fence(order) or finish_change(order_id)
+    if not order_rows.fence(order):
+        return finish_change(order_id)
+    unused_addresses.delete(order_id, order.replace(version=order.head.version + 1))
+    return True
 
 
 def expire(order_id: UUID, *, placed_before: datetime) -> bool:

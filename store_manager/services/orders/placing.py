@@ -11,12 +11,13 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from store_manager import clocks
+from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderStatus
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import baskets, lifecycle, pending, promotion_lines
+from store_manager.services.orders import addresses, baskets, lifecycle, pending, promotion_lines, unused_addresses
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
@@ -27,22 +28,23 @@ if TYPE_CHECKING:
     from datetime import datetime, tzinfo
     from uuid import UUID
 
+    from store_manager.models.order_addresses import OrderAddress
     from store_manager.models.products import Product
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 __all__ = ["FIRST_VERSION", "Item", "place", "repeat", "submit"]
 
 
-def place(basket: Basket, key: IdempotencyKey | None = None) -> Order:
+def place(basket: Basket, key: IdempotencyKey | None = None, address: OrderAddress | None = None) -> Order:
     """Place an order of a basket and return it, CONFIRMED. Raises as `baskets.draft` and `submit`."""
-    return submit(partial(baskets.draft, basket), key, allow_short=basket.allow_short)
+    return submit(partial(baskets.draft, basket), key, allow_short=basket.allow_short, address=address)
 
 
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
-    """Place an order of the same customer and products at present prices. Raises `OrderNotFound`, and as `place`.
+    """Place an order of the same customer, products and address at present prices.
 
     A product whose price is open now gets the price that it had in the former order. If that order asked for
-    promotions, the new one gets the present ones, without codes.
+    promotions, the new one gets the present ones, without codes. Raises `OrderNotFound`, and as `place`.
     """
     former = lifecycle.get(order_id)
     of_cards = (baskets.NO_PRODUCT, CARD_NOT_LOADED)
@@ -57,11 +59,15 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     ]
     asked = None if former.terms.promotions_version is None else promotion_lines.Asked()
     basket = Basket(items, currency, timezone, user_id=former.head.user_id, location=former.location, promotions=asked)
-    return place(basket, key)
+    return place(basket, key, address_rows.find_of(former))
 
 
 def submit(
-    make_draft: Callable[[UUID, datetime], Draft], key: IdempotencyKey | None, *, allow_short: bool = False
+    make_draft: Callable[[UUID, datetime], Draft],
+    key: IdempotencyKey | None,
+    *,
+    allow_short: bool = False,
+    address: OrderAddress | None = None,
 ) -> Order:
     """Write the order that `make_draft` returns for an id and a time, once for each key, and return it decided.
 
@@ -74,11 +80,15 @@ def submit(
     if draft is None:
         return pending.take_over(key, decide)
     order = draft.order
+    if address:  # first, so that no order lacks its address
+        order = order.replace(address_id=addresses.store(address, order.head.order_id, FIRST_VERSION))
     outcomes.locate(f"/orders/{order.head.order_id}")
     # 2. Write the order, with all its lines; in parallel, read the stocks.
     prefetch = partial(reservations.prefetch_stocks, order.stock_demand, order.location)
     is_written, seems_available = parallel.run(partial(order_rows.insert, order), prefetch)
     if not is_written:
+        if address:
+            unused_addresses.delete(order.head.order_id, order_rows.find(order.head.order_id, serial=True))
         return pending.take_over(key, decide)
     if order.head.status != OrderStatus.PENDING:  # a return without an order, or an imported sale, reserves nothing
         return order

@@ -20,7 +20,7 @@ from store_manager.models.orders import (
     OrderStatus,
 )
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import effects
+from store_manager.services.orders import effects, unused_addresses
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.requests import outcomes, till_notes
 from store_manager.utils import parallel
@@ -70,6 +70,8 @@ def apply_last_change(order: Order, product_ids: Iterable[UUID]) -> Applied:
     money = [one for one in last if not isinstance(one, effects.Move)]
     work: list[Callable[[], Any]] = [partial(_move_money, money)] if money else []
     work += _list_index_changes(order)
+    if order.head.address_id and order.head.status == OrderStatus.REJECTED:
+        work.append(partial(unused_addresses.delete, order.head.order_id, order))
     work += [partial(_move_units, moves)] if moves else []
     done = parallel.run(*work) if work else ()
     applied = Applied(done[0] if money else None, done[-1] if moves else {})

@@ -14,6 +14,7 @@ from uuid import UUID, uuid5
 from store_manager import clocks
 from store_manager.dao import conditional
 from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.dao import users as user_rows
@@ -139,6 +140,7 @@ def _write(original: Order, restored_at: datetime) -> Order:
                 version=max(lost.head.version, stored.head.version + 1),
                 terms=replace(terms, review=stored.terms.review or terms.review).encode(),
                 stock_values=dict(lost.head.stock_values) | dict(stored.head.stock_values),
+                address_id=_choose_address(stored, lost, restored_at),
             )
         head = order.head
         currencies.fix(head.currency)  # the backup may be older than the choice of the currency
@@ -148,6 +150,19 @@ def _write(original: Order, restored_at: datetime) -> Order:
             if order_rows.overwrite(stored, order) if stored else order_rows.insert(order):
                 return order
     raise Contended(f"Other requests kept changing order {original.number}; apply the records again.")
+
+
+def _choose_address(stored: Order, lost: Order, restored_at: datetime) -> UUID | None:
+    """Return the address that was entered since the restore, or else that of the record.
+
+    A record has only the id of its address. If the backup lacks that row, people must enter the address again: goods
+    must not go to one that had been replaced.
+    """
+    present = address_rows.find_of(stored)
+    address_id: UUID | None = (
+        present.address_id if present and present.created_at > restored_at else lost.head.address_id
+    )
+    return address_id
 
 
 def _move_units(order: Order, restored_at: datetime, *, is_repeat: bool) -> set[str]:

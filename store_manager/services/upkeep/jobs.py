@@ -18,6 +18,7 @@ from store_manager.services.events import deliveries, watermark
 from store_manager.services.indexes import legacy_search, sales_sums, sales_totals
 from store_manager.services.mail.sending import Sender
 from store_manager.services.money import journal
+from store_manager.services.orders import address_expiry
 from store_manager.services.recovery import recovery
 from store_manager.services.shop import locations, regions, shop
 from store_manager.services.system import alarms, disks, upgrades
@@ -66,6 +67,7 @@ def list_jobs(settings: Settings, keys: callers.AccessKeys) -> list[Job]:
         Job(
             "supplier-names", supplier_names.catch_up, supplier_names.INTERVAL_S, "renaming_put_off", "renaming_put_off"
         ),
+        Job("addresses", address_expiry.run_daily_pass, address_expiry.INTERVAL_S, "expiry_put_off", "expiry_failed"),
         Job("mail", mail.send_due, mail.interval_s, "mail_put_off", "mail_failed"),
         Job("shop-settings", shop.read, shop.REFRESH_S, "shop_settings_not_read", "shop_settings_not_read", jitter=0),
         Job(

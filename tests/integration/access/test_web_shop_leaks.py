@@ -53,7 +53,8 @@ class Scene:
 
     def add_order_of(self, caller):
         user = caller.post("/users", {"name": "Zebulon", "email": f"z{len(self.others)}@zebra.example"})
-        order = caller.place(*self.items, user_id=user["user_id"], reference=SHARED_REFERENCE, note="Xanthic")
+        details = {"note": "Xanthic", "address": dict.fromkeys(("name", "street", "city"), "Xanthic")}
+        order = caller.place(*self.items, user_id=user["user_id"], reference=SHARED_REFERENCE, **details)
         self.others.append((order["order_id"], user["user_id"]))
         self.marks += [order["order_id"], order["number"], user["user_id"]]
 
@@ -76,7 +77,7 @@ class Scene:
         orders += ["statuses=PENDING,CONFIRMED,PAID&limit=1", "waiting=false&limit=1"]
         plain = """get_session read_catalogue get_product get_photo list_categories list_promotions get_promotion
             list_locations get_location list_stocks get_stock list_stock_locations get_user get_order list_waiting_items
-            cancel_order give_up_items"""
+            get_address remove_address cancel_order give_up_items"""
         return dict.fromkeys(plain.split(), ("",)) | {
             "list_events": [f"after={self.cursor}", f"after={self.cursor}&limit=7"],
             "list_products": ["", "search=QF-1007"],
@@ -87,6 +88,7 @@ class Scene:
             "place_order": [basket, basket | {"location": "nowhere"}],
             "list_orders": orders,
             "change_order": [{"note": None}],
+            "set_address": [{"name": "Eve", "street": "1 Elm St", "city": "Laval"}],
             "change_items": [{"items": self.items}],
             "pay_order": [{"method": "CARD", "amount": "1.00"}],
             "return_items": [{"refund": "1.00"}],

@@ -35,7 +35,11 @@ WAITING_FOR_1_4 = {
     "type:recount": {"closed_shift", "more_counted", "more_left", "next_counted_shift"},
 }
 WAITING_FOR_1_5 = {
-    "orders": {"web_shop", "booked_by_web_shop", "customer_changes", "has_cleared_notes"},
+    "order_addresses": {
+        *("order_id", "address_id", "order_version", "created_at"),
+        *("name", "street", "postcode", "city", "province", "country", "phone"),
+    },
+    "orders": {"address_id", "web_shop", "booked_by_web_shop", "customer_changes", "has_cleared_notes"},
     "shop_versions": {"set_up_until"},
     "type:customer_change": {"at", "former_id", "made_by", "moves_points"},
     "users": {"web_shop"},

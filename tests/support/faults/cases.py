@@ -24,6 +24,7 @@ from store_manager.services.till_records import uploads
 from tests.support import effects
 from tests.support.effect_operations import DOCUMENT, prepare
 from tests.support.effects import Call, access, accounts, consignments, events, invoices, promotions, sales, suppliers
+from tests.support.effects.addresses import order_with_address
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
@@ -152,6 +153,17 @@ def correct_a_serial_number(shop):
     items = [{"product_id": shop.product(9), "quantity": 1, "note": "Frame 7"}]
     url = shop.order(items=items, steps=["payment", "fulfilment"])
     return Call(url, {"line_notes": [{"line": 0, "note": "Frame 8"}]})
+
+
+case("place_order-address")(order_with_address)
+
+
+@case("delete_user-address")
+def erase_a_customer_with_an_address(shop):
+    call = order_with_address(shop)
+    url = f"/orders/{shop.send('POST', call.url, call.body)['order_id']}"
+    shop.send("DELETE", url)
+    return Call(f"/users/{call.body['user_id']}")
 
 
 case("pay_order-reference")(lambda shop: Call(f"{shop.order(shop.product(9))}/payment", CARD | {"reference": "ch_7"}))

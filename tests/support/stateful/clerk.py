@@ -24,6 +24,8 @@ MOVES_NOTHING = {
     "read_spreadsheet",
     "change_pin",
     "sign_out",
+    "set_address",
+    "remove_address",
     "mail_receipt",
     "cancel_invoice",
     "issue_invoice",

@@ -100,6 +100,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *(f"{method} /products/{{product_id}}/photo" for method in ("GET", "PUT", "DELETE")),
         *("GET /orders/reports/taxes", "GET /orders/reports/journal"),
         "GET /orders/{order_id}/waiting",
+        *(f"{method} /orders/{{order_id}}/address" for method in ("GET", "PUT", "DELETE")),
+        "GET /users/{user_id}/addresses",
         *("GET /orders/{order_id}/slip.html", "PUT /orders/{order_id}/customer"),
         *("GET /orders/{order_id}/receipt", "GET /orders/{order_id}/receipt.html"),
         *("GET /shop", "PATCH /shop", "GET /shop/presets"),
@@ -271,6 +273,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         *(f"POST /orders/{{order_id}}/{step}" for step in ("payment", "fulfilment", "returns", "cancellations")),
         "PATCH /orders/{order_id}/payment",
         "PUT /orders/{order_id}/customer",
+        *(f"{method} /orders/{{order_id}}/address" for method in ("PUT", "DELETE")),
         "PUT /orders/{order_id}/items",
         *CONSIGNMENT_STEPS,
     }
