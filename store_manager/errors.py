@@ -298,7 +298,10 @@ class CountBelowReserved(Conflict):
 
 
 class TotalChanged(Conflict):
-    """The total is not the one that the caller expects; `details["total"]` is the present one."""
+    """The total is not the one that the caller expects; `details["total"]` is the present one.
+
+    If the caller has expected another refund of that total, `details["refund"]` is the right one.
+    """
 
     code = "TOTAL_CHANGED"
 

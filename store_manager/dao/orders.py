@@ -267,11 +267,21 @@ def add_handover(
     return _advance(order, changed, added | {"transfers": {handover.number: handover.encode()}}, refunds, others=noted)
 
 
-def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None = None, *, at: datetime) -> Order | None:
+def change_lines(
+    order: Order,
+    lines: Sequence[OrderRow],
+    edit_id: UUID | None = None,
+    *,
+    at: datetime,
+    step_key: str = "",
+    entries: Sequence[Entry] = (),
+    paid_by: Entry | None = None,
+) -> Order | None:
     """Give an order these lines if it still has the version that was read; return the new order, else None.
 
     There are at least as many as before, and the first has the new total and terms. `at` is naive UTC. The new order is
     not settled. With an `edit_id` the items really change, so the deposits so far keep the former total.
+    `step_key` identifies the request. With the deposit `paid_by`, whose method it shows, `entries` make the order PAID.
 
     Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
     """
@@ -284,8 +294,13 @@ def change_lines(order: Order, lines: Sequence[OrderRow], edit_id: UUID | None =
     first = order.head.replace(**{name: getattr(lines[0], name) for name in LINE_COLUMNS})
     changed = {"order_total": lines[0].order_total, "terms": lines[0].terms, "updated_at": at}
     deposits = {entry.number for entry in order.entries if edit_id} - first.deposit_totals.keys()
-    added = {"deposit_totals": dict.fromkeys(deposits, first.order_total)}
-    return _advance(Order((first, *lines[1:])), changed, added, others=others)
+    added: dict[str, dict[Any, Any]] = {"deposit_totals": dict.fromkeys(deposits, first.order_total)}
+    if paid_by:
+        changed |= {"status": OrderStatus.PAID, **_name_payment(paid_by)}
+        added |= _reach([OrderStatus.PAID], at, entries[-1].by)
+    elif step_key:
+        added["step_keys"] = {f"items {first.version + 1}": step_key}
+    return _advance(Order((first, *lines[1:])), changed, added, entries, others=others)
 
 
 def overwrite(stored: Order, later: Order) -> bool:
@@ -329,6 +344,11 @@ def _mark_payments(payments: Sequence[Entry], web_shop: str | None) -> dict[str,
     return {"booked_by_web_shop": {payment.number: web_shop for payment in payments}} if web_shop else {}
 
 
+def _name_payment(payment: Entry) -> dict[str, Any]:
+    method = payment.method and payment.method.removeprefix(UNVERIFIED)
+    return {"payment_method": method, "payment_reference": payment.reference}
+
+
 def _advance(
     order: Order,
     changed: dict[str, Any],
@@ -345,8 +365,7 @@ def _advance(
     """
     head = order.head
     if entries and entries[-1].completes:
-        method = entries[-1].method and entries[-1].method.removeprefix(UNVERIFIED)
-        changed = {"payment_method": method, "payment_reference": entries[-1].reference} | changed
+        changed = _name_payment(entries[-1]) | changed
     after = order.replace(**changed, **{name: getattr(head, name) | items for name, items in added.items()})
     unstored = tuple(entries) if head.entries else (*order.entries, *entries)
     if head.entries or unstored != after.entries:

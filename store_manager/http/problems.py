@@ -275,6 +275,9 @@ PROBLEM = Representation(
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),
         "total": TextField(description="With `TOTAL_CHANGED`: the present total", example="34.48"),
+        "refund": TextField(
+            description="With `TOTAL_CHANGED`: the right refund, if the expected one was wrong", example="5.52"
+        ),
         "order_status": TextField(
             description="With `ORDER_STATE_CONFLICT`: the present status",
             example="PAID",

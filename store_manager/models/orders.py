@@ -207,7 +207,10 @@ class OrderRow(VersionedModel):
     A repeated request gets the same refusal from it. `[]` means that a gift card or another balance had too little.
     """
     step_keys = hidden(columns.Map(columns.Text(), columns.Text(), static=True))
-    """For each status, the idempotency key and digest of the request that set it."""
+    """For each status, the idempotency key and digest of the request that set it.
+
+    A change of the items that has a key and makes no entry is here too, under `items` and its version.
+    """
     transfers = hidden(columns.Map(columns.SmallInt(), columns.Text(), static=True))
     """The goods that changed hands in parts, as JSON by their numbers (`Handover`). `Order.handovers` reads them.
 
@@ -546,6 +549,13 @@ class Order:
             return list(self.entries[-1:])  # it is implied, so its version is not known
         return [entry for entry in self.entries if entry.version == head.version]
 
+    @property
+    def was_last_change_of_items(self) -> bool:
+        """Whether the last change of an unsettled order may have changed its items."""
+        if self.head.status == OrderStatus.CONFIRMED:
+            return not self.latest_entries
+        return self.zero_payment is not None and self.zero_payment.version == self.head.version
+
     def _imply_entries(self) -> tuple[Entry, ...]:
         """Return the entries of an order that stores none: one payment of the total, and refunds by the same method.
 
@@ -588,6 +598,23 @@ class Order:
     def paid_back(self) -> Decimal:
         """The sum of the refunds, including that of a cancellation."""
         return sum((entry.amount for entry in self.entries if entry.kind == EntryKind.REFUND), ZERO)
+
+    @cached_property
+    def zero_payment(self) -> Entry | None:
+        """The payment of 0.00 that made the order PAID, because a change brought its total down to its deposits."""
+        found = next((entry for entry in self.entries[1:] if entry.completes and not entry.amount), None)
+        return found if found and not self.terms.is_sale else None
+
+    @property
+    def excess_deposit_refunds(self) -> list[Entry]:
+        """The refunds of what the deposits had beyond the new total. They are a part of the sale, and no return."""
+        before_the_sale = self.entries[: self.zero_payment.number] if self.zero_payment else ()
+        return [entry for entry in before_the_sale if entry.kind == EntryKind.REFUND]
+
+    @property
+    def excess_deposit(self) -> Decimal:
+        """The sum of the `excess_deposit_refunds`. Both `paid` and `paid_back` include it."""
+        return sum((entry.amount for entry in self.excess_deposit_refunds), ZERO)
 
     @property
     def due(self) -> Decimal:

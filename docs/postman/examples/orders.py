@@ -9,6 +9,7 @@ ONCE = {"Idempotency-Key": "order-WEB-1001"}
 REPEATED_ORDER = "{{repeated_order_id}}"
 OLD_ORDER = "{{old_order_id}}"
 NEW_ORDER_ID = "{{new_order_id}}"
+LAYAWAY = "{{layaway_id}}"
 SALE = "{{sale_id}}"
 
 ORDERS = (
@@ -85,6 +86,15 @@ ORDERS = (
         name="Enter a serial number afterwards",
         body={"line_notes": [{"line": 0, "note": "WTU123456789"}]},
     ),
+    Example("place_order", name="Order three teas", body={"items": teas(3)}, saves={"layaway_id": "answer.order_id"}),
+    Example("pay_order", LAYAWAY, name="Take a deposit", body={"method": "CARD", "amount": "10.00"}),
+    Example(
+        "change_and_refund",
+        LAYAWAY,
+        body={"items": [teas(1)[0] | {"unit_price": "5.00"}], "refund": "4.35"},
+        checks=("answer.status === 'PAID'",),
+    ),
+    Example("fulfil_order", LAYAWAY, name="Hand over what the deposit has paid", body={}),
 )
 
 SALES = (

@@ -106,7 +106,10 @@ PAYMENT = Representation(
     "ReceiptPayment",
     {
         "method": text("How it was paid or paid back", "CASH", attribute="entry.method", **_OR_NULL),
-        "amount": amount("The amount before cash rounding", attribute="entry.amount"),
+        "amount": amount(
+            "The amount before cash rounding. In a sale, the refund of an excess deposit is negative",
+            attribute="entry.amount",
+        ),
         "tendered": amount("The cash that the customer handed over", attribute="entry.tendered", nullable=True),
         "balance": amount("What this left on its gift card", nullable=True),
     },

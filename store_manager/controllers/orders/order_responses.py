@@ -331,7 +331,8 @@ ORDER = single_order(
         ),
         "due": MoneyField(description="What is still to be paid", required=True, example="0.00"),
         "refunded": MoneyField(
-            description="The sum of the refunds in `returns`. It lacks that of a CANCELLED order: use `paid_back`",
+            description="The sum of the refunds in `returns`. It lacks that of a CANCELLED order, and that of an "
+            "excess deposit: use `paid_back`",
             required=True,
             example="0.00",
         ),

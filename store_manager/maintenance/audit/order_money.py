@@ -56,8 +56,9 @@ def _check_payments(order: Order) -> Iterator[str]:
     total, is_paid = order.head.order_total, OrderStatus.PAID in order.head.reached
     if [entry.number for entry in order.entries] != list(range(1, len(order.entries) + 1)):
         yield "an entry is missing"
-    if order.paid != total if is_paid else order.paid and order.paid >= total:
-        yield f"it is {order.head.status} with a total of {total}, but its payments add up to {order.paid}"
+    paid = order.paid - order.excess_deposit
+    if paid != total if is_paid else paid and paid >= total:
+        yield f"it is {order.head.status} with a total of {total}, but its payments add up to {paid}"
     if moved := sum(entry.amount for entry in order.entries if entry.kind == EntryKind.CORRECTION):
         yield f"its corrections add up to {moved}, not to 0"
     for entry in order.entries:
@@ -67,7 +68,7 @@ def _check_payments(order: Order) -> Iterator[str]:
 
 def _check_refunds(order: Order) -> Iterator[str]:
     refunds = [entry for entry in order.entries if entry.kind == EntryKind.REFUND]
-    expected = order.paid if order.head.status == OrderStatus.CANCELLED else order.refunded
+    expected = order.paid if order.head.status == OrderStatus.CANCELLED else order.refunded + order.excess_deposit
     if order.paid_back != expected:
         yield f"its refunds add up to {order.paid_back}, not to {expected}"
     for payment in (entry for entry in order.entries if entry.kind == EntryKind.PAYMENT):
@@ -76,7 +77,7 @@ def _check_refunds(order: Order) -> Iterator[str]:
     for handover in order.returns:
         if _sum(one.taxes for one in refunds if one.transfer == handover.number) != _sum([handover.taxes]):
             yield f"return {handover.number} and its refunds have different taxes"
-    is_reversed = order.paid_back and order.paid_back == order.head.order_total
+    is_reversed = order.paid_back and order.paid_back - order.excess_deposit == order.head.order_total
     if is_reversed and _sum(one.taxes for one in refunds) != _sum([order.taxes]):
         yield "all was paid back, but not exactly its taxes"
 

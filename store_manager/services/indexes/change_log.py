@@ -191,9 +191,8 @@ def _changes_of(order: Order) -> list[Change]:
     for one in order.history:
         if one.status in LISTED_STATUSES:
             at = head.created_at if one.status == OrderStatus.CONFIRMED else one.at
-            amount = (
-                (order.refunded - order.paid_back or None) if one.status == OrderStatus.CANCELLED else head.order_total
-            )
+            cancelled = order.paid_back - order.refunded - order.excess_deposit
+            amount = (-cancelled or None) if one.status == OrderStatus.CANCELLED else head.order_total
             is_placing = one.status == OrderStatus.CONFIRMED or (
                 order.terms.is_sale and one.status == OrderStatus.FULFILLED
             )

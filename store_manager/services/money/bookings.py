@@ -118,6 +118,7 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
 
         entries                                     kind        figures
         payments, of which one completes the order  SALE        the deposits become sales, gift cards and taxes
+        refunds of an excess deposit, and 0.00      SALE        the same
         other payments                              DEPOSIT
         refunds of a return, or of a paid order     REFUND      they count as returns and refunded taxes
         refunds of a deposit                        REFUND
@@ -125,7 +126,7 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
         another correction                          CORRECTION
     """
     first = entries[0]
-    figures = sum_entries(entries)
+    figures = sum_entries(tuple(entry for entry in entries if entry is not order.zero_payment))
     kind = DEPOSIT if first.kind == EntryKind.PAYMENT else first.kind
     items: list[Item] = []
     if any(entry.completes for entry in entries):

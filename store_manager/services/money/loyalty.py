@@ -20,7 +20,7 @@ from store_manager.money import ZERO, minor_unit
 from store_manager.services.money import methods
 
 if TYPE_CHECKING:
-    from collections.abc import Container, Iterable, Iterator, Sequence
+    from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
     from decimal import Decimal
     from uuid import UUID
 
@@ -93,12 +93,12 @@ def list_changes(order: Order, planned: Sequence[Entry] = ()) -> list[Change]:
     if order.head.has_late_points:  # this copy is in no booking of the order's entries, and at no till
         last_payment = replace(last_payment, at=order.head.customer_set_at, till=None, shift=None)
     earning_payments = {entry.number: entry for entry in order.entries if _earns(entry)}
-    paid, paid_net = _find_paid_for_goods(order, earning_payments.values())
+    paid, paid_net = _find_paid_for_goods(order, earning_payments)
     earned = _value_of_points(paid_net, rule, order.head.currency)
     earner_id = next((one.former_id for one in order.customer_changes if one.moves_points), order.head.user_id)
     changes = [Change(last_payment, earned, earner_id)]
     kept = earned
-    for so_far in _sum_refunds((*order.entries, *planned), earning_payments):
+    for so_far in _sum_refunds((*order.entries[last_payment.number :], *planned), earning_payments):
         if so_far.amount >= paid:
             still_earned = ZERO
         else:
@@ -162,11 +162,12 @@ def _earns(entry: Entry) -> bool:
     return entry.kind == EntryKind.PAYMENT and not is_unverified and not is_in_points(entry)
 
 
-def _find_paid_for_goods(order: Order, payments: Iterable[Entry]) -> tuple[Decimal, Fraction]:
+def _find_paid_for_goods(order: Order, payments: Mapping[int, Entry]) -> tuple[Decimal, Fraction]:
     """Return what these payments have paid for goods, with taxes and without. They pay for gift cards first."""
     goods = price_of_goods(order)
     may_differ = any(flag.kind == FlagKind.TOTAL for flag in order.terms.flags)  # an offline till may have taken less
-    taken = sum((one.collected if may_differ else one.amount for one in payments), ZERO)
+    taken = sum((one.collected if may_differ else one.amount for one in payments.values()), ZERO)
+    taken -= sum(one.amount for one in order.excess_deposit_refunds if one.payment in payments)
     paid = min(taken - (order.head.order_total - goods), goods)
     if paid <= 0:
         return ZERO, Fraction()

@@ -97,7 +97,7 @@ class PickUp(NamedTuple):
 
 @dataclass(frozen=True)
 class Receipt:
-    """What a receipt shows. `payments` of a sale include its earlier deposits.
+    """What a receipt shows. `payments` of a sale include its earlier deposits, and their excess as negative amounts.
 
     A payout has no order. `reference` is the number by which the journal names the order or the payout.
     """
@@ -168,7 +168,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
     posting = shifts.find_posting(booking) or shifts.post(booking)
     settings = _find_settings(order.terms.shop_version, booking)
     is_payment = booking.kind in (SALE, DEPOSIT)
-    payments = list(order.entries[: booking.entries[-1].number] if is_payment else booking.entries)
+    payments = _list_paid(order, booking.entries[-1].number) if is_payment else list(booking.entries)
     paid = sum((one.amount for one in payments), ZERO)
     total = order.head.deposit_totals.get(booking.entries[0].number, order.head.order_total) if is_payment else paid
     return Receipt(
@@ -191,6 +191,17 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         points=_find_points(order, booking),
         **_describe_account(order, payments),
     )
+
+
+def _list_paid(order: Order, last_number: int) -> list[Entry]:
+    """Return the entries up to this one that have moved money. A refund has a negative amount and rounding."""
+    return [
+        replace(entry, amount=-entry.amount, rounding=ZERO - entry.rounding)
+        if entry.kind == EntryKind.REFUND
+        else entry
+        for entry in order.entries[:last_number]
+        if entry is not order.zero_payment
+    ]
 
 
 def build_slip(order: Order) -> Receipt:
@@ -216,7 +227,7 @@ def build_slip(order: Order) -> Receipt:
         discounts=(),
         taxes=[],
         total=head.order_total,
-        payments=[ReceiptPayment(replace(one, tendered=None), None) for one in order.entries],
+        payments=[ReceiptPayment(replace(one, tendered=None), None) for one in _list_paid(order, len(order.entries))],
         due=order.due,
         points=ReceiptPoints(),
     )

@@ -59,7 +59,7 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
         if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
             message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
             raise OrderStateConflict(message, order_status=order.head.status)
-        shown = method if wrong.completes else order.head.payment_method
+        shown = method if _is_shown_payment(order, wrong) else order.head.payment_method
         planned = _plan_corrections(order, [wrong], method)
         at, by = planned[0].at, planned[0].by
         with lifecycle.changing(order, at, change_log.additions_of_order(order_id, at, by)):
@@ -67,6 +67,13 @@ def correct_method(order_id: UUID, method: str, number: int | None = None, versi
             return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
+
+
+def _is_shown_payment(order: Order, entry: Entry) -> bool:
+    """Tell whether an entry is the payment whose method the order shows as its `payment_method`."""
+    if order.zero_payment:
+        return entry.number == money_taken.find_last_kept_deposit(order, order.excess_deposit_refunds).number
+    return entry.completes
 
 
 def _find_entry(order: Order, number: int | None) -> Entry:

@@ -236,7 +236,7 @@ def _count_still_reserved(reserved: dict[UUID, int], handover: Handover) -> dict
 def _version_of_reservation(order: Order) -> int:
     """Return the version that last set an order's items. It is not stored, so it is the latest one that may have."""
     version: int = order.head.version
-    if order.head.status == OrderStatus.CONFIRMED and not order.latest_entries:
+    if order.was_last_change_of_items:
         return version
     if order.handovers:
         return order.handovers[0].version - 1

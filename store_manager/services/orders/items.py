@@ -7,6 +7,8 @@ recovery moves its version on, so that this change can't continue, and lets it h
 
 Invariant: a settled order has reserved the units of its lines, no more and no less. One that is not settled has
 reserved at least these.
+
+If the deposits cover the new total, the write of the lines also makes the order PAID (`excess_deposits`).
 """
 
 from __future__ import annotations
@@ -36,8 +38,18 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.documents.intents import Intent
+from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings, sales_sums
-from store_manager.services.orders import baskets, discount_limits, lifecycle, promotion_lines, settling
+from store_manager.services.orders import (
+    baskets,
+    discount_limits,
+    excess_deposits,
+    lifecycle,
+    money_taken,
+    payment_entries,
+    promotion_lines,
+    settling,
+)
 from store_manager.services.requests import outcomes
 from store_manager.services.shop import locations
 from store_manager.services.stock import reservations
@@ -46,13 +58,31 @@ from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
-    from datetime import tzinfo
+    from datetime import datetime, tzinfo
     from decimal import Decimal
     from uuid import UUID
 
-    from store_manager.models.order_money import Discount, Terms
+    from store_manager.models.changes import Change
+    from store_manager.models.order_money import Discount, Entry, Terms
     from store_manager.models.products import Product
     from store_manager.services.orders.baskets import Item
+    from store_manager.services.orders.excess_deposits import ExpectedRefund
+    from store_manager.services.requests.idempotency_keys import IdempotencyKey
+
+MAX_KEYED_CHANGES = 100
+"""How many changes with an idempotency key an order can have, because it keeps each key."""
+
+_WAYS_AFTER_CONFIRMED: dict[str, str] = {
+    OrderStatus.PAID: (
+        "Cancel units with POST /orders/{order_id}/cancellations, order others with POST /orders, or refund a part "
+        "of the price with POST /orders/{order_id}/returns."
+    ),
+    OrderStatus.FULFILLED: (
+        "Use POST /orders/{order_id}/exchanges or POST /orders/{order_id}/returns, or order more with POST /orders."
+    ),
+    OrderStatus.CANCELLED: "Order again with POST /orders/{order_id}/repeat.",
+}
+"""How the customer gets other goods once the items can't change."""
 
 
 def change(
@@ -67,21 +97,26 @@ def change(
     require_price_change: Callable[[str], None] = lambda _: None,
     timezone: tzinfo = UTC,
     allow_short: bool = False,
+    refund: ExpectedRefund | None = None,
+    key: IdempotencyKey | None = None,
 ) -> Order:
     """Give a confirmed order exactly these items, and return it. Additional units without a price get the present one.
 
     `discounts` replace those of the order; their `line` is an index of `items`. The order keeps its tax rates.
     It keeps its promotions too, unless `apply_promotions` or `codes` say otherwise.
     `require_price_change` is told how the change extends a discount, a saving or an exemption. It may refuse that.
+    Only with a `refund` may the deposits cover the new total. The order is then PAID, and their excess is refunded.
     Raises `OrderNotFound`, `OrderStateConflict`, `ReferenceInvalid`, `VersionStale`, `TotalChanged`, and `StockShort`
-    with each short item.
+    with each short item; with a `refund` also `UpgradeUnfinished`, and as `excess_deposits.plan_entries`.
     """
+    if refund:
+        upgrades.TO_1_5.require_finished("A change that may refund a part of a deposit")
     baskets.require_storable(items)
 
     def step(order: Order) -> Order | None:
         planned = _plan(order, items, discounts, _choose_promotions(order, apply_promotions, codes), timezone)
         baskets.check_total(planned, expected_total)
-        _require_something_due(order.paid, planned.head.order_total)
+        _check_deposits(order, planned.head.order_total, refund, key)
         extended = discount_limits.find_extended_discounts(order, planned) if discounts is None else []
         if extended:
             require_price_change("increase a discount or its share of the price, or move it to other goods")
@@ -96,23 +131,34 @@ def change(
         by_codes = planned.terms.saved_by_codes
         if not discounts and by_codes > order.terms.saved_by_codes:
             given += by_codes
-        return _change_lines(order, list(planned.lines), items, given, allow_short=allow_short)
+        return _change_lines(
+            order, list(planned.lines), items, given, refund, step_key_of(key), allow_short=allow_short
+        )
 
     confirmed = replace(lifecycle.ORDERS, require_changeable=_require_confirmed, is_busy=lifecycle.was_just_changed)
-    return confirmed.advance(order_id, version, None, step)
+    return confirmed.advance(order_id, version, key, step)
 
 
 def _change_lines(
-    order: Order, lines: list[OrderRow], items: list[Item], new_discount: Decimal, *, allow_short: bool
+    order: Order,
+    lines: list[OrderRow],
+    items: list[Item],
+    new_discount: Decimal,
+    refund: ExpectedRefund | None,
+    step_key: str,
+    *,
+    allow_short: bool,
 ) -> Order | None:
     """Change the lines and what is reserved for them; return the new order, None if another call has changed it."""
     head, made_by, at = order.head, callers.caller_name(), clocks.now()
     before, after = order.stock_demand, Order(tuple(lines)).stock_demand
     more = {product_id: quantity for product_id, quantity in after.items() if quantity > before.get(product_id, 0)}
     fewer = {product_id: after[product_id] for product_id, quantity in before.items() if after[product_id] < quantity}
+    plan_entries = partial(_plan_entries, total=lines[0].order_total, refund=refund, at=at, step_key=step_key)
+    entries = plan_entries(order)
     # 1. Write the intent, so that recovery finds the order.
     intent = Intent(Scope.CHANGING, head.order_id, at)
-    intent.write()
+    intent.write(others=change_log.additions_of_order(head.order_id, at, made_by) if entries else ())
     outcomes.locate(f"/orders/{head.order_id}")
     order_listings.add_search_terms(Order((head.replace(line_note=None), *lines)))
     if more:
@@ -129,35 +175,74 @@ def _change_lines(
                 parallel.run_in_background(intent.withdraw)
             raise _stock_short_error(short, items, lines, before)
         order = begun
+        entries = plan_entries(order)  # they have the order's next version
     # 4. Change the lines. From here on the order has the new items.
-    amounts = {"amount": lines[0].order_total, "discount": new_discount or None}
-    listed = change_log.describe_order(order, at, CHANGED, made_by, details="items", **amounts)
-    changed = change_plans.make_edit(listed, head.edit_id, partial(order_rows.change_lines, order, lines, at=at))
+    write = partial(order_rows.change_lines, order, lines, at=at, step_key=step_key)
+    if entries:
+        order_listings.add_to_status(order, OrderStatus.PAID)
+        write = partial(write, entries=entries, paid_by=money_taken.find_last_kept_deposit(order, entries))
+    listed = _describe_change(order, lines[0].order_total, new_discount, entries, at)
+    changed = change_plans.make_edit(listed, head.edit_id, write)
     if changed is None:
         return None
-    # 5. Release the units that are not needed any more.
-    parallel.run(
-        partial(reservations.change, changed, fewer, made_by, order.location),
-        partial(sales_sums.note_change, head.created_at),
-    )
-    order_rows.mark_settled(changed)
+    # 5. Release the units that are not needed any more. A sale also has its money to book.
+    if entries:
+        settling.ensure_settled(changed)
+    else:
+        parallel.run(
+            partial(reservations.change, changed, fewer, made_by, order.location),
+            partial(sales_sums.note_change, head.created_at),
+        )
+        order_rows.mark_settled(changed)
     parallel.run_in_background(intent.withdraw)
     return changed
+
+
+def _plan_entries(
+    order: Order, total: Decimal, refund: ExpectedRefund | None, at: datetime, step_key: str
+) -> list[Entry]:
+    """Return the entries that make an order PAID at its new total. There are none if something stays due."""
+    if refund is None:
+        return []
+    stamp = payment_entries.make_stamp(at, refund.till, step_key)
+    is_paid = excess_deposits.are_enough(order, total)
+    return excess_deposits.plan_entries(order, total, refund.methods, stamp) if is_paid else []
+
+
+def _describe_change(order: Order, total: Decimal, discount: Decimal, entries: list[Entry], at: datetime) -> Change:
+    """Return the row for the list of changes. Its amount is the new total, or else the refund."""
+    paid_out = sum((entry.collected for entry in entries), ZERO)
+    if entries:  # the list has one row for each instant, and the order's payment has this one
+        at -= clocks.TICK
+    details = "items; refund" if paid_out else "items"
+    amounts = {"amount": paid_out or total, "discount": discount or None}
+    return change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=details, **amounts)
 
 
 def _require_confirmed(order: Order) -> None:
     if order.head.status != OrderStatus.CONFIRMED:
         present = order.head.status
         message = f"The order is {present}; its items can only be changed while it is {OrderStatus.CONFIRMED}."
+        if present in _WAYS_AFTER_CONFIRMED:
+            message += f" {_WAYS_AFTER_CONFIRMED[present]}"
         raise OrderStateConflict(message, order_status=present)
     if order.paid:
         upgrades.TO_1_4.require_finished("A change of items after a deposit")
 
 
-def _require_something_due(paid: Decimal, total: Decimal) -> None:
-    """Raise `OrderStateConflict` if the deposits would cover the total: only a payment makes an order PAID."""
-    if paid and total <= paid:
-        message = f"The new total of {total} must exceed the {paid} that is paid. For less, cancel the order."
+def _check_deposits(order: Order, total: Decimal, refund: ExpectedRefund | None, key: IdempotencyKey | None) -> None:
+    """Raise `TotalChanged` for a wrong `refund`. Without one, raise `OrderStateConflict` unless something stays due."""
+    is_paid = excess_deposits.are_enough(order, total)
+    if refund:
+        excess_deposits.check_refund(order, total, refund)
+    elif is_paid:
+        message = (
+            f"The new total of {total} must exceed the {order.paid} that is paid. For this total, a manager can use "
+            f"POST /orders/{{order_id}}/changes with a `refund` of {order.paid - total}."
+        )
+        raise OrderStateConflict(message, order_status=OrderStatus.CONFIRMED)
+    if key and not is_paid and len(order.head.step_keys) >= MAX_KEYED_CHANGES:
+        message = f"The order has had {MAX_KEYED_CHANGES} changes with a key. Use PUT /orders/{{order_id}}/items."
         raise OrderStateConflict(message, order_status=OrderStatus.CONFIRMED)
 
 

@@ -20,7 +20,7 @@ from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import PERSONAL
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable
+    from collections.abc import Collection, Iterable, Sequence
     from decimal import Decimal
 
     from store_manager.models.orders import Order
@@ -38,8 +38,21 @@ class Part:
 
 
 def present_payments(order: Order) -> dict[int, Entry]:
-    """Return the payments by their numbers, each with the method, card and rounding of its last correction."""
-    return _as_corrected(order, EntryKind.PAYMENT)
+    """Return the payments by their numbers, each with the method, card and rounding of its last correction.
+
+    The `zero_payment` is left out, because it has no money and no method.
+    """
+    payments = _as_corrected(order, EntryKind.PAYMENT)
+    if order.zero_payment:
+        del payments[order.zero_payment.number]
+    return payments
+
+
+def find_last_kept_deposit(order: Order, refunds: Sequence[Entry]) -> Entry:
+    """Return the newest deposit of which these refunds leave something. If they leave nothing, it is the newest."""
+    deposits = list(present_payments(order).values())
+    kept = [one for one in deposits if one.amount > sum(back.amount for back in refunds if back.payment == one.number)]
+    return (kept or deposits)[-1]
 
 
 def present_refunds(order: Order) -> dict[int, Entry]:
@@ -79,11 +92,14 @@ def lacks_only(order: Order, payment: Entry) -> bool:
 
 
 def split_sale(order: Order) -> tuple[Decimal, Decimal]:
-    """Return the money that a sale took, and what it put on the account before any refund, or was meant to."""
+    """Return the money that a sale took, and what it put on the account before any return, or was meant to."""
     payments = present_payments(order).values()
     as_sold = [order.entries[one.number - 1] for one in payments if _is_on_account(one)]
     charged = sum((one.collected if differs_from_total(order) else one.amount for one in as_sold), ZERO)
-    return _sum_settled(order, payments), charged
+    refunds = present_refunds(order)
+    excess = [refunds[one.number] for one in order.excess_deposit_refunds]
+    charged -= sum(one.amount for one in excess if _is_on_account(one))
+    return _sum_settled(order, payments) - _sum_settled(order, excess), charged
 
 
 def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:

@@ -93,13 +93,12 @@ def _move_units(moves: Iterable[effects.Move]) -> dict[int, dict[UUID, Decimal]]
 def _list_index_changes(order: Order) -> Iterator[Callable[[], object]]:
     """Yield what the last change of an order does to the listings and the sums; the parts can run in parallel."""
     head, handover = order.head, order.unsettled_handover
-    is_changing = head.status == OrderStatus.CONFIRMED and not order.latest_entries
     is_refund = head.status == OrderStatus.CANCELLED or (handover and handover.kind != HandoverKind.HANDED_OVER)
     has_new_customer = order.customer_changed_at == head.updated_at
     if has_new_customer:
         yield partial(order_listings.INDEXED.add, order, listing_rows.USER_ORDERS)
         yield partial(order_listings.remove_from_former_customers, order)
-    if is_changing or is_refund or has_new_customer or order.terms.imported_number:
+    if order.was_last_change_of_items or is_refund or has_new_customer or order.terms.imported_number:
         yield partial(sales_sums.note_change, head.created_at)
     if handover is None:
         yield from _list_status_changes(order)

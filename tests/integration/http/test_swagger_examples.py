@@ -8,7 +8,8 @@ TAGS = {"products", "stocks", "users", "orders", "sales"}
 NEED_MORE = {"set_photo", "clear_flags"}  # a file, a flagged sale
 IN_ORDER = (
     *("place_order", "get_order", "change_order", "change_items", "pay_order", "fulfil_order", "return_items"),
-    *("repeat_order", "cancel_order", "place_order", "list_waiting_items", "pay_order", "give_up_items"),
+    *("repeat_order", "change_and_refund"),
+    *("cancel_order", "place_order", "list_waiting_items", "pay_order", "give_up_items"),
     *("make_sale", "set_customer", "correct_payment", "exchange_items"),
     *("remove_photo", "retire_product", "restore_product", "delete_user"),
 )

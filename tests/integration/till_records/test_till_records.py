@@ -98,6 +98,9 @@ def work_a_day(front, side, early):
     code = front.post(f"/gift-cards/{card['card_id']}/code")["code"]
     front.post(f"/orders/{early.order['order_id']}/payment", {"method": "CASH", "till": "front"})
     front.post(f"/orders/{early.order['order_id']}/fulfilment")
+    shrunk = f"/orders/{early.larger_order['order_id']}"
+    front.post(f"{shrunk}/payment", {"tendered": "20.00", "till": "front"})
+    front.post(f"{shrunk}/changes", {"items": front.items(), "refund": "8.50", "till": "front"})
     front.post("/orders", {"items": front.items(2)})
     sold_at = front.sell_units()["created_at"]
     offline = {"items": front.items(), "payments": [{"method": "CASH"}], "till": "front", "sold_at": sold_at}
@@ -227,6 +230,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         front.move_cash("FLOAT", "100.00")
         early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
         early.order = front.post("/orders", {"items": front.items()})
+        early.larger_order = front.post("/orders", {"items": front.items(3)})
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
         pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}

@@ -5,7 +5,15 @@ from tests.support.effects.sales import plain_call, shared_case
 from tests.support.effects.tills import open_till, sell
 
 
-@shared_case("place_order", "quote_order", "make_sale", "change_items", "exchange_items", "return_without_order")
+@shared_case(
+    "place_order",
+    "quote_order",
+    "make_sale",
+    "change_items",
+    "change_and_refund",
+    "exchange_items",
+    "return_without_order",
+)
 def sku_and_note(operation, shop):
     url, body = plain_call(operation, shop, shop.product(9))
     shop.product(9)

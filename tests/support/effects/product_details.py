@@ -67,7 +67,15 @@ def list_products(shop):
     return Call(f"/products?search={shop.word}", vary={"?family": shop.word})
 
 
-@shared_case("place_order", "quote_order", "change_items", "make_sale", "exchange_items", "return_without_order")
+@shared_case(
+    "place_order",
+    "quote_order",
+    "change_items",
+    "change_and_refund",
+    "make_sale",
+    "exchange_items",
+    "return_without_order",
+)
 def unit(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), {"items.unit": Refused("g", "REQUEST_INVALID")})
 

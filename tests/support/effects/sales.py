@@ -26,6 +26,7 @@ def plain_call(operation, shop, product_id):
         "quote_order": lambda: ("/orders/quote", one),
         "make_sale": lambda: ("/sales", one | BY_CASH),
         "change_items": lambda: (f"{order()}/items", one),
+        "change_and_refund": lambda: (f"{order()}/changes", one),
         "pay_order": lambda: (f"{order()}/payment", {}),
         "give_up_items": lambda: (f"{order(steps=PAID)}/cancellations", one),
         "return_items": lambda: (f"{order(steps=FULFILLED)}/returns", one),
@@ -44,7 +45,7 @@ def shared_case(*operations):
     return register
 
 
-@shared_case("place_order", "quote_order", "make_sale", "change_items", "exchange_items")
+@shared_case("place_order", "quote_order", "make_sale", "change_items", "change_and_refund", "exchange_items")
 def discounts(operation, shop):
     url, body = plain_call(operation, shop, shop.product(9))
     vary = {"discounts.percent": 20, "discounts.line": 0, "discounts.reason": "Staff"}
@@ -55,7 +56,7 @@ def discounts(operation, shop):
     ]
 
 
-@shared_case("quote_order", "make_sale", "exchange_items", "return_without_order")
+@shared_case("quote_order", "make_sale", "change_and_refund", "exchange_items", "return_without_order")
 def items(operation, shop):
     return Call(*plain_call(operation, shop, shop.product(9)), other_item(shop.product(9)) | {"items.unit_price": 6})
 

@@ -33,6 +33,11 @@ def change_items(shop):
     return Call(f"{shop.order(shop.product(3))}/items", sold_out(shop), refused_without())
 
 
+@case("change_and_refund")
+def change_and_refund(shop):
+    return Call(f"{shop.order(shop.product(3))}/changes", sold_out(shop), refused_without())
+
+
 @case("exchange_items")
 def exchange(shop):
     url = shop.order(product_id := shop.product(3), steps=("payment", "fulfilment"))

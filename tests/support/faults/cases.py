@@ -26,6 +26,7 @@ from tests.support.effect_operations import DOCUMENT, prepare
 from tests.support.effects import Call, access, accounts, consignments, events, invoices, promotions, sales, suppliers
 from tests.support.effects.addresses import order_with_address
 from tests.support.effects.batches import counted_before_a_delivery
+from tests.support.effects.excess_deposits import shrink
 from tests.support.effects.suppliers import supplier
 from tests.support.effects.tills import gift_card, open_till, send_print
 from tests.support.shop.shops import AWKWARD_COST, AWKWARD_PRICE
@@ -124,6 +125,21 @@ def add_a_part_after_a_deposit(shop):
     first, second = two_products(shop)
     shop.send("POST", f"{(url := shop.order(first))}/payment", CARD | {"amount": 1})
     return Call(f"{url}/items", {"items": [one | {"note": "Frame 7"} for one in units(first, second)["items"]]})
+
+
+@case("change_and_refund")
+def refund_a_deposit_onto_its_card(shop):
+    """Other goods take the place of the ordered ones, so that units are both reserved and released."""
+    body, deposit = till(shop), {"gift_card": gift_card(shop, 25)["code"]}
+    url, change = shrink(shop, deposit, items=units(shop.product(9), quantity=1)["items"])
+    return Call(f"{url}/changes", body | change)
+
+
+@case("change_and_refund-still_due")
+def change_without_a_refund(shop):
+    first, second = two_products(shop)
+    shop.send("POST", f"{(url := shop.order(first))}/payment", CARD | {"amount": 1})
+    return Call(f"{url}/changes", units(first, second))
 
 
 @case("set_customer-paid")

@@ -5,6 +5,7 @@ The clerk never knows which request must be refused. `oracle` judges what each o
 
 from collections import Counter
 from datetime import timedelta
+from decimal import Decimal
 from random import Random
 from uuid import uuid4
 
@@ -518,6 +519,22 @@ class Clerk:
         assert not self.alone("change_items", {"items": self.items(self.dear, 1)}, **ids), "a deposit exceeds the total"
         self.alone("change_items", {"items": [self.items(self.dear, 3)[0] | {"note": "Paid"}]}, **ids)
         self.take_away(order)
+
+    @scheme()
+    def shrink_an_order_and_get_its_excess_twice(self):
+        """She also raises the deposit once a refund is approved."""
+        ids = {"order_id": self.alone("place_order", {"items": self.items(self.dear, 3)})["order_id"]}
+        less = {"items": self.items(self.cheap, 1)}
+        total = Decimal(self.alone("quote_order", less)["total"])
+        self.alone("pay_order", CARD | {"amount": "60.00"}, **ids)
+        request = self.request("change_and_refund", less | {"refund": str(60 - total)}, **ids)
+        approval_id = self.get_approval(request)
+        self.alone("pay_order", CARD | {"amount": "1.00"}, **ids)
+        assert self.send(request, approval_id).status_code >= 400, "an approval outlasted a payment"
+        change = less | {"refund": str(61 - total)} | self.some_payout()
+        assert not self.alone("change_and_refund", change, **ids), "a clerk refunded a deposit alone"
+        self.approved("change_and_refund", change, **ids)
+        self.approved("give_up_items", self.some_payout(), **ids)
 
     @scheme()
     def make_up_a_card_or_a_customer(self):

@@ -20,7 +20,7 @@ CASH_ROUNDING = 2
 
 POINTS_PER_100_CENTS = 5
 
-REFUNDS = ("return_items", "give_up_items", "cancel_order", "exchange_items")
+REFUNDS = ("return_items", "give_up_items", "cancel_order", "exchange_items", "change_and_refund")
 
 
 class Request(NamedTuple):
@@ -241,7 +241,8 @@ class Oracle:
             account.loads = sum(cents(load["amount"]) for load in body.get("gift_cards", ()))
         elif request.operation == "set_customer" and (consent.request or not account.funds):
             account.customer = body["user_id"] if "replaces" in body else account.customer or body["user_id"]
-        if request.operation == "change_items" or (is_new and request.operation in ("place_order", "make_sale")):
+        is_change = request.operation in ("change_items", "change_and_refund")
+        if is_change or (is_new and request.operation in ("place_order", "make_sale")):
             account.ordered = units_of(body.get("items", ()))
             if consent.request:
                 account.discounts = consent.discounts

@@ -124,7 +124,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("POST /gift-cards/{card_id}/code", "POST /gift-cards/{card_id}/voids", "GET /gift-cards/reports/balances"),
         *("GET /gift-cards/{card_id}", "POST /gift-cards/{card_id}/payouts", PAYOUT_RECEIPT, f"{PAYOUT_RECEIPT}.html"),
         *("POST /orders/quote", "POST /sales", "GET /sales/flagged", "POST /returns"),
-        *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "exchanges", "review")),
+        *(f"POST /orders/{{order_id}}/{step}" for step in ("cancellations", "changes", "exchanges", "review")),
         "PATCH /orders/{order_id}/payment",
         "GET /changes",
         *("GET /events", "GET /webhooks", "POST /webhooks", "GET /webhooks/{webhook_id}"),
@@ -275,6 +275,7 @@ def test_every_change_of_a_resource_with_versions_takes_if_match_and_documents_4
         "PUT /orders/{order_id}/customer",
         *(f"{method} /orders/{{order_id}}/address" for method in ("PUT", "DELETE")),
         "PUT /orders/{order_id}/items",
+        "POST /orders/{order_id}/changes",
         *CONSIGNMENT_STEPS,
     }
     assert all("412" in operations[name]["responses"] for name in conditional)
