@@ -46,6 +46,6 @@ def _delete(order_id: UUID, user_id: UUID) -> None:
         if not (order.has_address and order.head.settled):
             return
         with Intent(Scope.CHANGING, order_id, clocks.now()).around(f"/users/{user_id}"):
-            if order_rows.change(order, {"address_id": None}, order.head.edit_id):
+            if order_rows.change(order, {"address_id": None}, order.head.edit_id, notes={}):
                 return
     raise OutcomeUnknown("The erasure has begun, but is not finished; send the request again.")

@@ -109,10 +109,7 @@ def _require_possible(order: Order, wanted: OrderAddress | None) -> None:
     if status == OrderStatus.PENDING:
         raise OrderStateConflict("The order is PENDING; it is still being placed.", order_status=status)
     if wanted and status not in OPEN_STATUSES:
-        message = (
-            f"The order is {status}, so its address can only be removed. "
-            "To send the same goods again, use POST /orders/{order_id}/repeat."
-        )
+        message = "Nothing is left to deliver. To order the same again, use POST /orders/{order_id}/repeat."
         raise OrderStateConflict(message, order_status=status)
 
 
@@ -130,7 +127,7 @@ def _replace(order: Order, wanted: OrderAddress | None) -> Order | None:
     listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details="address")
     with lifecycle.changing(order, at):
         address_id = store(wanted, order_id, order.head.version + 1) if wanted else None
-        write = partial(order_rows.change, order, {"address_id": address_id})
+        write = partial(order_rows.change, order, {"address_id": address_id}, notes={})
         changed = change_plans.make_edit(listed, order.head.edit_id, write)
         unused_addresses.delete(order_id, changed or lifecycle.get(order_id, serial=True))
     return changed
