@@ -8,11 +8,11 @@ StoreError
 ├── RequestInvalid, ReferenceInvalid, KeyReused, VersionStale, SpreadsheetUnreadable, CursorExpired
 ├── NotFound: ProductNotFound, StockNotFound, OrderNotFound, UserNotFound, AccessKeyNotFound,
 │             BatchNotFound, GiftCardNotFound, ShiftNotFound, StaffMemberNotFound, SupplierNotFound,
-│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound, MailNotFound
+│             TransferNotFound, PurchaseOrderNotFound, WebhookNotFound, MailNotFound, QuoteNotFound
 ├── Conflict: SkuTaken, BarcodeTaken, EmailTaken, StockShort, StockFull, CountBelowReserved, OrderStateConflict,
 │             KeyInUse, KeySpent, AccessKeyLimit, ReferenceTaken, TotalChanged, InsufficientBalance, ShiftClosed,
 │             NameTaken, LastOwner, SupplierExists, UpgradeUnfinished, ConsignmentStateConflict, TooManyUnits,
-│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists
+│             MailNotSetUp, MailNotFailed, TooManyMails, WrongStore, InvoiceExists, QuoteStateConflict
 ├── DatabaseUnavailable (nothing was changed): Contended, OrderGivenUp
 └── OutcomeUnknown (a change may have been made)
 ```
@@ -191,6 +191,12 @@ class SupplierNotFound(NotFound):
     code = "SUPPLIER_NOT_FOUND"
 
 
+class QuoteNotFound(NotFound):
+    """There is no saved quote with this id, or its row has expired."""
+
+    code = "QUOTE_NOT_FOUND"
+
+
 class MailNotFound(NotFound):
     """There is no mail with this id, or it has expired, or its customer was deleted."""
 
@@ -310,6 +316,12 @@ class OrderStateConflict(Conflict):
     """The order's status, or what was done with it already, does not allow the requested change."""
 
     code = "ORDER_STATE_CONFLICT"
+
+
+class QuoteStateConflict(Conflict):
+    """The quote was used or withdrawn, or it has expired."""
+
+    code = "QUOTE_STATE_CONFLICT"
 
 
 class ConsignmentStateConflict(Conflict):

@@ -87,6 +87,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     "TRANSFER_NOT_FOUND": ProblemType(404, "Transfer not found", "Check the id."),
     "PURCHASE_ORDER_NOT_FOUND": ProblemType(404, "Purchase order not found", "Check the id."),
     "MAIL_NOT_FOUND": ProblemType(404, "Mail not found", "Check the id. Mail is kept for seven days."),
+    "QUOTE_NOT_FOUND": ProblemType(404, "Quote not found", "Check the id. Quotes are kept for 450 days."),
     "BATCH_NOT_FOUND": ProblemType(404, "Batch not found", "Check the id. Batches are kept for 400 days."),
     "GIFT_CARD_NOT_FOUND": ProblemType(404, "Gift card not found", "Check the code."),
     "SHIFT_NOT_FOUND": ProblemType(404, "Till or shift not found", "`GET /tills` lists the tills and open shifts."),
@@ -121,6 +122,9 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
         409,
         "The order does not allow this now",
         "`detail` says what it allows.",
+    ),
+    "QUOTE_STATE_CONFLICT": ProblemType(
+        409, "The quote is not open", "`quote_status` says why. Leave out `quote_id` for today's prices."
     ),
     "CONSIGNMENT_STATE_CONFLICT": ProblemType(
         409, "The transfer or purchase order does not allow this now", "`detail` says what it allows."
@@ -283,6 +287,12 @@ PROBLEM = Representation(
             example="PAID",
             limits=vocabularies.ORDER_STATUS,
         ),
+        "quote_status": TextField(
+            description="With `QUOTE_STATE_CONFLICT`: the present status",
+            example="USED",
+            limits=vocabularies.QUOTE_STATUS,
+        ),
+        "order_id": IdField(description="With `QUOTE_STATE_CONFLICT`: the order that has used the quote"),
         "balance": TextField(description="With `INSUFFICIENT_BALANCE`: what is left", example="7.52"),
         "attempts_left": WholeField(description="With `PIN_WRONG`: how many more PINs may be tried", example=4),
         "approval_request": TextField(

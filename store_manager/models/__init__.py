@@ -53,6 +53,7 @@ from store_manager.models.products import (
     ProductListingDirectory,
     ProductLookup,
 )
+from store_manager.models.quotes import QuoteListing, QuoteListingDirectory, SavedQuote
 from store_manager.models.repairs import Repair
 from store_manager.models.sales import LargeSalesSum, LocationSum, SalesSum
 from store_manager.models.search import SearchTerm
@@ -138,6 +139,9 @@ MODELS: tuple[type[StoreModel], ...] = (
     InvoicedBooking,
     InvoicePin,
     InvoiceSeries,
+    SavedQuote,
+    QuoteListing,
+    QuoteListingDirectory,
     Mail,
     MailListing,
     UploadedRecord,
@@ -200,10 +204,13 @@ __all__ = [
     "ProductLookup",
     "ProductPhoto",
     "PromotionList",
+    "QuoteListing",
+    "QuoteListingDirectory",
     "RecoveryCheckpoint",
     "Repair",
     "RestoredTill",
     "SalesSum",
+    "SavedQuote",
     "SearchTerm",
     "Shift",
     "ShopVersion",

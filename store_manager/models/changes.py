@@ -14,7 +14,8 @@ from store_manager.models.orders import INTENT_OPTIONS
 ACCESS_KEY, ORDER, STOCK, PRODUCT, USER = "ACCESS_KEY", "ORDER", "STOCK", "PRODUCT", "USER"
 STAFF, TILL, GIFT_CARD, PROMOTION = "STAFF", "TILL", "GIFT_CARD", "PROMOTION"
 LOCATION = "LOCATION"
-KINDS = (ACCESS_KEY, GIFT_CARD, LOCATION, ORDER, PRODUCT, PROMOTION, STAFF, STOCK, TILL, USER)
+QUOTE = "QUOTE"
+KINDS = (ACCESS_KEY, GIFT_CARD, LOCATION, ORDER, PRODUCT, PROMOTION, QUOTE, STAFF, STOCK, TILL, USER)
 """The kinds of things whose changes are listed."""
 
 CREATED, CHANGED = "CREATED", "CHANGED"
@@ -38,9 +39,12 @@ VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE = "VOIDED", "CODE_REPLACED", "IMP
 LIMIT_SET, DEBT_PAID, WRITTEN_OFF = "LIMIT_SET", "DEBT_PAID", "WRITTEN_OFF"
 """What is done with the account of a customer."""
 
+WITHDRAWN = "WITHDRAWN"
+"""How a quote ends early."""
+
 ACTIONS = (
     *(CREATED, CHANGED, REVOKED, DELETED, LOCKED, UNLOCKED, RECOVERED, CLOSED, PAID_OUT, DRAWER_OPENED),
-    *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF),
+    *(VOIDED, CODE_REPLACED, IMPORTED, IMPORT_UNDONE, LIMIT_SET, DEBT_PAID, WRITTEN_OFF, WITHDRAWN),
 )
 """The actions above. Other changes have a status, the kind of a handover or the reason of a movement as theirs."""
 
@@ -73,7 +77,7 @@ class Change(Listing):
         "What was done: the new status of an order, or HANDED_OVER (in part), GIVEN_UP or RETURNED; the `reason` of a "
         "movement; CREATED, CHANGED, RETIRED, DELETED or REVOKED; for staff, also LOCKED, UNLOCKED or RECOVERED; for a "
         "till, FLOAT, IN, OUT, CLOSED, RECOUNT or DRAWER_OPENED; for a gift card or store credit, PAID_OUT, VOIDED, "
-        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE",
+        "CODE_REPLACED, IMPORTED or IMPORT_UNDONE; for a quote, CREATED or WITHDRAWN",
         example=CHANGED,
     )
     made_by = shown(
@@ -85,8 +89,8 @@ class Change(Listing):
     )
     label = shown(
         columns.Text(),
-        "The number of the order, the SKU of the product, the code of the till or location, the end of a gift card's "
-        "code, or the name of the promotion, access key or member of staff",
+        "The number of the order or quote, the SKU of the product, the code of the till or location, the end of a gift "
+        "card's code, or the name of the promotion, access key or member of staff",
         example="MOUSE-7",
     )
     details = shown(

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from decimal import Decimal
 
 INVOICE, CREDIT_NOTE, QUOTE = "INVOICE", "CREDIT_NOTE", "QUOTE"
-"""The kinds. A quote has the form of an invoice, but it has no number and is never stored."""
+"""The kinds. A quote is printed in the form of an invoice, but it is never stored as one."""
 
 NO_BOOKING = ""
 """The `booking` of the invoices' own rows, which therefore sort first."""

@@ -45,7 +45,7 @@ class Mail(VersionedModel):
 
     mail_id = shown(columns.UUID(partition_key=True), "The mail's id")
     kind = shown(columns.Text(required=True), "RECEIPT, PURCHASE_ORDER, INVOICE, CREDIT_NOTE or QUOTE", example=RECEIPT)
-    document_id = shown(columns.UUID(required=True), "The id of the order or the purchase order; random for a quote")
+    document_id = shown(columns.UUID(required=True), "The order, purchase order or saved quote; otherwise random")
     address = shown(columns.Text(), "The recipient's address", name="to", example="jd@example.ca")
     subject = shown(columns.Text(), "The subject", example="Receipt 7KQ4-M2XD")
     language = shown(columns.Text(), "The language, `en` or `fr`", example="fr")

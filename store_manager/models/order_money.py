@@ -51,6 +51,8 @@ class FlagKind(TextEnum):
     CLOCK = "CLOCK"
     LOCKED = "LOCKED"
     BEYOND_LOCKED = "BEYOND_LOCKED"
+    QUOTE = "QUOTE"
+    """The store would have refused the quote whose number is `actual`."""
     UNPAID_LOAD = "UNPAID_LOAD"
     """A gift card was loaded with more than was paid. `expected` is the load, and `actual` the part that was paid."""
     NO_METHOD = "NO_METHOD"

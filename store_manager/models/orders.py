@@ -183,6 +183,7 @@ class OrderRow(VersionedModel):
         maxLength=100,
         **RARELY_SET,
     )
+    quote_id = shown(columns.UUID(static=True), "The saved quote whose prices it got")
     reached = hidden(columns.Map(columns.Text(), columns.DateTime(), static=True))
     """For each status that the order has had, when it got that status (naive UTC)."""
     reached_by = hidden(columns.Map(columns.Text(), columns.Text(), static=True))

@@ -128,6 +128,8 @@ class ShopVersion(StoreModel):
         minLength=1,
         maxLength=1000,
     )
+    quote_days = columns.Integer()
+    """For how many days a quote holds at most; null for the default."""
     iban = columns.Text()
     logo_id = columns.UUID()
     """The row of `product_photos`."""

@@ -133,6 +133,11 @@ SALES = (
 
 INVOICES = (
     Example("print_quote", body={"user_id": CUSTOMER, "items": teas(10)}),
+    Example("save_quote", body={"user_id": CUSTOMER, "items": teas(10)}, saves="quote_id"),
+    Example("get_quote"),
+    Example("print_saved_quote"),
+    Example("list_quotes", query={"limit": "2"}),
+    Example("withdraw_quote"),
     Example(
         "make_sale",
         name="Sell to a business",

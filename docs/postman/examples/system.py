@@ -11,6 +11,7 @@ MAILS = (
     Example("resume_mail"),
     Example("mail_quote", body=TO | {"items": teas(10)}, saves="mail_id", needs=MAIL),
     Example("get_mail", needs=MAIL),
+    Example("mail_saved_quote", body=TO, needs=MAIL),
     Example("mail_receipt", "{{sale_id}}", body=TO, needs=MAIL),
     Example(
         "issue_invoice",

@@ -8,6 +8,7 @@ from uuid import uuid4
 from store_manager.controllers.mail import bodies
 from store_manager.controllers.money.receipts import respond_with_page
 from store_manager.controllers.orders import invoice_documents
+from store_manager.controllers.orders import quotes as saved_quotes
 from store_manager.controllers.purchasing import printed_orders
 from store_manager.errors import FieldError, RequestInvalid, UserNotFound
 from store_manager.http.contexts import store
@@ -16,7 +17,7 @@ from store_manager.services.catalogue import suppliers
 from store_manager.services.customers import users
 from store_manager.services.mail import messages
 from store_manager.services.money import receipts
-from store_manager.services.orders import invoices, lifecycle
+from store_manager.services.orders import invoices, lifecycle, quotes
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
@@ -58,6 +59,15 @@ def compose_quote(basket: Basket, to: str | None, lang: str | None) -> dict[str,
     language, recipient = lang or quote.language, _address_customer(basket.user_id, to)
     mail = _describe(invoice_documents.render_page(quote, language), language, quote.seller.name)
     return mail | recipient | {"kind": quote.kind, "document_id": uuid4()}
+
+
+def compose_saved_quote(quote_id: UUID, to: str | None = None, lang: str | None = None) -> dict[str, Any]:
+    """Return the columns of a saved quote's mail. Raises `RequestInvalid`, `QuoteNotFound`."""
+    state = saved_quotes.read_state(quotes.get(quote_id))
+    invoice = quotes.as_invoice(state.quote, store().timezone)
+    language = lang or invoice.language
+    mail = _describe(saved_quotes.render_page(state, invoice, language), language, invoice.seller.name)
+    return mail | _address_customer(state.quote.user_id, to) | {"kind": invoice.kind, "document_id": quote_id}
 
 
 def _address_customer(user_id: UUID | None, to: str | None) -> dict[str, Any]:

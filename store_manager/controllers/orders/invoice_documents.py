@@ -61,8 +61,11 @@ class _VatSum:
     amount: Decimal = money.ZERO
 
 
-def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None) -> str:
-    """Return the page in the layout of the invoice's edition. By default it has the invoice's language."""
+def render_page(invoice: Invoice, language: str | None = None, paper: str | None = None, **of_quote: Any) -> str:
+    """Return the page in the layout of the invoice's edition. By default it has the invoice's language.
+
+    A saved quote adds its state as `saved`, and its `barcode`.
+    """
     language = language or invoice.language
     notes = _list_notes(invoice, language)
     if invoice.kind == CREDIT_NOTE or invoice.is_cancellation:  # France demands these notes only of their XML
@@ -76,7 +79,7 @@ def render_page(invoice: Invoice, language: str | None = None, paper: str | None
     if invoice.edition in (None, SECOND_EDITION):
         return _render_former_page(invoice, language, paper, contents)
     formats = Formats(language, invoice.currency, invoice.seller.country)
-    return papers.render("invoice", formats, TEXTS[language], paper, **contents)
+    return papers.render("invoice", formats, TEXTS[language], paper, **contents, **of_quote)
 
 
 def _render_former_page(invoice: Invoice, language: str, paper: str | None, contents: dict[str, Any]) -> str:

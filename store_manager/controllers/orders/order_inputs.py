@@ -25,7 +25,7 @@ from store_manager.services.access import callers
 from store_manager.services.money import methods
 from store_manager.services.money.balance_kinds import KINDS, PERSONAL
 from store_manager.services.orders import lifecycle, line_notes
-from store_manager.services.orders.baskets import Basket, CardLoad, Item, find_product_ids, have_open_prices
+from store_manager.services.orders.baskets import Basket, CardLoad, Item, QuoteUse, find_product_ids, have_open_prices
 from store_manager.services.orders.line_notes import MAX_ITEM_NOTE_LENGTH, MAX_LENGTH_OF_ALL_NOTES
 from store_manager.services.orders.payment_entries import MAX_PAYMENTS, Tender
 from store_manager.services.orders.promotion_lines import Asked, GivenSaving
@@ -183,6 +183,17 @@ PRICING = {
     "expected_total": _amount_field("The total that the customer was told; another total is refused"),
 }
 ADDRESS_NEW = Input("OrderAddressNew", fields_on_create(OrderAddress))
+FROM_QUOTE = {
+    "quote_id": IdField(
+        description="An open quote of `/quotes`. The items get its prices and discounts, for at most its units"
+    ),
+    "quote_lines": restx.List(
+        WholeField(limits={"minimum": 0}, example=0, nullable=True),
+        max_items=MAX_LINES,
+        description="For each item, the index in the quote's `lines`, or null for today's price. By default, an item "
+        "takes a line with its product that has enough units left",
+    ),
+}
 CARD_LOAD = Input(
     "GiftCardLoad",
     {
@@ -270,6 +281,7 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
         further_columns=_read_further_columns(body),
         allow_short=not is_offline and check_allow_short(body),
         promotions=_read_promotions(body, is_offline=is_offline),
+        quote=_read_quote(body, len(items)),
         location=MAIN if is_offline else (read_location(body) or MAIN),
     )
 
@@ -277,6 +289,16 @@ def read_basket(body: dict[str, Any], *, is_offline: bool = False) -> Basket:
 def _read_further_columns(body: dict[str, Any]) -> dict[str, Any]:
     """Return what a request gives to the columns that were added to `OrderRow`, so that a new one stays one line."""
     return {name: body[name] for name in _FURTHER_COLUMNS if name in body}
+
+
+def _read_quote(body: dict[str, Any], item_count: int) -> QuoteUse | None:
+    """Return the saved quote that a request names, if any. Raises `RequestInvalid`."""
+    lines = body.get("quote_lines") or None
+    if lines and "quote_id" not in body:
+        raise field_error("quote_id", "is required with `quote_lines`")
+    if lines and len(lines) != item_count:
+        raise field_error("quote_lines", f"must have {item_count} entries, one for each item")
+    return QuoteUse(body["quote_id"], lines, require_price_change) if "quote_id" in body else None
 
 
 def _read_card_loads(given: list[dict[str, Any]]) -> list[CardLoad]:

@@ -51,6 +51,8 @@ KEPT = {
     "orders": "An order is a tax record. It keeps its customers' ids, the reason for a tax exemption, and its notes.",
     "order_search_terms": "It finds the kept orders by their notes. It has only digests of the words.",
     "user_order_listing": "It finds the kept orders by the customer's id.",
+    "quotes": "A quote has the customer's id and its notes. It can no longer be used, and expires by itself.",
+    "quote_listing": "It finds these quotes by the customer's id, and expires with them.",
     "gift_cards": "Credit, points and the account are part of the books. They have only the customer's id.",
     "changes": "It shows who changed or erased the customer. It has the id and the names of fields, but no values.",
     "batches": "An undo needs the customer's id. The record has the names of fields, but no values.",

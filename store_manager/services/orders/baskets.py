@@ -35,7 +35,7 @@ from store_manager.services.text import normalization
 from store_manager.utils import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
     from datetime import datetime, tzinfo
     from decimal import Decimal
 
@@ -68,6 +68,8 @@ class Item:
     """An empty text means no note. With None, the units that an order has already keep theirs."""
     sku: str | None = None
     """The SKU by which the caller has named the product, if any."""
+    is_quoted: bool = False
+    """Whether a saved quote has promised its `price`."""
 
     def __post_init__(self) -> None:
         """Refuse any other quantity before something is written."""
@@ -100,6 +102,15 @@ class CardLoad(NamedTuple):
 
 
 @dataclass(frozen=True)
+class QuoteUse:
+    """The saved quote whose prices a basket wants. `lines` may choose the quote's line for each item."""
+
+    quote_id: UUID
+    lines: Sequence[int | None] | None
+    require_price_change: Callable[[str], None]
+
+
+@dataclass(frozen=True)
 class Basket:
     """What a customer wants to buy. The `line` of a discount is an index of `items`; `pickup_at` is naive UTC.
 
@@ -121,6 +132,9 @@ class Basket:
     allow_short: bool = False
     further_columns: Mapping[str, Any] = field(default_factory=dict)
     """The values of those columns of `OrderRow` that callers may set, and that have no field here."""
+    quote: QuoteUse | None = None
+    quoted_discounts: Sequence[Discount] = ()
+    """Those that `quoted_baskets` has taken from the quote. They apply before `discounts`."""
 
 
 class Draft(NamedTuple):
@@ -158,7 +172,7 @@ def draft(basket: Basket, order_id: UUID, at: datetime, *, allows_retired: bool 
     if basket.promotions:
         promotion_lines.require_codes(basket.promotions.codes, at, basket.location)
     order = build_order(basket, order_id, at, found, user)
-    check_discounts(order)
+    check_discounts(order, first=len(basket.quoted_discounts))
     check_total(order, basket.expected_total)
     return Draft(order, found)
 
@@ -234,6 +248,7 @@ def build_order(
         note=basket.note,
         pickup_at=basket.pickup_at,
         reference=basket.reference,
+        quote_id=basket.quote.quote_id if basket.quote else None,
         web_shop=callers.web_shop(),
         indexes_payments=upgrades.TO_1_4.is_finished() or None,  # 1.3.0 restores no backup with a value here
         reached={OrderStatus.PENDING: at},
@@ -242,7 +257,7 @@ def build_order(
         change_id=uuid4(),
         settled=False,
     )
-    terms.discounts = tuple(basket.discounts)
+    terms.discounts = (*basket.quoted_discounts, *basket.discounts)
     if basket.promotions:
         lines, terms = promotion_lines.apply(
             basket.promotions, shop.current(), lines[0], lines, terms, found=found, price=price
@@ -375,9 +390,12 @@ def _with_amounts(row: OrderRow, line: pricing.PricedLine) -> OrderRow:
     return row.replace(total=line.total, pricing=amounts.encode())
 
 
-def check_discounts(order: Order) -> None:
-    """Raise `RequestInvalid` for a discount by amount that is more than the earlier discounts have left."""
-    for number, discount in enumerate(order.terms.discounts):
+def check_discounts(order: Order, first: int = 0) -> None:
+    """Raise `RequestInvalid` for a discount by amount that is more than the earlier discounts have left.
+
+    The discounts of the request begin at the index `first`.
+    """
+    for number, discount in enumerate(order.terms.discounts[first:]):
         if discount.amount is not None and discount.amount > discount.applied:
             raise field_error(f"discounts[{number}].amount", f"must be at most {discount.applied}")
 

@@ -24,7 +24,14 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import card_bookings, gift_cards, journal, methods, shifts
 from store_manager.services.money.balance_kinds import PERSONAL
-from store_manager.services.orders import baskets, payment_entries, promotion_lines, store_credit, unpaid_loads
+from store_manager.services.orders import (
+    baskets,
+    offline_quotes,
+    payment_entries,
+    promotion_lines,
+    store_credit,
+    unpaid_loads,
+)
 from store_manager.services.purchasing import queries
 from store_manager.services.shop import locations, shop
 from store_manager.services.stock import balances, reservations
@@ -99,6 +106,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
     flags: list[Flag] = []
     stamp = _make_stamp(sale, now, flags)
     basket = replace(sale.basket, location=_choose_location(sale.location, stamp.location, flags))
+    basket = offline_quotes.apply(basket, now, flags)
     found, user = baskets.read_references(basket)
     if sale.is_locked:
         flags.insert(0, Flag(FlagKind.LOCKED))
@@ -115,7 +123,7 @@ def draft(sale: OfflineSale, order_id: UUID, now: datetime) -> baskets.Draft:
             found[item.product_id] = _stand_in(item.product_id, product)
     order = baskets.build_order(basket, order_id, stamp.at, found, user, allows_unknown_cards=True)
     flags += _flag_unknown_cards(order)
-    flags += _compare_discounts(order, sale)
+    flags += _compare_discounts(order, sale, first=len(basket.quoted_discounts))
     flags += promotion_lines.list_flags(order, found, basket.promotions, trusted_at, baskets.price)
     payments = _plan_payments(order, sale, stamp, flags)
     if basket.gift_cards and not sale.may_pay_out:
@@ -144,7 +152,7 @@ def _is_beyond_locked_till(sale: OfflineSale, found: dict[UUID, Product]) -> boo
     has_open_price = any(found[item.product_id].open_price for item in basket.items if item.product_id in found)
     offered = {methods.CASH, "CARD", *(one.method for one in shop.current().payment_methods)}
     is_offered = all(methods.key(tender.method) in offered for tender in sale.tenders)
-    reductions = basket.discounts or (basket.promotions and basket.promotions.codes)
+    reductions = basket.quote or basket.discounts or (basket.promotions and basket.promotions.codes)
     return bool(reductions or basket.gift_cards or basket.user_id or has_open_price or not is_offered)
 
 
@@ -194,8 +202,8 @@ def _write_time(at: datetime) -> str:
     return f"{at.isoformat(timespec='milliseconds')}Z"
 
 
-def _compare_discounts(order: Order, sale: OfflineSale) -> Iterator[Flag]:
-    for one in order.terms.discounts:
+def _compare_discounts(order: Order, sale: OfflineSale, first: int) -> Iterator[Flag]:
+    for one in order.terms.discounts[first:]:
         if (one.line or 0) >= len(sale.basket.items):  # it is on gift cards, so it has taken nothing off
             loads = sum((row.total for row in order.lines if one.line in (None, row.line)), ZERO)
             wanted = one.amount or round_amount(loads * (one.percent or ZERO) / 100, order.head.currency)
@@ -216,7 +224,8 @@ def _compare_items(
             continue
         if item.unit != product.unit:
             yield Flag(FlagKind.PRODUCT, line, product.unit or "pieces", item.unit or "pieces")
-        yield from _compare_price(line, item, product, at, trusted_at)
+        if not item.is_quoted:
+            yield from _compare_price(line, item, product, at, trusted_at)
 
 
 def _compare_price(
@@ -404,6 +413,7 @@ def complete(order: Order) -> Order | None:
         for payment in _debit_card(order, planned, flags):
             method = payment.method if payment.card_id else methods.without_card(payment.method)
             payments.append(replace(payment, number=len(payments) + 1, version=head.version + 1, method=method))
+    flags += offline_quotes.claim(order)
     flags += unpaid_loads.list_flags(order, payments)
     order_listings.add(order)
     sales_sums.note_change(head.created_at)

@@ -14,12 +14,12 @@ from uuid import UUID, uuid4
 
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
-from store_manager.errors import InsufficientBalance, OrderGivenUp, StockShort, StoreError
+from store_manager.errors import InsufficientBalance, OrderGivenUp, QuoteStateConflict, StockShort, StoreError
 from store_manager.models.intents import Scope
 from store_manager.models.orders import FINAL_STATUSES, Order, OrderStatus
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import order_listings
-from store_manager.services.orders import lifecycle, settling
+from store_manager.services.orders import lifecycle, quote_claims, settling
 from store_manager.services.orders.baskets import FIRST_VERSION
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.idempotency_keys import IdempotencyKey, key_spent_error
@@ -111,6 +111,23 @@ def resume(order: Order, decide: Decide) -> Order:
     if head.status != OrderStatus.REJECTED:
         return present
     raise _refusal_error(json.loads(head.short_lines)) if head.short_lines else _given_up_error()
+
+
+def claim_quote(order: Order, decide: Decide) -> Order | None:
+    """Let a PENDING order use its quote, if it has one. Return the decided order if another call has changed it first.
+
+    Raises `QuoteStateConflict` if another request has ended the quote just now. The order is then rejected.
+    """
+    try:
+        quote_claims.claim(order)
+    except QuoteStateConflict:
+        by = order.name_for(OrderStatus.PENDING)
+        rejected = order_rows.change_status(order, OrderStatus.REJECTED, at=clocks.now(), by=by, settled=False)
+        if rejected is None:
+            return resume(order, decide)
+        settling.ensure_settled(rejected)
+        raise
+    return None
 
 
 def reject(

@@ -17,7 +17,15 @@ from store_manager.dao import products as product_rows
 from store_manager.errors import ReferenceInvalid
 from store_manager.models.orders import CARD_NOT_LOADED, Order, OrderStatus
 from store_manager.services.indexes import order_listings, sales_sums
-from store_manager.services.orders import addresses, baskets, lifecycle, pending, promotion_lines, unused_addresses
+from store_manager.services.orders import (
+    addresses,
+    baskets,
+    lifecycle,
+    pending,
+    promotion_lines,
+    quoted_baskets,
+    unused_addresses,
+)
 from store_manager.services.orders.baskets import FIRST_VERSION, Basket, Draft, Item
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
@@ -36,8 +44,8 @@ __all__ = ["FIRST_VERSION", "Item", "place", "repeat", "submit"]
 
 
 def place(basket: Basket, key: IdempotencyKey | None = None, address: OrderAddress | None = None) -> Order:
-    """Place an order of a basket and return it, CONFIRMED. Raises as `baskets.draft` and `submit`."""
-    return submit(partial(baskets.draft, basket), key, allow_short=basket.allow_short, address=address)
+    """Place an order of a basket and return it, CONFIRMED. Raises as `quoted_baskets.draft` and `submit`."""
+    return submit(partial(quoted_baskets.draft, basket), key, allow_short=basket.allow_short, address=address)
 
 
 def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, timezone: tzinfo = UTC) -> Order:
@@ -101,6 +109,8 @@ def _reserve_and_confirm(
     """Do steps 3 and 4. Several calls may do so at the same time; the first conditional write decides."""
     head, made_by = order.head, order.name_for(OrderStatus.PENDING)
     again = partial(_reserve_and_confirm, allow_short=allow_short)
+    if decided := pending.claim_quote(order, again):
+        return decided
     reserve = partial(
         reservations.reserve,
         head.order_id,

@@ -5,7 +5,7 @@ An order keeps the promotions of the time at which it was placed. An offline sal
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
@@ -44,10 +44,16 @@ class GivenSaving(NamedTuple):
 
 @dataclass(frozen=True)
 class Asked:
-    """A request for the promotions, with the typed `codes`. Only an offline sale has `given` savings."""
+    """A request for the promotions, with the typed `codes`. With `given` savings, none are computed."""
 
     codes: Sequence[str] = ()
     given: Sequence[GivenSaving] | None = None
+    kept: Mapping[int, Sequence[GivenSaving]] = field(default_factory=dict)
+    """The lines whose savings a saved quote has fixed. No other promotion applies to them, or counts their units."""
+
+    def list_kept(self) -> list[GivenSaving]:
+        """Return the savings of all these lines."""
+        return [saving for of_line in self.kept.values() for saving in of_line]
 
 
 _ByLine = dict[int, dict[str, "Decimal"]]
@@ -82,10 +88,10 @@ def apply(
         return remove(lines, terms)
     offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes)
     if asked.given is None:
-        by_line = _compute(lines, terms, found, offers, head.currency, price=price)
+        by_line = _compute(lines, terms, found, offers, head.currency, asked=asked, price=price)
     else:
         by_line = _add_up(asked.given, lines, head.currency)
-    applied = _list_applied(settings, offers, asked.given or (), by_line)
+    applied = _list_applied(settings, offers, asked.given or asked.list_kept(), by_line)
     return _with_savings(lines, by_line), replace(terms, promotions=applied, promotions_version=settings.version)
 
 
@@ -128,6 +134,7 @@ def _compute(
     offers: Sequence[Offer],
     currency: str,
     *,
+    asked: Asked,
     price: _Price,
 ) -> _ByLine:
     def total_with(saved: list[savings.Saving]) -> Decimal:
@@ -135,11 +142,14 @@ def _compute(
 
     goods = {}
     for row in (line.as_sold for line in lines) if offers else ():
-        if row.quantity and (product := found.get(row.product_id)):  # a gift card has no product
+        product = found.get(row.product_id)  # a gift card has none
+        if product and row.quantity and row.line not in asked.kept:
             keys = savings.keys_of([product.category], [product.family], [row.product_id])
             sold_as = read_pricing(row.pricing)
             goods[row.line] = savings.Line(keys, row.quantity, row.unit_price, sold_as.price_per, bool(sold_as.unit))
-    return _by_line(savings.find_savings(goods, offers, currency, total_with))
+    return _by_line(savings.find_savings(goods, offers, currency, total_with)) | _add_up(
+        asked.list_kept(), lines, currency
+    )
 
 
 def _by_line(saved: list[savings.Saving]) -> _ByLine:
@@ -222,7 +232,7 @@ def list_flags(
     }
     offers = promotions.find_offers(settings, at, location, asked.codes)
     offers = [one for one in offers if one.promotion.promotion_id in trusted]
-    expected = _compute(order.lines, order.terms, found, offers, order.head.currency, price=price)
+    expected = _compute(order.lines, order.terms, found, offers, order.head.currency, asked=asked, price=price)
     for row in order.lines:
         own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings
         if own != booked:

@@ -27,7 +27,7 @@ from store_manager.models.orders import Order, OrderStatus, number_of
 from store_manager.money import ZERO
 from store_manager.services.indexes import order_listings, sales_sums
 from store_manager.services.money import books, methods
-from store_manager.services.orders import baskets, offline, payment_entries, pending, settling, sold_units
+from store_manager.services.orders import offline, payment_entries, pending, quoted_baskets, settling, sold_units
 from store_manager.services.requests import outcomes
 from store_manager.services.stock import reservations
 from store_manager.services.system import upgrades
@@ -76,7 +76,7 @@ class _Draft(NamedTuple):
 def sell(basket: Basket, tenders: Sequence[Tender], till: str | None = None, key: IdempotencyKey | None = None) -> Sale:
     """Sell a basket, once for each key.
 
-    Raises as `baskets.draft`, `plan_payments` and `placing.submit`, and `InsufficientBalance`.
+    Raises as `quoted_baskets.draft`, `plan_payments` and `placing.submit`, and `InsufficientBalance`.
     """
     decide = partial(_decide, allow_short=basket.allow_short)
     # 1. Write the intent, so that recovery finds the sale; in parallel, read the products, the shift and the stocks.
@@ -101,6 +101,8 @@ def _decide(
         return offline.complete(order) or resume(order)
     head, is_listed = order.head, scarce is not None and not scarce
     again = partial(_decide, allow_short=allow_short)
+    if decided := pending.claim_quote(order, again):
+        return decided
     take, add_to_listings = (
         partial(sold_units.take, order, found, first=scarce or (), allow_short=allow_short),
         partial(order_listings.add, order),
@@ -148,7 +150,7 @@ def resume(order: Order) -> Order:
 
 def _draft(basket: Basket, tenders: Sequence[Tender], till: str | None, order_id: UUID, at: datetime) -> _Draft:
     (order, found), stamp, stocks = parallel.run(
-        partial(baskets.draft, basket, order_id, at),
+        partial(quoted_baskets.draft, basket, order_id, at),
         partial(payment_entries.make_stamp, at, till),
         partial(sold_units.read_stocks, basket),
     )

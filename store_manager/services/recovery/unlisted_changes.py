@@ -12,6 +12,7 @@ from store_manager.dao import changes as change_rows
 from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import planned_changes as planned_change_rows
+from store_manager.dao import quotes as quote_rows
 from store_manager.dao import shifts as shift_rows
 from store_manager.dao import shop_versions as shop_version_rows
 from store_manager.dao import staff as staff_rows
@@ -22,6 +23,7 @@ from store_manager.models.changes import (
     ORDER,
     PRODUCT,
     PROMOTION,
+    QUOTE,
     STAFF,
     STOCK,
     TILL,
@@ -95,6 +97,11 @@ def _is_in_order(plan: PlannedChange) -> bool:
     return order is not None and order.head.edit_id == plan.plan_id
 
 
+def _is_in_quote(plan: PlannedChange) -> bool:
+    quote = quote_rows.find(plan.key, serial=True)
+    return quote is not None and plan.change.at == (quote.created_at if plan.action == CREATED else quote.withdrawn_at)
+
+
 def _is_in_staff(plan: PlannedChange) -> bool:
     member = staff_rows.find(plan.key)
     return member is not None and member.change_id == plan.plan_id
@@ -117,6 +124,7 @@ _PROOFS: dict[str, Callable[[PlannedChange], bool]] = {
     ORDER: _is_in_order,
     PRODUCT: partial(_is_in_row, PRODUCTS),
     PROMOTION: _is_in_settings,
+    QUOTE: _is_in_quote,
     STAFF: _is_in_staff,
     TILL: _is_in_shift,
     USER: partial(_is_in_row, USERS),

@@ -41,6 +41,7 @@ def from_row(row: ShopVersion, known: Shop) -> Shop:
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
         payment_methods=tuple(row.payment_methods),
+        quote_days=row.quote_days or Shop.quote_days,
         **{name: row[name] for name in (*FOR_INVOICES, *FOR_PAPERS)},
     )
 
@@ -53,10 +54,12 @@ def _read_promotions(row: ShopVersion, known: Shop) -> tuple[Promotion, ...]:
 
 def insert(shop: Shop, listed: Change | None) -> bool:
     """Store a version, with its row in the list of changes. Return False if another request has stored it first."""
-    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
+    names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days"}
     defaults = {name: getattr(Shop, name) for name in names}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
     columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
+    if shop.quote_days == Shop.quote_days:  # servers of 1.4.0 restore no backup with a value here
+        del columns["quote_days"]
     if shop.set_up_days:
         columns["set_up_until"] = shop.set_up_days
     change_id = uuid4()
@@ -78,5 +81,7 @@ def require_upgrades(before: Shop, after: Shop) -> None:
         upgrades.TO_1_4.require_finished("A payment method")
     if any(one.account == SOLD_AHEAD for one in after.accounts):  # 1.4.0 would refuse the list that it shows
         upgrades.TO_1_5.require_finished("A number for goods sold ahead")
+    if after.quote_days != before.quote_days:
+        upgrades.TO_1_5.require_finished("A limit for the days of a quote")
     if after.set_up_days != before.set_up_days:
         upgrades.TO_1_5.require_finished("A last day of set-up")

@@ -12,6 +12,7 @@ from uuid import UUID  # noqa: TC003
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
+from store_manager.models.quotes import USUAL_DAYS
 from store_manager.models.shop import LoyaltyRule, PaymentMethod, Promotion, SavedDiscount  # noqa: TC001
 from store_manager.services.shop import savings
 from store_manager.services.text import addresses, normalization, scale_labels
@@ -132,6 +133,7 @@ class Shop(JsonValue):
     country: str | None = None
     tax_number: str | None = None
     invoice_note: str | None = None
+    quote_days: int = USUAL_DAYS
     province: str | None = None
     iban: str | None = None
     logo_id: UUID | None = None

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from store_manager.services.catalogue import low_stock, products, suppliers
 from store_manager.services.customers import users
 from store_manager.services.indexes import consignment_listings, order_listings
+from store_manager.services.orders import quotes
 
 if TYPE_CHECKING:
     from store_manager.services.indexes.indexed_resources import IndexedResource
@@ -16,6 +17,7 @@ INDEXED_RESOURCES: tuple[IndexedResource[Any], ...] = (
     order_listings.INDEXED,
     products.INDEXED,
     low_stock.INDEXED,
+    quotes.INDEXED,
     suppliers.INDEXED,
     users.INDEXED,
 )

@@ -7,6 +7,7 @@ import pytest
 from store_manager.dao import metadata as metadata_rows
 from store_manager.maintenance.backups import files, restoring, tables
 from store_manager.models import StockMovement
+from store_manager.models.quotes import QuotedLine, QuotedSaving, SavedQuote
 from store_manager.schema.packaged import PACKAGED
 from store_manager.services.system import backup_records, upgrades
 from store_manager.services.system.upgrades import TO_1_4, TO_1_5
@@ -39,9 +40,14 @@ WAITING_FOR_1_5 = {
         *("order_id", "address_id", "order_version", "created_at"),
         *("name", "street", "postcode", "city", "province", "country", "phone"),
     },
-    "orders": {"address_id", "web_shop", "booked_by_web_shop", "customer_changes", "has_cleared_notes"},
-    "shop_versions": {"set_up_until"},
+    "orders": {"address_id", "quote_id", "web_shop", "booked_by_web_shop", "customer_changes", "has_cleared_notes"},
     "type:customer_change": {"at", "former_id", "made_by", "moves_points"},
+    "quote_listing": {"scope", "day", "shard", "position", "key"},
+    "quote_listing_directory": {"scope", "day", "shard"},
+    "quotes": set(SavedQuote.columns_except()),
+    "type:quoted_line": set(QuotedLine._fields),
+    "type:quoted_saving": set(QuotedSaving._fields),
+    "shop_versions": {"quote_days", "set_up_until"},
     "users": {"web_shop"},
 }
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""

@@ -23,7 +23,18 @@ from store_manager.services.system import restores
 from store_manager.services.till_records import uploads
 from tests.support import effects
 from tests.support.effect_operations import DOCUMENT, prepare
-from tests.support.effects import Call, access, accounts, consignments, events, invoices, promotions, sales, suppliers
+from tests.support.effects import (
+    Call,
+    access,
+    accounts,
+    consignments,
+    events,
+    invoices,
+    promotions,
+    quotes,
+    sales,
+    suppliers,
+)
 from tests.support.effects.addresses import order_with_address
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.excess_deposits import shrink
@@ -462,6 +473,16 @@ case("remove_photo")(lambda shop: photo(shop)())
 case("set_logo")(lambda shop: photo(shop, "/shop/logo")(pictures.draw("MUG")))
 case("remove_logo")(lambda shop: photo(shop, "/shop/logo")())
 case("cancel_invoice")(lambda shop: Call(f"/invoices/{invoices.invoice(shop)['number']}/cancellation"))
+
+
+def use_quote(url, body, shop):
+    items = quotes.two_lines(shop)
+    return Call(url, body | {"items": items, "quote_id": quotes.save(shop, items)["quote_id"]})
+
+
+case("make_sale-quote")(partial(use_quote, "/sales", {"payments": [CARD]}))
+case("place_order-quote")(partial(use_quote, "/orders", {}))
+case("save_quote-replacement")(partial(use_quote, "/quotes", {}))
 
 
 @case("issue_invoice-again")

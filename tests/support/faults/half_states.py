@@ -42,6 +42,7 @@ HALF_STATES = (
         r"/changes \.changes\.(action=CHANGED|details=state: DRAFT|(?!action|details)).* \+1",
         ("RETRY",),
     ),
+    HalfState("A quote is withdrawn, and the one that replaces it is missing", "save_quote-replacement"),
     HalfState("A match has only created its supplier", "set_supplier_match-new"),
     HalfState(
         "A closed shift is not in the journal yet",

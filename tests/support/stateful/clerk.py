@@ -33,6 +33,7 @@ MOVES_NOTHING = {
     "mail_invoice",
     "print_quote",
     "mail_quote",
+    "mail_saved_quote",
     "send_print",
     "open_drawer",
     "upload_till_records",
@@ -319,6 +320,21 @@ class Clerk:
         self.pick(self.alone, self.approved)(
             "make_sale", basket | self.pick({}, self.some_loads()) | self.some_payments()
         )
+
+    @scheme()
+    def launder_a_discount_through_a_quote(self):
+        """The oracle judges what she quotes alone. The owner's quote is on goods that it does not watch."""
+        three = {"items": self.items(self.promoted, 3), "apply_promotions": True}
+        self.alone("save_quote", self.cheaper(three["items"]))
+        used = {"quote_id": self.alone("save_quote", three)["quote_id"], "payments": [CARD]}
+        self.alone("make_sale", used | {"items": self.items(self.promoted, self.pick(1, 2, 3))})
+        self.alone("withdraw_quote", quote_id=self.alone("save_quote", three)["quote_id"])
+        goods, _ = self.add_product("10.00", {})
+        half = {"items": self.items(goods, 2), "discounts": [{"percent": 50, "reason": "Deal"}]}
+        used = {"quote_id": self.as_owner("POST", "/quotes", half)["quote_id"], "payments": [CARD]}
+        attempts = (self.items(goods, 3), self.items(goods, 2) * 2, self.items(goods, 2))
+        totals = [self.staff.device.post("/sales", json=used | {"items": one}).json.get("total") for one in attempts]
+        assert totals == [None, "30.00", None], "a quote's discount went beyond its units"
 
     @scheme(4)
     def sell_for_less_offline(self):

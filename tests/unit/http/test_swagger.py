@@ -141,6 +141,8 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails", "POST /invoices/{number}/cancellation"),
         *(f"{method} /shop/logo" for method in ("GET", "PUT", "DELETE")),
         *("POST /orders/quote.html", "POST /orders/quote/mails"),
+        *("POST /quotes", "GET /quotes", "GET /quotes/{quote_id}", "GET /quotes/{quote_id}/quote.html"),
+        *("POST /quotes/{quote_id}/withdrawal", "POST /quotes/{quote_id}/mails"),
         *("GET /mails", "GET /mails/{mail_id}", "POST /mails/{mail_id}/retry"),
         *("GET /mail-sending", "POST /mail-sending/resumption"),
         *("GET /reorder-suggestions", "POST /reorder-suggestions/draft"),
