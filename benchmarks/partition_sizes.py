@@ -99,6 +99,7 @@ BOUNDS = {
     "mail_listing": Bound(10_000, "10,000 mails a day", 500),
     "order_listing": Bound(SALES_A_DAY // listing_rows.ORDERS.shards, "a day"),
     "open_order_listing": Bound(SALES_A_DAY // listing_rows.OPEN_ORDERS.shards, "a day, all in one status"),
+    "payment_references": Bound(10_000, "10,000 customers who paid with the same reference", 50),
     "order_search_terms": Bound(500_000, "500,000 orders of a year with the same word in a note", 150),
     "user_order_listing": Bound(HOT_SALES_A_DAY, "a day of the best customer"),
     "order_intents": Bound(2 * SALES_A_DAY // intent_rows.INTENTS.shards, "a day, two steps of each order"),

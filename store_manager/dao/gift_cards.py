@@ -10,7 +10,15 @@ from cassandra.cqlengine.connection import get_session
 from store_manager.dao import conditional
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.database.statements import Statement
-from store_manager.models.gift_cards import HEAD, Card, CardOperation, CustomerAccount, GiftCard, PointsBalance
+from store_manager.models.gift_cards import (
+    HEAD,
+    Card,
+    CardOperation,
+    CustomerAccount,
+    GiftCard,
+    PaymentReference,
+    PointsBalance,
+)
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -36,6 +44,8 @@ _CHANGE = {
 _FIND_OPERATION = prepare(CardOperation.objects.filter(**params("card_id", "operation")))
 _LIST_OPERATIONS = prepare(CardOperation.objects.filter(card_id=param(), operation__gt=HEAD))
 _WRITE_OPERATION = prepare(CardOperation.objects.insert())
+_ADD_REFERENCE = prepare(PaymentReference.objects.insert())
+_LIST_PAYERS = prepare(PaymentReference.objects.filter(term=param()))
 # CQL text, because cqlengine has no PER PARTITION LIMIT. The row with the balance is the first of its partition.
 _CARDS = f"SELECT {GiftCard.cql_names()} FROM {{keyspace}}.gift_cards"
 _LIST_FIRST = Statement(f"{_CARDS} PER PARTITION LIMIT 1 LIMIT ?")
@@ -102,6 +112,22 @@ def list_operations(card_id: UUID, *, serial: bool = False) -> list[CardOperatio
     Consistency: the read level, or SERIAL when asked. Idempotent. Partition: (card_id).
     """
     return _LIST_OPERATIONS.all(card_id=card_id, level=conditional.SERIAL if serial else None)
+
+
+def add_reference(term: str, user_id: UUID) -> None:
+    """Note that a customer pays a debt under a reference.
+
+    Consistency: the write level. Idempotent. Partition: (term).
+    """
+    _ADD_REFERENCE.run(PaymentReference(term=term, user_id=user_id))
+
+
+def list_payers(term: str) -> list[UUID]:
+    """Return the customers who may have paid a debt under a reference.
+
+    Consistency: the read level. Idempotent. Partition: (term).
+    """
+    return [row.user_id for row in _LIST_PAYERS.all(term=term)]
 
 
 def commit(card: Card, balance: Decimal, operation: CardOperation, *others: CardOperation) -> bool:

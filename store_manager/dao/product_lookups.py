@@ -1,4 +1,4 @@
-"""The small indexes of the catalogue: retired SKUs, the packs of a product, and the names of the categories."""
+"""The small indexes of the catalogue: retired and former SKUs, the packs of a product, and the categories."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
     from uuid import UUID
 
-RETIRED_SKU, PACK_OF = "retired sku", "pack of"
+RETIRED_SKU, FORMER_SKU, PACK_OF = "retired sku", "former sku", "pack of"
 """The kinds of look-ups."""
 
 

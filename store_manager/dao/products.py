@@ -20,7 +20,7 @@ ROWS = VersionedRows(
     Product,
     also_changes=(
         *FIXED,
-        *("photo_id", "option_names", "requested_claims", "details_json", "copied_json"),
+        *("photo_id", "former_skus", "option_names", "requested_claims", "details_json", "copied_json"),
         *("pending_barcode", "state", "currency", "updated_at", "updated_by"),
     ),
     unlisted=("change_id", "request_digest"),

@@ -19,7 +19,7 @@ from store_manager.models.consignments import ConsignmentListing, ConsignmentLis
 from store_manager.models.events import Webhook
 from store_manager.models.facts import StoreFact
 from store_manager.models.former_costs import FormerCost
-from store_manager.models.gift_cards import CardOperation, CustomerAccount, GiftCard, PointsBalance
+from store_manager.models.gift_cards import CardOperation, CustomerAccount, GiftCard, PaymentReference, PointsBalance
 from store_manager.models.imports import ConfirmedLayout
 from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
 from store_manager.models.journal import JournalDocument, JournalSum
@@ -131,6 +131,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     PointsBalance,
     CustomerAccount,
     CardOperation,
+    PaymentReference,
     Shift,
     Posting,
     JournalDocument,
@@ -195,6 +196,7 @@ __all__ = [
     "OrderSearchTerm",
     "OrdersByStatus",
     "OrdersByStatusDirectory",
+    "PaymentReference",
     "PlannedChange",
     "PointsBalance",
     "Posting",

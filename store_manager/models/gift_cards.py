@@ -205,6 +205,21 @@ class GiftCard(Card):
         limit, debt = CustomerAccount.limit, CustomerAccount.debt
 
 
+class PaymentReference(StoreModel):
+    """The customers who have paid a debt under a reference. Serves: `GET /users?payment_reference=`.
+
+    Plain, idempotent writes, before the payment. A row may have no payment, so readers check the account itself.
+
+    Partition size: 1 row for each customer who has used the reference.
+    """
+
+    __table_name__ = "payment_references"
+
+    term = columns.Text(partition_key=True)
+    """The reference without capitals, accents, spaces and punctuation."""
+    user_id = columns.UUID(primary_key=True)
+
+
 class OpenInvoice(UserType):
     """A part of an imported debt, with its `number` in the former program."""
 
@@ -247,6 +262,8 @@ class CardOperation(StoreModel):
     """For the charge of a corrected method, the time of the corrected entry. For a late credit, when it arrived."""
     invoices = hidden(columns.List(columns.UserDefinedType(OpenInvoice)))
     """The parts of an imported debt, the earliest due date first."""
+    payment_reference = hidden(columns.Text())
+    """For the payment of a debt or its correction, such as the number of a cheque."""
     wrong_method = hidden(columns.Text())
     wrong_rounding = hidden(columns.Decimal())
     """What the CORRECTION of a debt's payment takes off. Its `payout` has what it puts on."""

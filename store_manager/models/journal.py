@@ -39,6 +39,7 @@ class Figure(StrEnum):
     DISCOUNTS = auto()
     CARDS_SOLD = auto()
     DEPOSITS = auto()
+    # Cash rounding has no name. The excess of a voucher has that of its payment method.
     ROUNDING = auto()
     # The value of the points that sales have earned, less those that refunds have reversed.
     POINTS_EARNED = auto()

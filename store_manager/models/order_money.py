@@ -283,6 +283,8 @@ class Entry(JsonValue):
     A correction `of_refund` has the opposite signs. `moved_at` is when the corrected money changed hands, and
     `was_counted` says that the drawer has been counted since.
 
+    A voucher that was worth more than was due has its face value in `tendered`, and the excess in `rounding`.
+
     `location` is where the money changed hands, if that is not the location of the order.
     """
 

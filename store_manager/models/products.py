@@ -44,6 +44,14 @@ class UnitCost(Cost):
     """A cost with up to four decimal places, as suppliers quote it."""
 
 
+class FrozenTexts(columns.List):
+    """Texts that are written whole. Cassandra sorts such a list by its name, so it is no late column."""
+
+    def __init__(self) -> None:
+        super().__init__(columns.Text, default=None)
+        self._freeze_db_type()
+
+
 class Product(WithJsonCopy):
     """A product. Serves: read by id. Owned by LWT on `version`.
 
@@ -60,7 +68,7 @@ class Product(WithJsonCopy):
     __table_name__ = "products"
     __options__ = QUICK_READ_OPTIONS
     __written_by__ = "store_manager.services.catalogue.products"
-    __keeps_null__ = frozenset({"options", "option_names", "barcodes", "requested_claims", *BY_LOCATION})
+    __keeps_null__ = frozenset({"options", "option_names", "barcodes", "former_skus", "requested_claims", *BY_LOCATION})
 
     product_id = shown(columns.UUID(partition_key=True), "The product's id")
     sku = writable(
@@ -194,6 +202,9 @@ class Product(WithJsonCopy):
     )
     asks_for_note = writable(
         columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", is_detail=True
+    )
+    former_skus = shown(
+        FrozenTexts(), "Its earlier SKUs, whose labels still scan unless another product has that SKU", is_detail=True
     )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""
@@ -339,7 +350,7 @@ class CategoryName(StoreModel):
 
 
 class ProductLookup(StoreModel):
-    """The few products with a value. Serves: the retired products of a SKU, and the packs of a base product.
+    """The few products with a value. Serves: the products that had a SKU, and the packs of a base product.
 
     Plain, idempotent writes. A row may be outdated, so readers read the product itself.
 

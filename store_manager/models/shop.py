@@ -85,11 +85,6 @@ class PaymentMethod(UserType):
     method = columns.Text()
     name = columns.Text()
 
-    @classmethod
-    def from_json(cls, given: dict[str, Any]) -> Self:
-        """Return the method of a request."""
-        return cls(**given)
-
 
 class ShopVersion(StoreModel):
     """One version of the shop's settings. Serves: read the newest version, or the version that an order used.
@@ -113,6 +108,8 @@ class ShopVersion(StoreModel):
     favourites = columns.List(columns.UUID)
     saved_discounts = columns.List(columns.UserDefinedType(SavedDiscount))
     payment_methods = columns.List(columns.UserDefinedType(PaymentMethod))
+    methods_keeping_excess = columns.Set(columns.Text)
+    """The codes of the `payment_methods` that may pay more than is due, and give no change."""
     set_up_until = columns.Map(columns.Text, columns.Date)
     """The last day of set-up of each location that has one, by the location's code."""
     street = detail("street")

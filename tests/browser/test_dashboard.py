@@ -48,7 +48,7 @@ def follow_a_week_into_the_reports(page, buyer):
     # Of the seven days before, the last one counts only until this time of day.
     page.fill("Period", "Last 7 days")
     page.driver.refresh()
-    page.see("Revenue $60.00 +50% vs $40.00", "Revenue over time", "Card $50.00")
+    page.see("Revenue $50.00 +25% vs $40.00", "Revenue over time", "Card $50.00")
     page.click("Revenue over time")
     page.click("\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK} Reports")
     page.fill("Comparison", "vs the year before")
@@ -78,8 +78,8 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
 
     page.open("/office")
     page.click("Harbour")
-    page.see("Revenue $60.00 +50% vs $40.00", "Number of sales 2 +100% vs 1", "Margin $36.00 +50% vs $24.00")
-    page.see("Average sale $30.00 \N{MINUS SIGN}25% vs $40.00")
+    page.see("Revenue $50.00 +25% vs $40.00", "Number of sales 1 0% vs 1", "Margin $30.00 +25% vs $24.00")
+    page.see("Average sale $50.00 +25% vs $40.00", "1 unpaid order $10.00 before tax", "the reports already count it")
     page.see_no("Loading")
     assert "Card $50.00" in section(page, "Payments")
     assert f"{tea['name']} $60.00 6 sold" in section(page, "Best sellers")
@@ -112,7 +112,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     cookie = {"name": "store_session", "value": session.secret, "url": site.address}
     page.driver.execute_cdp_cmd("Network.setCookie", cookie)
     page.open("/office", language="fr", width=390, dark=True)
-    page.see("Nora", "affaires 60,00 $", "1 vente hors ligne à vérifier", "1 commande en cours")
+    page.see("Nora", "affaires 50,00 $", "1 vente hors ligne à vérifier", "1 commande en cours")
     assert not re.search("Toute la chaîne|Par magasin|Réessayer|échec du chargement|pas pu être vérifié", page.text())
     page.check("dashboard-phone")
     site.post(f"/orders/{flagged['order_id']}/review", {"note": "Seen"})

@@ -45,6 +45,22 @@ def test_an_added_method_pays_offline_and_refunds(page, site):
         page.fill(tea["name"], "1")
         page.fill("Refund", "Lunch pass")
         page.see("$10.00 (Lunch pass)")
+        keep_the_excess(page, site)
+
+
+def keep_the_excess(page, site):
+    soup = site.product(price="8.50")
+    page.open("/office#/settings/payments")
+    for button in ("Edit Lunch pass", "Keeps the excess", "Save"):
+        page.click(button)
+    page.see("Keeps the excess · Code")
+    open_counter(page)
+    scan(page, soup["barcode"])
+    pay(page, "Lunch pass", "10")
+    page.see("No change for the excess of $1.50")
+    page.click("Finish")
+    page.see("Sale complete", "Lunch pass $10.00", "Excess, no change given $1.50")
+    assert pick(booked(site, soup)["entries"][0], "amount rounding") == ["8.50", "1.50"]
 
 
 def test_a_manager_sees_alarms_and_corrects_a_closing_but_a_clerk_does_not(page, site, monkeypatch):

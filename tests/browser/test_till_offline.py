@@ -33,6 +33,12 @@ from tests.support.shop.tills import configured_shop
 from tests.support.waiting import until
 
 KEPT = "Sale complete, saved offline"
+KNOWS_STOCK = """
+const done = arguments[0];
+indexedDB.open("/till/known").onsuccess = ({ target }) => {
+  target.result.transaction("units").objectStore("units").count().onsuccess = (event) => done(event.target.result);
+};
+"""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -70,18 +76,38 @@ def test_the_till_warns_if_the_browser_may_delete_its_data(page, site):
         page.see_no("This browser may delete")
 
 
+def look_up_offline(page, order, mower):
+    """The clerk has opened neither screen before, and the mower's label has its former SKU."""
+    scan(page, order["number"])
+    page.see("Last known")
+    page.click(order["number"])
+    page.see(f"2 \u00d7 {mower['name']}", "$199.95", "$30.00 of $229.95 paid")
+    page.check("till-known-order")
+    page.click("Stock")
+    page.see("Last known")
+    scan(page, mower["sku"])
+    page.see(mower["name"], "7 available", "Last known")
+    page.click("Sale")
+
+
 def test_the_counter_reopens_searches_sells_and_prints_without_the_server(page, site):
     word = unique_word()
     tea = site.product(4, name=f"Thé {word}", price="10.00")
+    mower = site.product(9, name=f"Mower {word}", price="100.00")
+    site.patch(f"/products/{mower['product_id']}", {"sku": f"new-{word}"})
     with configured_shop(name="Chez Zoé"):
+        reserved = site.post("/orders", {"items": [{"product_id": mower["product_id"], "quantity": 2}]})
+        site.post(f"/orders/{reserved['order_id']}/payment", {"method": "CARD", "amount": 30})
         open_counter(page)
         wait_until_installed(page)
+        page.wait(lambda: page.driver.execute_async_script(KNOWS_STOCK), "the stock on disk")
         assert page.driver.execute_cdp_cmd("Page.getInstallabilityErrors", {})["installabilityErrors"] == []
         site.line.is_cut = True
         open_counter(page, language="fr", width=390)
         page.see("Pas de connexion")
         open_counter(page)
         page.see("No connection")
+        look_up_offline(page, reserved, mower)
         scan(page, f"5*the {word}")
         total_is(page, "$57.49")
         pay(page, "Cash", "60")

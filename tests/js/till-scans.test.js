@@ -115,3 +115,14 @@ test("no scan is lost or held up by a slow look-up, and a failed one stays", asy
     [["NONE-1", "unknown"]],
   );
 });
+
+test("a former SKU scans until another product has it", () => {
+  const catalogue = new Catalogue();
+  const scanned = (code) => catalogue.identify(code, 2)?.product.name;
+  catalogue.update([compact(product("SLED-3", "Sled", { former_skus: ["SLED-1", "Sled-2"] }))]);
+  assert.deepEqual(["sled-1", "SLED-2", "SLED-3"].map(scanned), ["Sled", "Sled", "Sled"]);
+  catalogue.update([product("SLED-2", "Skates")]);
+  assert.equal(scanned("SLED-2"), "Skates");
+  catalogue.update([product("SLED-3", "Sled", { former_skus: ["SLED-1"] })], ["SLED-2"]);
+  assert.deepEqual(["SLED-1", "SLED-2"].map(scanned), ["Sled", undefined]);
+});

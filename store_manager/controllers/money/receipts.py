@@ -110,7 +110,9 @@ PAYMENT = Representation(
             "The amount before cash rounding. In a sale, the refund of an excess deposit is negative",
             attribute="entry.amount",
         ),
-        "tendered": amount("The cash that the customer handed over", attribute="entry.tendered", nullable=True),
+        "tendered": amount(
+            "The cash that the customer gave, or a voucher's face value", attribute="entry.tendered", nullable=True
+        ),
         "balance": amount("What this left on its gift card", nullable=True),
     },
 )
@@ -159,6 +161,7 @@ RECEIPT = Representation(
         "rounding": amount("What cash rounding added"),
         "payments": list_of(PAYMENT, "The payments up to this receipt, or the refunds"),
         "change": amount("The cash that the customer got back"),
+        "excess": amount("What a voucher was worth beyond the amount that was due. The shop has kept it"),
         "due": amount("What was still to pay after a deposit"),
         "customer": text("Whose account it has changed; else null, also after an erasure", "Garage Roy", **_OR_NULL),
         "debt": amount("What that account owed afterwards; negative in the customer's favour", nullable=True),

@@ -212,7 +212,10 @@ TENDER = Input(
     {
         "method": METHOD,
         "reference": given_field(OrderRow.column("payment_reference"), required=False, minLength=1, maxLength=200),
-        "amount": _amount_field("The part of the total that this pays; by default, as much as possible"),
+        "amount": _amount_field(
+            "The part of the total that this pays; by default, as much as possible. For a method with `keeps_excess`, "
+            "the face value, which may be more"
+        ),
         "tendered": _amount_field("The cash that the customer gave, for rounding and change"),
         "gift_card": _code_field("The code of the gift card that pays"),
         "store_credit": IdField(

@@ -266,11 +266,16 @@ ENTRY = Representation(
         "reference": TextField(description="Its reference; for store credit, the id that spends it", **OPTIONAL),
         "amount": MoneyField(description="The amount that is applied to the order", required=True),
         "rounding": MoneyField(
-            description="The money that changed hands, minus `amount`: cash rounding, or an offline till's difference",
+            description="The money that changed hands, minus `amount`: cash rounding, a voucher's excess, or an "
+            "offline till's difference",
             required=True,
             example="0.01",
         ),
-        "tendered": MoneyField(description="The cash that the customer gave", example="40.00", **OPTIONAL),
+        "tendered": MoneyField(
+            description="The cash that the customer gave, or the face value of a voucher with an excess",
+            example="40.00",
+            **OPTIONAL,
+        ),
         "change": MoneyField(description="The cash that the customer got back", example="10.00", **OPTIONAL),
         "taxes": _list_of(TAX_AMOUNT, "The taxes in a refund", lambda entry: entry.taxes.items()),
         "changes_card": FlagField(

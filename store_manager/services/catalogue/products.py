@@ -30,7 +30,7 @@ from store_manager.models.former_costs import FormerCost
 from store_manager.models.intents import Scope
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.catalogue import low_stock, packs, rules, sample_products
+from store_manager.services.catalogue import former_skus, low_stock, packs, rules, sample_products
 from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import indexed_resources, legacy_search
@@ -94,6 +94,7 @@ INDEXED = declare_indexed(Product, product_rows)
 INDEXED.listing(listing_rows.PRODUCTS, lambda _: [listing_rows.ALL])
 INDEXED.listing(listing_rows.CATEGORIES, lambda product: category_scopes(product.category))
 INDEXED.index(product_lookup_rows.TABLE, _lookups_of, of_unlisted=True)
+INDEXED.index(product_lookup_rows.TABLE, former_skus.rows_of, columns=("former_skus",))
 INDEXED.index(product_lookup_rows.CATEGORY_NAMES, _category_names_of, is_exact=False)
 SEARCH = Search(
     "product",
@@ -157,7 +158,7 @@ class _Products(UniqueResource[Product]):
         return low_stock.removals_of_retired(row, row.updated_at)
 
     def prepare_update(self, row: Product, values: dict[str, Any]) -> PreparedChange[bool]:
-        """Also fix the currency, keep the former cost, and list a stock that a higher minimum may make low."""
+        """Also fix the currency, keep the former cost and SKU, and list a stock that a higher minimum may make low."""
         if row.currency and not (currencies.is_fixed() or sample_products.is_untouched(row.replace(**values))):
             currencies.fix(row.currency)
         low_stock.add_before_raise(row, values.get("low_stock_at", row.low_stock_at))
@@ -169,7 +170,7 @@ class _Products(UniqueResource[Product]):
                 )
             if row.estimated_cost is None and upgrades.TO_1_5.is_finished():
                 _intend_first_values(row.product_id)
-        return super().prepare_update(row, values)
+        return super().prepare_update(row, values | former_skus.prepare(row, row.replace(**values), self.update))
 
 
 PRODUCTS = _Products()

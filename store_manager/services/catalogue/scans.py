@@ -12,7 +12,7 @@ from store_manager.errors import ProductNotFound
 from store_manager.models.claims import SCALE_CODE
 from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
-from store_manager.services.catalogue import packs, products
+from store_manager.services.catalogue import former_skus, packs, products
 from store_manager.services.shop import shop
 from store_manager.services.text import scale_labels
 from store_manager.services.unique_values import lookups
@@ -32,7 +32,7 @@ class Scan:
 
 
 def read(code: str, location: str = MAIN) -> Scan:
-    """Return what a barcode, a SKU or a scale label means, in this order. Raises `ProductNotFound`."""
+    """Return what a barcode, a SKU, a scale label or a former SKU means, in this order. Raises `ProductNotFound`."""
     for name in ("barcode", "sku"):
         for product in packs.drop_unsellable(products.find_named([{name: code}])[0]):
             return Scan(product, scale_labels.read_gs1_quantity(code, product.unit) if product.unit else 1)
@@ -49,6 +49,8 @@ def read(code: str, location: str = MAIN) -> Scan:
                 return Scan(product, 1, price or None)
             is_price = settings.scale_label_value == scale_labels.PRICE
             return Scan(product, (_quantity_for(price, product.at(location)) if is_price else label.value) or None)
+    for product in packs.drop_unsellable(former_skus.find(code)):
+        return Scan(product, None if product.unit else 1)
     raise ProductNotFound(f"No product has the code {code}.")
 
 

@@ -54,6 +54,7 @@ KEPT = {
     "quotes": "A quote has the customer's id and its notes. It can no longer be used, and expires by itself.",
     "quote_listing": "It finds these quotes by the customer's id, and expires with them.",
     "gift_cards": "Credit, points and the account are part of the books. They have only the customer's id.",
+    "payment_references": "It finds an account by the number of a cheque. It has only the customer's id.",
     "changes": "It shows who changed or erased the customer. It has the id and the names of fields, but no values.",
     "batches": "An undo needs the customer's id. The record has the names of fields, but no values.",
     "mail_listing": "It limits the mail to one address. It has only a digest of the address, and expires in a week.",

@@ -15,6 +15,7 @@ from store_manager.models.users import ERASURE_MARK, User
 from store_manager.services.access import callers
 from store_manager.services.indexes import legacy_search
 from store_manager.services.indexes.search import Search
+from store_manager.services.money import payment_references
 from store_manager.services.requests.paging import Page, read_page
 from store_manager.services.shop import shop
 from store_manager.services.text import normalization, phones, words
@@ -83,15 +84,20 @@ def find_page(
     search: str | None = None,
     email: str | None = None,
     ids: list[UUID] | None = None,
+    payment_reference: str | None = None,
 ) -> Page[User]:
     """Return a page of users, newest first, of those with all words of a search text, or the one with this e-mail.
 
-    The users of `ids` come on one page, in that order.
+    The users of `ids` come on one page, in that order. So do those who paid a debt with a `payment_reference`.
     """
 
     def keep(user: User) -> bool:
         return user.state == ResourceState.ACTIVE
 
+    if payment_reference is not None:
+        if (search, email, ids, cursor) != (None, None, None, None):
+            raise field_error("payment_reference", "can't be combined with other filters or `cursor`")
+        ids = payment_references.find_payers(payment_reference)
     if ids is not None:
         if (search, email, cursor) != (None, None, None):
             raise field_error("ids", "can't be combined with `search`, `email` or `cursor`")

@@ -40,7 +40,7 @@ def _terms_of(order: Order) -> set[str]:
             entry.reference
             for entry in order.entries
             # The reference of a gift card or of store credit is the store's own.
-            if entry.kind == EntryKind.PAYMENT and not entry.card_id and not (entry.method or "").startswith(UNVERIFIED)
+            if entry.kind != EntryKind.REFUND and not entry.card_id and not (entry.method or "").startswith(UNVERIFIED)
         ]
     terms = set(map(term_of, filter(None, references)))
     for row in order.lines:

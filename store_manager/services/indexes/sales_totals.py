@@ -84,6 +84,11 @@ class Sold:
         if later.saving is not None:
             self.saving = (self.saving or 0) + later.saving
 
+    def reversed(self) -> Sold:
+        """Return what takes these orders with their units, revenue and cost off a sum."""
+        costs = (None if amount is None else -amount for amount in (self.costed_revenue, self.cost))
+        return Sold(-self.orders, -self.units, -self.revenue, self.label, *costs)
+
     def copy(self) -> Sold:
         """Return a copy, several times faster than `dataclasses.replace`."""
         return Sold(

@@ -18,7 +18,15 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.access import callers
-from store_manager.services.money import card_bookings, gift_cards, methods, open_items, payouts, shifts
+from store_manager.services.money import (
+    card_bookings,
+    gift_cards,
+    methods,
+    open_items,
+    payment_references,
+    payouts,
+    shifts,
+)
 from store_manager.services.shop import locations, shop
 from store_manager.services.system import upgrades
 
@@ -98,7 +106,14 @@ def close(user_id: UUID) -> None:
 
 
 def take_payment(
-    user_id: UUID, payment_id: UUID, amount: Decimal, method: str, till: str | None = None, *, digest: str = ""
+    user_id: UUID,
+    payment_id: UUID,
+    amount: Decimal,
+    method: str,
+    till: str | None = None,
+    *,
+    digest: str = "",
+    reference: str | None = None,
 ) -> payouts.Payout:
     """Take a payment towards the debt or what was written off, once for each id. Only cash that clears one is rounded.
 
@@ -106,6 +121,7 @@ def take_payment(
     """
     _require_money(method)
     known, settings, call_id = _get(user_id), shop.current(till=till), uuid4()
+    _prepare_reference(user_id, reference)
     shift, step = shifts.current(till) if till else None, settings.cash_step if methods.is_cash(method) else None
 
     def build(account: CustomerAccount) -> CardOperation:
@@ -127,13 +143,17 @@ def take_payment(
             shop_version=settings.version,
             debt_left=max(account.debt - amount, ZERO),
         )
-        return CardOperation(kind=CardAction.DEBT_PAYMENT, amount=amount, payout=entry.encode())
+        return CardOperation(
+            kind=CardAction.DEBT_PAYMENT, amount=amount, payout=entry.encode(), payment_reference=reference
+        )
 
     done, posting = _book(known, open_items.key_of_payment(payment_id), build)
     entry = Entry.decode(done.payout)
     if (amount, method, till, digest) != (entry.amount, entry.method, entry.till, entry.step_key):
         raise KeyReused("This idempotency key was used for another payment; use a new key.")
-    return payouts.Payout(payment_id, entry, posting, entry.operation != str(call_id))
+    return payouts.Payout(
+        payment_id, replace(entry, reference=done.payment_reference), posting, entry.operation != str(call_id)
+    )
 
 
 def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
@@ -151,8 +171,8 @@ def reverse_payment(user_id: UUID, payment_id: UUID) -> CustomerAccount:
     return _get(user_id)
 
 
-def correct_payment(user_id: UUID, payment_id: UUID, method: str) -> CustomerAccount:
-    """Move a payment to another method, in the present shift of its till, as for a sale. Idempotent.
+def correct_payment(user_id: UUID, payment_id: UUID, method: str, reference: str | None = None) -> CustomerAccount:
+    """Move a payment to another method or `reference`, in the present shift of its till, as for a sale. Idempotent.
 
     Raises `NotFound`, `OperationNotAllowed`, `RequestInvalid`, `UpgradeUnfinished`.
     """
@@ -160,6 +180,11 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str) -> CustomerAcc
     upgrades.TO_1_3.require_finished("The correction of a debt's payment")
     found, known = _read_payment(user_id, payment_id), _get(user_id)
     first, wrong = Entry.decode(found[0].payout), Entry.decode(found[-1].payout)
+    _prepare_reference(user_id, reference)
+
+    def is_right(operation: CardOperation) -> bool:
+        has_method = methods.key(Entry.decode(operation.payout).method) == methods.key(method)
+        return has_method and reference in (None, operation.payment_reference)
 
     def build(account: CustomerAccount) -> CardOperation:
         if card_rows.find_operation(account.card_id, _key_of_reversal(payment_id)):
@@ -172,14 +197,22 @@ def correct_payment(user_id: UUID, payment_id: UUID, method: str) -> CustomerAcc
             was_counted=shifts.was_counted(card_bookings.booking_of_payout(account, found[0])),
         )
         taken_off = {"wrong_method": wrong.method, "wrong_rounding": wrong.rounding}
-        return CardOperation(kind=EntryKind.CORRECTION, amount=ZERO, payout=right.encode(), **taken_off)
+        return CardOperation(
+            kind=EntryKind.CORRECTION, amount=ZERO, payout=right.encode(), payment_reference=reference, **taken_off
+        )
 
     # A repeat finds the last correction under its key, and finishes its booking.
-    if number := len(found) - (methods.key(wrong.method) == methods.key(method)):
+    if number := len(found) - is_right(found[-1]):
         done = _book(known, f"correction {payment_id} {number}", build).operation
-        if methods.key(Entry.decode(done.payout).method) != methods.key(method):
+        if not is_right(done):
             raise Contended("Another request has just corrected this payment.")
     return _get(user_id)
+
+
+def _prepare_reference(user_id: UUID, reference: str | None) -> None:
+    if reference:
+        upgrades.TO_1_5.require_finished("A reference for the payment of a debt")
+        payment_references.add(user_id, reference)
 
 
 def _read_payment(user_id: UUID, payment_id: UUID) -> list[CardOperation]:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.models.journal import Figure, Figures
 from store_manager.models.order_money import Entry, EntryKind, sum_taxes
 from store_manager.money import ZERO
-from store_manager.services.money import loyalty, summaries
+from store_manager.services.money import excess, loyalty, methods, summaries
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -114,7 +114,8 @@ def of_late_points(order: Order) -> list[Booking]:
 def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
     """Return the booking of the entries that one write has added to an order.
 
-    Every booking has the figures of `sum_entries`, and the points that its entries earn or reverse. Beyond that:
+    Every booking has the figures of `sum_entries`, a voucher's excess, and the points that its entries earn or
+    reverse. Beyond that:
 
         entries                                     kind        figures
         payments, of which one completes the order  SALE        the deposits become sales, gift cards and taxes
@@ -127,6 +128,9 @@ def _build(order: Order, entries: tuple[Entry, ...]) -> Booking:
     """
     first = entries[0]
     figures = sum_entries(tuple(entry for entry in entries if entry is not order.zero_payment))
+    for entry in entries:
+        if kept := excess.sum_in(order, [entry]):
+            figures.add(Figure.ROUNDING, -kept).add(Figure.ROUNDING, kept, methods.key(entry.method))
     kind = DEPOSIT if first.kind == EntryKind.PAYMENT else first.kind
     items: list[Item] = []
     if any(entry.completes for entry in entries):

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager.models.order_money import AppliedLoyaltyRule, Entry, EntryKind, FlagKind
 from store_manager.models.orders import CARD_NOT_LOADED
 from store_manager.money import ZERO, minor_unit
-from store_manager.services.money import methods
+from store_manager.services.money import excess, methods
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
@@ -168,6 +168,7 @@ def _find_paid_for_goods(order: Order, payments: Mapping[int, Entry]) -> tuple[D
     may_differ = any(flag.kind == FlagKind.TOTAL for flag in order.terms.flags)  # an offline till may have taken less
     taken = sum((one.collected if may_differ else one.amount for one in payments.values()), ZERO)
     taken -= sum(one.amount for one in order.excess_deposit_refunds if one.payment in payments)
+    taken -= excess.sum_in(order, payments.values()) if may_differ else ZERO
     paid = min(taken - (order.head.order_total - goods), goods)
     if paid <= 0:
         return ZERO, Fraction()

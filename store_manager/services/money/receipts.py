@@ -27,6 +27,7 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.money import (
     bookings,
     card_bookings,
+    excess,
     gift_cards,
     loyalty,
     methods,
@@ -150,7 +151,12 @@ class Receipt:
     @property
     def rounding(self) -> Decimal:
         """What cash rounding added to the total."""
-        return sum((entry.rounding for entry, _ in self.payments), ZERO)
+        return sum((entry.rounding for entry, _ in self.payments), ZERO) - self.excess
+
+    @property
+    def excess(self) -> Decimal:
+        """What a voucher was worth beyond the amount that was due."""
+        return excess.sum_in(self.order, [entry for entry, _ in self.payments]) if self.order else ZERO
 
     @property
     def change(self) -> Decimal:
@@ -273,6 +279,7 @@ def build_for_account_payment(user_id: UUID, payment_id: UUID, currency: str) ->
 
 def _build_for_card(card: Card, debit: CardOperation, reference: str, currency: str) -> Receipt:
     booking, refund = card_bookings.booking_of_payout(card, debit), payouts.PayoutEntry.decode(debit.payout)
+    refund = replace(refund, reference=debit.payment_reference)
     posting = shifts.find_posting(booking) or shifts.post(booking)
     return Receipt(
         kind=booking.kind,

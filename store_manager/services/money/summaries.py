@@ -62,6 +62,11 @@ def by_tax(figures: Figures) -> list[TaxSum]:
     return found
 
 
+def excess_kept(figures: Figures) -> Decimal:
+    """Return what vouchers were worth beyond the amounts that they paid."""
+    return sum((figures.of(Figure.ROUNDING, method) for method in figures.names(Figure.ROUNDING) if method), ZERO)
+
+
 def cash_taken(figures: Figures) -> Decimal:
     """Return the cash that customers paid, less the cash that they got back."""
     return sum((one.total for one in by_method(figures) if methods.is_cash(one.method)), ZERO)
@@ -88,5 +93,6 @@ class Summary:
         self.gift_cards_sold = figures.of(Figure.CARDS_SOLD)
         self.deposits = figures.of(Figure.DEPOSITS)
         self.rounding = figures.of(Figure.ROUNDING)
+        self.excess = excess_kept(figures)
         self.methods = by_method(figures)
         self.taxes = by_tax(figures)

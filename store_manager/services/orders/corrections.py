@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from store_manager import clocks
 from store_manager.dao import listings as listing_rows
@@ -18,11 +18,11 @@ from store_manager.models.orders import FLAGGED, OrderStatus
 from store_manager.money import ZERO
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log, order_listings
-from store_manager.services.money import bookings, methods, shifts
+from store_manager.services.money import bookings, excess, methods, shifts
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.orders import lifecycle, money_taken, payment_entries, settling
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import locations
+from store_manager.services.shop import locations, shop
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -36,34 +36,33 @@ if TYPE_CHECKING:
 MAX_CORRECTIONS = 20
 
 
-def correct_method(order_id: UUID, method: str, number: int | None = None, version: int | None = None) -> Order:
-    """Move a payment or a refund to another method, in the present shift of its till. Idempotent.
+def correct_method(
+    order_id: UUID, method: str, number: int | None = None, version: int | None = None, reference: str | None = None
+) -> Order:
+    """Move a payment or a refund to another method or `reference`, in the present shift of its till. Idempotent.
 
     `number` is that of its entry, by default of the only payment. Raises as `lifecycle.advance`, and
     `UpgradeUnfinished` for a refund or an account, because older servers would misread such a correction.
     """
+    if reference and method == ACCOUNT:
+        raise field_error("reference", f"must be left out for {ACCOUNT}")
 
     def step(order: Order) -> Order | None:
         wrong = _find_entry(order, number)
         locations.require_allowed(wrong.location or order.location)
-        if methods.key(wrong.method) == methods.key(method):
+        if methods.key(wrong.method) == methods.key(method) and reference in (None, wrong.reference):
             return order
-        if wrong.kind == EntryKind.REFUND:
-            upgrades.TO_1_1.require_finished("The correction of a refund")
-        if ACCOUNT in (method, wrong.card_kind):
-            upgrades.TO_1_3.require_finished("A correction to or from an account")
-        if method == ACCOUNT and not _fits_account(order, wrong):
-            raise field_error(
-                "method", f"can be {ACCOUNT} only for goods of a customer with an account, and their refunds"
-            )
-        if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
-            message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
-            raise OrderStateConflict(message, order_status=order.head.status)
-        shown = method if _is_shown_payment(order, wrong) else order.head.payment_method
+        _require_possible(order, wrong, method)
+        shown: dict[str, Any] = {"payment_method": method} if _is_shown_payment(order, wrong) else {}
+        if shown and reference:
+            shown["payment_reference"] = reference
         planned = _plan_corrections(order, [wrong], method)
+        right = planned[1] = replace(planned[1], reference=reference)
         at, by = planned[0].at, planned[0].by
         with lifecycle.changing(order, at, change_log.additions_of_order(order_id, at, by)):
-            changed = order_rows.add_entries(order, planned, payment_method=shown)
+            if reference:
+                order_listings.add_search_terms(order.replace(entries={right.number: right.encode()}))
+            changed = order_rows.add_entries(order, planned, **shown)
             return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
@@ -74,6 +73,19 @@ def _is_shown_payment(order: Order, entry: Entry) -> bool:
     if order.zero_payment:
         return entry.number == money_taken.find_last_kept_deposit(order, order.excess_deposit_refunds).number
     return entry.completes
+
+
+def _require_possible(order: Order, wrong: Entry, method: str) -> None:
+    """Raise `UpgradeUnfinished`, `RequestInvalid` or `OrderStateConflict` unless an entry can move to this method."""
+    if wrong.kind == EntryKind.REFUND:
+        upgrades.TO_1_1.require_finished("The correction of a refund")
+    if ACCOUNT in (method, wrong.card_kind):
+        upgrades.TO_1_3.require_finished("A correction to or from an account")
+    if method == ACCOUNT and not _fits_account(order, wrong):
+        raise field_error("method", f"can be {ACCOUNT} only for goods of a customer with an account, and their refunds")
+    if sum(entry.kind == EntryKind.CORRECTION for entry in order.entries) >= 2 * MAX_CORRECTIONS:
+        message = f"The order has {MAX_CORRECTIONS} corrections, and can't have more."
+        raise OrderStateConflict(message, order_status=order.head.status)
 
 
 def _find_entry(order: Order, number: int | None) -> Entry:
@@ -163,8 +175,13 @@ def _plan_correction(
         # Servers of version 1.0.0 would not reverse the difference. Then the shift shows late cash instead.
         was_counted=source is not None and upgrades.TO_1_1.is_finished() and shifts.was_counted(source),
     )
-    rounding = sign * _find_rounding(order, wrong, method)
+    kept = _find_excess(order, wrong, method)
+    rounding = sign * _find_rounding(order, wrong, method) + kept
     on = replace(off, number=off.number + 1, amount=-off.amount, method=method, rounding=rounding)
+    if excess.of_payment(order, wrong.number):
+        off.tendered = off.collected
+    if kept:
+        on.tendered = on.collected
     account_id = CustomerAccount.id_for(order.head.user_id) if method == ACCOUNT else None
     return [payment_entries.with_card(off, wrong.card_id), payment_entries.with_card(on, account_id)]
 
@@ -185,15 +202,25 @@ def _find_source(order: Order, number: int) -> bookings.Booking | None:
     return None
 
 
+def _find_excess(order: Order, wrong: Entry, method: str) -> Decimal:
+    """Return the excess that a payment has with this method: its first one, if the method keeps an excess."""
+    if methods.key(method) == methods.key(wrong.method):
+        return excess.of_payment(order, wrong.number)
+    return excess.sum_in(order, [wrong]) if shop.current().keeps_excess(method) else ZERO
+
+
 def _find_rounding(order: Order, wrong: Entry, method: str) -> Decimal:
-    """Return the rounding that a payment or a refund has with another method."""
+    """Return the rounding that a payment or a refund has with this method, without a voucher's excess."""
     first = order.entries[wrong.number - 1]
+    present = wrong.rounding - excess.of_payment(order, wrong.number)
+    if methods.key(method) == methods.key(wrong.method):
+        return present
     if money_taken.differs_from_total(order):  # it is part of what the till really took
-        return wrong.rounding - (_find_kept_back(order, wrong) if method == ACCOUNT else ZERO)
+        return present - (_find_kept_back(order, wrong) if method == ACCOUNT else ZERO)
     if not methods.is_cash(method):
         return ZERO
     if wrong.kind != EntryKind.REFUND:
-        return first.rounding
+        return first.rounding - excess.sum_in(order, [first])
     others = [one for one in money_taken.present_refunds(order).values() if one.number != wrong.number]
     return payment_entries.round_cash(order, replace(wrong, method=method), others, is_chosen=True)
 

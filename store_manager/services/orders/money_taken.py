@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from store_manager.models.gift_cards import ACCOUNT, UNVERIFIED
 from store_manager.models.order_money import Entry, EntryKind, FlagKind
 from store_manager.money import ZERO, round_amount
-from store_manager.services.money import methods
+from store_manager.services.money import excess, methods
 from store_manager.services.money.balance_kinds import PERSONAL
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ class Part:
 
 
 def present_payments(order: Order) -> dict[int, Entry]:
-    """Return the payments by their numbers, each with the method, card and rounding of its last correction.
+    """Return the payments by their numbers, each as its last correction has left it.
 
     The `zero_payment` is left out, because it has no money and no method.
     """
@@ -68,6 +68,7 @@ def _as_corrected(order: Order, kind: EntryKind) -> dict[int, Entry]:
             found[entry.payment] = replace(
                 found[entry.payment],
                 method=entry.method,
+                reference=entry.reference,
                 rounding=rounding,
                 card_id=entry.card_id,
                 operation=entry.operation,
@@ -92,14 +93,15 @@ def lacks_only(order: Order, payment: Entry) -> bool:
 
 
 def split_sale(order: Order) -> tuple[Decimal, Decimal]:
-    """Return the money that a sale took, and what it put on the account before any return, or was meant to."""
+    """Return the money that paid a sale, and what it put on the account before any return, or was meant to."""
     payments = present_payments(order).values()
     as_sold = [order.entries[one.number - 1] for one in payments if _is_on_account(one)]
     charged = sum((one.collected if differs_from_total(order) else one.amount for one in as_sold), ZERO)
     refunds = present_refunds(order)
-    excess = [refunds[one.number] for one in order.excess_deposit_refunds]
-    charged -= sum(one.amount for one in excess if _is_on_account(one))
-    return _sum_settled(order, payments) - _sum_settled(order, excess), charged
+    paid_back = [refunds[one.number] for one in order.excess_deposit_refunds]
+    charged -= sum(one.amount for one in paid_back if _is_on_account(one))
+    in_money = _sum_settled(order, payments) - _sum_settled(order, paid_back)
+    return in_money - excess.sum_in(order, order.entries), charged
 
 
 def split_refund(order: Order, version: int) -> tuple[Decimal, Decimal]:
@@ -145,7 +147,7 @@ def _find_unrefunded(order: Order, preferred: Collection[int] = ()) -> dict[int,
         if is_uncovered(order, payment):
             money = ZERO
         elif differs_from_total(order):
-            money = payment.collected + sum(one.collected for one in refunds)
+            money = payment.collected - excess.of_payment(order, number) + sum(one.collected for one in refunds)
         left[number] = Part(amount, money)
     return left
 

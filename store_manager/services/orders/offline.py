@@ -268,6 +268,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
         4.00 by bank card, and 20.00 `tendered`    4.00, 6.02  0, -0.02
         a bank card, and `expected_total` 9.00     10.02       -1.02      TOTAL
         5.00 `tendered`                            10.02       -5.02      TOTAL
+        12.00 by a method that keeps the excess    10.02       1.98
         no payment                                 10.02       -10.02     TOTAL
     """
     total = order.head.order_total
@@ -285,6 +286,7 @@ def _plan_payments(order: Order, sale: OfflineSale, stamp: payment_entries.Stamp
         entry.rounding = taken.collected - entry.amount
         entry.completes = is_last
         payment = _with_allowed_card(order, payments, entry, taken.tender, sale)
+        payment.tendered = taken.face_value or payment.tendered
         if methods.claims_card(payment.method) and payment.card_id is None:
             flags.append(Flag(FlagKind.CARD, actual=str(round_amount(taken.collected, order.head.currency))))
             if not taken.collected and not is_last:
@@ -300,6 +302,8 @@ class _Taken(NamedTuple):
     tender: payment_entries.Tender
     amount: Decimal
     collected: Decimal
+    face_value: Decimal | None = None
+    """Of a voucher with an excess."""
 
 
 def _find_taken(
@@ -315,6 +319,8 @@ def _find_taken(
     Cash took at most what was tendered. It was rounded only if it is the last tender.
     """
     amount = unpaid if tender.amount is None else tender.amount
+    if not later and payment_entries.has_excess(tender, unpaid):
+        return _Taken(tender, unpaid, amount, face_value=amount)
     has_balance = tender.gift_card or tender.store_credit or tender.method in PERSONAL
     if tender.amount is None and later and has_balance:
         amount = _find_share_of_card(order, tender, unpaid, earlier, later)

@@ -114,8 +114,12 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
         a gift card that has 6.00         6.00         0  no
         20.00 `tendered`                 10.02     -0.02  yes
         5.00 `tendered`                   5.00         0  no
+        a voucher, `amount` 12.00        10.02      1.98  yes, if its method keeps the excess
     """
     due = order.due - sum(payment.amount for payment in earlier)
+    if tender.amount and has_excess(tender, due):
+        voucher = with_tender(stamp.entry(order, earlier, EntryKind.PAYMENT, due), tender)
+        return replace(voucher, tendered=tender.amount, rounding=tender.amount - due, completes=True)
     _check_amount(tender.amount, due, prefix)
     payment = stamp.entry(order, earlier, EntryKind.PAYMENT, tender.amount or due)
     if tender.method in PERSONAL:
@@ -139,6 +143,11 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
     if not payment.completes and _is_last_allowed_payment(order, earlier):
         raise field_error(f"{prefix}amount", f"must be {due}: an order has at most {MAX_PAYMENTS} payments")
     return payment
+
+
+def has_excess(tender: Tender, due: Decimal) -> bool:
+    """Tell whether a tender is worth more than is due, and its method keeps the excess."""
+    return 0 < due < (tender.amount or ZERO) and shop.current().keeps_excess(tender.method)
 
 
 def _check_amount(amount: Decimal | None, due: Decimal, prefix: str) -> None:

@@ -27,7 +27,7 @@ from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.reports import stock_journal
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.shop import shop
-from store_manager.services.shop.values import SOLD_AHEAD
+from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping
@@ -60,6 +60,7 @@ _CREDITED = {
 }
 FIXED_ACCOUNTS = (
     *_CREDITED.values(),
+    KEPT_EXCESS,
     "opening_balances",
     "voided_balances",
     "store_credit",
@@ -164,6 +165,7 @@ def debits_of(figures: Figures) -> dict[str, Decimal]:
     debits["cash_transfers"] -= summaries.cash_moved(figures)
     debits["returns"] += figures.of(Figure.RETURNS)
     debits["loyalty_costs"] += figures.of(Figure.POINTS_EARNED)
+    debits[KEPT_EXCESS] -= summaries.excess_kept(figures)
     for kind, account in _CREDITED.items():
         debits[account] -= figures.of(kind)
     for figure in (Figure.BALANCES_OPENED, Figure.BALANCES_VOIDED):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from store_manager.money import round_amount
 from store_manager.services.indexes import sales_totals
 from store_manager.services.indexes.sales_totals import Dimension, Sold, to_money, to_time
-from store_manager.services.reports.sales import DayRange, sum_sales
+from store_manager.services.reports.sales import DayRange, sum_by_time, sum_sales
 
 if TYPE_CHECKING:
     from datetime import time
@@ -28,13 +28,13 @@ class Share:
     margin: Decimal
 
 
-def sum_by_hour(days: DayRange, currency: str, until: time | None = None) -> list[Share]:
+def sum_by_hour(days: DayRange, currency: str, until: time | None = None, *, paid: bool | None = None) -> list[Share]:
     """Return what was sold in each hour that has sales, before the time `until` on each day.
 
     The hours are those of the local clock. An hour that a change of the clock repeats has both its parts.
     """
     hours: sales_totals.Totals = {}
-    for number, sold in sum_sales(Dimension.TIME, days).items():
+    for number, sold in sum_by_time(days, paid=paid).items():
         clock = to_time(number).replace(tzinfo=UTC).astimezone(days.timezone).time()
         if until is None or clock < until:
             sales_totals.add(hours, {clock.hour: sold})

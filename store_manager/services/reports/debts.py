@@ -64,6 +64,7 @@ class Line(NamedTuple):
     method: str | None = None
     write_off_id: str | None = None
     invoice_number: str | None = None
+    reference: str | None = None
 
 
 @dataclass(frozen=True)
@@ -134,10 +135,9 @@ def _describe(account: CustomerAccount, history: list[CardOperation], day: date 
 
 
 def _list_lines(history: list[CardOperation]) -> Iterator[Line]:
-    """Yield a line for each change of the debt, and for each imported invoice. A payment has its corrected method."""
+    """Yield a line for each change of the debt, and for each imported invoice. A payment is as corrected."""
     history, debt = sorted(history, key=lambda one: (one.at, one.owed > 0)), ZERO
-    corrections = (Entry.decode(one.payout) for one in history if one.kind == EntryKind.CORRECTION)
-    corrected = {one.reference: one.method for one in corrections}
+    corrected = {Entry.decode(one.payout).reference: one for one in history if one.kind == EntryKind.CORRECTION}
     standing = {one.operation for one in open_items.list_standing(history)}
     for one in filter(lambda one: one.owed, history):
         kind, own_id = (
@@ -148,8 +148,13 @@ def _list_lines(history: list[CardOperation]) -> Iterator[Line]:
         if one.payout:
             entry = Entry.decode(one.payout)
             payment_id = own_id if kind == CardAction.DEBT_PAYMENT else entry.reference
-            method = corrected.get(payment_id, entry.method)
-            line = line._replace(kind=REVERSAL if entry.reference else kind, payment_id=payment_id, method=method)
+            present = corrected.get(payment_id, one)
+            line = line._replace(
+                kind=REVERSAL if entry.reference else kind,
+                payment_id=payment_id,
+                method=Entry.decode(present.payout).method,
+                reference=present.payment_reference,
+            )
         elif kind == CardAction.WRITE_OFF:
             write_off_id = own_id if one.operation in standing else None
             line = line._replace(kind=RECOVERY if one.owed < 0 else kind, write_off_id=write_off_id)

@@ -28,7 +28,7 @@ _CLASSES = {
         *("goods_received", "sold_ahead"),
     ),
     "equity": ("opening_balances", "initial_stock"),
-    "revenues": ("sales", "returns", "voided_balances"),
+    "revenues": ("sales", "returns", "voided_balances", "kept_excess"),
     "expenses": (
         *("cash_rounding", "cash_differences", "loyalty_costs", "bad_debts"),
         *("cost_of_goods_sold", "stock_losses", "stock_surpluses", "stock_revaluations"),

@@ -10,14 +10,14 @@ from store_manager.services.money import journal, summaries
 from store_manager.services.reports import accounting, revenue_steps, roll_forward, sales
 from store_manager.services.requests import long_reports
 from store_manager.services.shop import shop
-from store_manager.services.shop.values import SOLD_AHEAD
+from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD
 
 if TYPE_CHECKING:
     from decimal import Decimal
 
     from store_manager.services.reports.sales import DayRange
 
-_GAINS = ("gross_profit", "surpluses", "revaluations", "voided_balances")
+_GAINS = ("gross_profit", "surpluses", "revaluations", "voided_balances", KEPT_EXCESS)
 _COSTS = ("losses", "bad_debts", "loyalty_costs", "cash_differences")
 
 
@@ -63,6 +63,7 @@ def read(days: DayRange) -> PeriodBooks:
         **{name: debits.get(name, ZERO) for name in ("bad_debts", "loyalty_costs")},
         "cash_differences": debits.get("cash_differences", ZERO) + debits.get("cash_rounding", ZERO),
         "voided_balances": ZERO - debits.get("voided_balances", ZERO),
+        KEPT_EXCESS: ZERO - debits.get(KEPT_EXCESS, ZERO),
         "opening_stock": goods["opening"],
         "initial_stock": goods["initial_stock"],
         "closing_stock": goods["closing"],

@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import datetime
 from heapq import nsmallest
 from typing import TYPE_CHECKING
 from uuid import UUID
 
 from store_manager import clocks
+from store_manager.dao import listings as listing_rows
+from store_manager.dao import sales_sums as sum_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import ALL
-from store_manager.services.indexes import sales_sums
+from store_manager.models.orders import OrderStatus
+from store_manager.services.indexes import sales_sums, sales_totals
 from store_manager.services.indexes.sales_totals import EPOCH, Dimension, Sold, to_money, to_time
-from store_manager.services.requests import long_reports
+from store_manager.services.requests import long_reports, paging
 
 if TYPE_CHECKING:
-    from datetime import date, datetime, tzinfo
+    from datetime import date, tzinfo
     from decimal import Decimal
 
     from store_manager.services.indexes.sales_totals import Totals
@@ -83,14 +87,14 @@ class Spender:
     total: Decimal
 
 
-def sum_by_day(days: DayRange) -> list[DaySales]:
+def sum_by_day(days: DayRange, *, paid: bool | None = None) -> list[DaySales]:
     """Return what was sold on each day that has sales, the first day first.
 
     Each report counts confirmed, paid and fulfilled orders, on the day on which they were placed.
     """
     found: dict[date, Sold] = {}
     end_of_day, of_day = EPOCH, Sold(0, 0, 0)
-    for number, sold in sorted(sum_sales(Dimension.TIME, days).items()):
+    for number, sold in sorted(sum_by_time(days, paid=paid).items()):
         start = to_time(number)
         if start >= end_of_day:
             day = clocks.day_of(start, days.timezone)
@@ -124,10 +128,43 @@ def find_highest_spenders(days: DayRange, *, limit: int) -> list[Spender]:
     return [Spender(UUID(key), names.get(key), sold.orders, to_money(sold.revenue)) for key, sold in top]
 
 
+def sum_by_time(days: DayRange, *, paid: bool | None = None) -> Totals:
+    """Return what was sold in each quarter-hour: by all orders, or by those that are fully `paid` now, or are not."""
+    if paid is None:
+        return sum_sales(Dimension.TIME, days)
+    unpaid = _sum_unpaid(days)
+    if not paid:
+        return unpaid
+    totals = {number: sold.copy() for number, sold in sum_sales(Dimension.TIME, days).items()}
+    sales_totals.add(totals, {number: sold.reversed() for number, sold in unpaid.items() if number in totals})
+    return _drop_empty(totals)
+
+
+def _sum_unpaid(days: DayRange) -> Totals:
+    """No stored sum knows whether its orders are paid, so this reads the open orders themselves."""
+    after, last = map(listing_rows.time_of, days.bounds)
+    totals: Totals = {}
+    before: str | None = last
+    while before:
+        entries, before = listing_rows.walk(
+            listing_rows.OPEN_ORDERS, OrderStatus.CONFIRMED, after=after, before=before, limit=paging.MAX_PORTION
+        )
+        placed_at = {key: datetime.fromisoformat(position[: sum_rows.TIME_LENGTH]) for position, key in entries}
+        for order in sum_rows.find_orders(placed_at):
+            if order.head.status == OrderStatus.CONFIRMED and days.location in (ALL, order.location):
+                sales_totals.add(
+                    totals, sales_totals.total_order(order, placed_at[order.head.order_id])[Dimension.TIME]
+                )
+    return totals
+
+
+def _drop_empty(totals: Totals) -> Totals:
+    return {key: sold for key, sold in totals.items() if sold.orders or sold.units or sold.revenue}
+
+
 def sum_sales(dimension: Dimension, days: DayRange) -> Totals:
     """Return what was sold on these days, without the entries that have nothing but a write-off."""
-    totals = sum_with_write_offs(dimension, days)
-    return {key: sold for key, sold in totals.items() if sold.orders or sold.units or sold.revenue}
+    return _drop_empty(sum_with_write_offs(dimension, days))
 
 
 @long_reports.resumable

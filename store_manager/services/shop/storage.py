@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING
 from uuid import uuid4
 
 from store_manager.dao import shop_versions as shop_version_rows
+from store_manager.models.shop import PaymentMethod
 from store_manager.services.indexes import change_plans
-from store_manager.services.shop.values import SOLD_AHEAD, Shop
+from store_manager.services.shop.values import KEPT_EXCESS, SOLD_AHEAD, OwnMethod, Shop
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
@@ -40,8 +41,10 @@ def from_row(row: ShopVersion, known: Shop) -> Shop:
         loyalty=row.loyalty,
         favourites=tuple(row.favourites),
         saved_discounts=tuple(row.saved_discounts),
-        payment_methods=tuple(row.payment_methods),
         quote_days=row.quote_days or Shop.quote_days,
+        payment_methods=tuple(
+            OwnMethod(one.method, one.name, one.method in row.methods_keeping_excess) for one in row.payment_methods
+        ),
         **{name: row[name] for name in (*FOR_INVOICES, *FOR_PAPERS)},
     )
 
@@ -57,9 +60,13 @@ def insert(shop: Shop, listed: Change | None) -> bool:
     names = {*_IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods", "quote_days"}
     defaults = {name: getattr(Shop, name) for name in names}
     document = replace(shop.with_set_up_days({}), **defaults).encode()  # the JSON leaves defaults out
-    columns = {name: getattr(shop, name) for name in names - {"promotions"} if getattr(shop, name)}
+    columns = {name: getattr(shop, name) for name in names - {"promotions", "payment_methods"} if getattr(shop, name)}
     if shop.quote_days == Shop.quote_days:  # servers of 1.4.0 restore no backup with a value here
         del columns["quote_days"]
+    if shop.payment_methods:
+        columns["payment_methods"] = [PaymentMethod(method=one.method, name=one.name) for one in shop.payment_methods]
+    if keeping_excess := {one.method for one in shop.payment_methods if one.keeps_excess}:
+        columns["methods_keeping_excess"] = keeping_excess
     if shop.set_up_days:
         columns["set_up_until"] = shop.set_up_days
     change_id = uuid4()
@@ -79,9 +86,17 @@ def require_upgrades(before: Shop, after: Shop) -> None:
             upgrades.TO_1_3.require_finished(what)
     if after.payment_methods != before.payment_methods:
         upgrades.TO_1_4.require_finished("A payment method")
+    _require_upgrade_to_1_5(before, after)
+
+
+def _require_upgrade_to_1_5(before: Shop, after: Shop) -> None:
     if any(one.account == SOLD_AHEAD for one in after.accounts):  # 1.4.0 would refuse the list that it shows
         upgrades.TO_1_5.require_finished("A number for goods sold ahead")
     if after.quote_days != before.quote_days:
         upgrades.TO_1_5.require_finished("A limit for the days of a quote")
+    if any(one.keeps_excess for one in after.payment_methods):
+        upgrades.TO_1_5.require_finished("A payment method that keeps the excess")
+    if any(one.account == KEPT_EXCESS for one in after.accounts):
+        upgrades.TO_1_5.require_finished("A number for the kept excess")
     if after.set_up_days != before.set_up_days:
         upgrades.TO_1_5.require_finished("A last day of set-up")

@@ -6,14 +6,14 @@ from dataclasses import dataclass, replace
 from datetime import date, datetime
 from decimal import Decimal  # noqa: TC003 - `JsonValue` reads the annotations
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from uuid import UUID  # noqa: TC003
 
 from store_manager.errors import FieldError, RequestInvalid
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import JsonValue
 from store_manager.models.quotes import USUAL_DAYS
-from store_manager.models.shop import LoyaltyRule, PaymentMethod, Promotion, SavedDiscount  # noqa: TC001
+from store_manager.models.shop import LoyaltyRule, Promotion, SavedDiscount  # noqa: TC001
 from store_manager.services.shop import savings
 from store_manager.services.text import addresses, normalization, scale_labels
 
@@ -85,6 +85,9 @@ class Location(JsonValue):
 SOLD_AHEAD = "sold_ahead"
 """The name of the account for goods that were sold before the stock had them, and of its figure in the reports."""
 
+KEPT_EXCESS = "kept_excess"
+"""The name of the account for what vouchers were worth beyond the amounts that they paid."""
+
 
 @dataclass
 class Account(JsonValue):
@@ -92,6 +95,20 @@ class Account(JsonValue):
 
     account: str
     number: str
+
+
+@dataclass(frozen=True)
+class OwnMethod:
+    """One of the shop's payment methods. One that `keeps_excess` may pay more than is due, and gives no change."""
+
+    method: str
+    name: str
+    keeps_excess: bool = False
+
+    @classmethod
+    def from_json(cls, given: dict[str, Any]) -> OwnMethod:
+        """Return the method of a request."""
+        return cls(**given)
 
 
 @dataclass
@@ -126,7 +143,7 @@ class Shop(JsonValue):
     loyalty: LoyaltyRule | None = None
     favourites: tuple[UUID, ...] = ()
     saved_discounts: tuple[SavedDiscount, ...] = ()
-    payment_methods: tuple[PaymentMethod, ...] = ()
+    payment_methods: tuple[OwnMethod, ...] = ()
     street: str | None = None
     postcode: str | None = None
     city: str | None = None
@@ -179,6 +196,11 @@ class Shop(JsonValue):
         yield from (("saved_discounts", one.amount) for one in self.saved_discounts)
         yield from (("promotions", one[name]) for one in self.promotions for name in ("amount", "price", "minimum"))
         yield "loyalty", self.loyalty.per if self.loyalty else None
+
+    def keeps_excess(self, method: str | None) -> bool:
+        """Tell whether a payment by this method may exceed what is due."""
+        code = normalization.normalize_code(method or "")
+        return any(one.keeps_excess and one.method == code for one in self.payment_methods)
 
     def find_location(self, code: str) -> Location | None:
         """Return the location with this code."""

@@ -20,7 +20,7 @@ from store_manager.models.gift_cards import (
 from store_manager.models.till_records import Remark
 from store_manager.money import ZERO
 from store_manager.services.indexes import change_plans
-from store_manager.services.money import accounts, card_bookings, gift_cards, money_changes, payouts
+from store_manager.services.money import accounts, card_bookings, gift_cards, money_changes, payment_references, payouts
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
 from store_manager.services.till_records import lost_postings
@@ -100,6 +100,7 @@ def apply_to_account(user_id: UUID, operation: CardOperation) -> set[str]:
     if lacking > 0 and card_rows.find_operation(known.card_id, key) is None:
         raised = known.plan_limit(known.limit + lacking).replace(at=operation.at)
         gift_cards.apply_once(known.card_id, ADVANCE + key, lambda _: raised, **terms)
+    payment_references.add(user_id, operation.payment_reference)
     gift_cards.apply_once(known.card_id, key, lambda _: operation.replace(), **terms)
     card_bookings.book_recovery(known.card_id, key)
     return {Remark.LIMIT_RAISED} if card_rows.find_operation(known.card_id, ADVANCE + key) else set()

@@ -48,6 +48,52 @@ def test_a_product_with_a_new_sku_keeps_its_stock_its_pack_and_its_open_order(ap
     assert api.call("PATCH", url(sled), 400, sku=None)["code"] == "REQUEST_INVALID"
 
 
+def scanned(api, sku):
+    response = api.send("GET", f"/products/scan?code={sku}")
+    assert response.status_code in (200, 404)
+    return response.json.get("product", {}).get("product_id")
+
+
+def test_a_former_sku_scans_as_the_product_that_had_it_last(api):
+    sled, skis = create(api), create(api)
+    first, second, third = sled["sku"], code(), code()
+    for sku in (second, third, second, third):
+        shown = api.call("PATCH", url(sled), sku=sku)
+    assert shown["former_skus"] == [first, second]
+    assert [scanned(api, sku.lower()) for sku in (first, second, third)] == ids(sled) * 3
+
+    api.call("PATCH", url(skis), sku=first)
+    assert [scanned(api, first)] == ids(skis)
+    api.call("PATCH", url(skis), sku=code())
+    assert [scanned(api, first)] == ids(skis)
+
+    batch(api, {"sku": second}, name="Skates")
+    [imported] = found(api, f"sku={second}")
+    assert scanned(api, second) == imported != sled["product_id"]
+    api.request("DELETE", f"/products/{imported}")
+    assert scanned(api, second) is None, "the labels of the skates must not sell a sled"
+    changed = api.get(f"/catalogue?since={shown['updated_at']}")["products"]
+    assert [one.get("former_skus") for one in changed if one["sku"] == third] == [None]
+
+
+def test_a_restored_product_has_only_the_former_skus_that_nobody_has_used_since(api):
+    sled, skis = create(api), create(api)
+    first, second = sled["sku"], code()
+    for sku in (second, code()):
+        api.call("PATCH", url(sled), sku=sku)
+    api.request("DELETE", url(sled))
+    assert scanned(api, second) is None
+    for sku in (first, code()):
+        api.call("PATCH", url(skis), sku=sku)
+    assert products.restore(UUID(sled["product_id"])).former_skus == [second]
+    assert [scanned(api, first), scanned(api, second)] == ids(skis, sled)
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_a_former_sku_is_kept_only_once_the_upgrade_is_finished(api):
+    assert api.call("PATCH", url(create(api)), sku=code())["former_skus"] is None
+
+
 def test_a_patch_corrects_the_letter_case_of_a_sku_and_an_import_never_does(api):
     sled = create(api)
     assert api.call("PATCH", url(sled), sku=sled["sku"].lower())["sku"] == sled["sku"].lower()

@@ -47,7 +47,10 @@ WAITING_FOR_1_5 = {
     "quotes": set(SavedQuote.columns_except()),
     "type:quoted_line": set(QuotedLine._fields),
     "type:quoted_saving": set(QuotedSaving._fields),
-    "shop_versions": {"quote_days", "set_up_until"},
+    "gift_cards": {"payment_reference"},
+    "payment_references": {"term", "user_id"},
+    "products": {"former_skus"},
+    "shop_versions": {"quote_days", "set_up_until", "methods_keeping_excess"},
     "users": {"web_shop"},
 }
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""

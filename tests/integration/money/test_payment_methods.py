@@ -1,5 +1,7 @@
 """The shop's own payment methods."""
 
+from uuid import uuid4
+
 import pytest
 
 from store_manager import clocks
@@ -56,3 +58,104 @@ def test_a_reserved_or_repeated_spelling_is_refused(counter, field):
 @pytest.mark.usefixtures("during_upgrade_to_1_4")
 def test_a_method_waits_until_no_older_server_could_drop_it(counter):
     assert offer(counter, VOUCHER, status=409)["code"] == "UPGRADE_UNFINISHED"
+
+
+KEEPING = VOUCHER | {"keeps_excess": True}
+BY_VOUCHER = {"method": "voucher", "amount": "11.50"}
+
+
+def page_of(counter, path):
+    return counter.request("GET", path).text
+
+
+def closing_of(counter):
+    shift = counter.get(counter.shift())
+    return {one["method"].upper(): one["total"] for one in shift["methods"]}, *pick(shift, "excess rounding")
+
+
+def journal_of(counter, order):
+    lines = counter.get("/orders/reports/journal")["lines"]
+    own = [one for one in lines if order["number"] in one["document"] and one["account"] == "kept_excess"]
+    return [(one["debit"], one["credit"]) for one in own]
+
+
+@pytest.mark.parametrize("is_offline", [False, True])
+def test_a_voucher_keeps_its_excess_through_a_refund(counter, is_offline):
+    assert offer(counter, KEEPING)["payment_methods"] == [KEEPING]
+    counter.items()
+    more = {"sold_at": clocks.system_time().isoformat()} if is_offline else {}
+    sale = counter.sell_units(2, {"method": "CASH", "tendered": "10"}, BY_VOUCHER, **more)
+    assert pick(sale, "paid flags") == ["20.00", []]
+    assert pick(sale["entries"][1], "amount rounding tendered change") == ["10.00", "1.50", "11.50", "0.00"]
+    assert pick(counter.get(f"/orders/{sale['order_id']}/receipt"), "excess rounding") == ["1.50", "0.00"]
+    assert "Rounding" not in (paper := page_of(counter, f"/orders/{sale['order_id']}/receipt.html?lang=en"))
+    assert "Excess, no change given" in paper
+    assert closing_of(counter) == ({"CASH": "10.00", "VOUCHER": "11.50"}, "1.50", "0.00")
+    counter.take_back(sale, 2, method="CASH")
+    assert closing_of(counter) == ({"CASH": "-10.00", "VOUCHER": "11.50"}, "1.50", "0.00")
+    assert journal_of(counter, sale) == [("0.00", "1.50")]
+
+
+def test_an_offline_sale_at_another_total_refunds_what_was_charged_and_not_the_voucher(counter):
+    offer(counter, KEEPING)
+    counter.items()
+    sale = counter.sell_units(1, BY_VOUCHER, sold_at=clocks.system_time().isoformat(), expected_total="9.00")
+    assert closing_of(counter) == ({"VOUCHER": "11.50"}, "2.50", "-1.00")
+    counter.take_back(sale, method="CASH")
+    assert closing_of(counter) == ({"CASH": "-9.00", "VOUCHER": "11.50"}, "2.50", "0.00")
+
+
+def test_a_deposit_has_no_excess_and_a_correction_moves_that_of_the_last_payment(counter):
+    offer(counter, KEEPING)
+    order = counter.place(*counter.items(2))
+    assert counter.on(order, "payment", till=counter.till, **BY_VOUCHER)["due"] == "8.50"
+    assert counter.on(order, "payment", till=counter.till, **BY_VOUCHER)["status"] == "PAID"
+    assert closing_of(counter) == ({"VOUCHER": "23.00"}, "3.00", "0.00")
+    counter.on(order, "payment", "PATCH", entry=2, method="CASH")
+    assert closing_of(counter) == ({"CASH": "8.50", "VOUCHER": "11.50"}, "0.00", "0.00")
+    counter.on(order, "payment", "PATCH", entry=2, method="voucher")
+    counter.on(order, "payment", "PATCH", entry=2, method="voucher", reference="V-1")
+    assert closing_of(counter) == ({"VOUCHER": "23.00"}, "3.00", "0.00")
+    assert journal_of(counter, order) == [("0.00", "3.00"), ("3.00", "0.00"), ("0.00", "3.00")]
+
+
+def test_another_method_pays_at_most_what_is_due(counter):
+    offer(counter, VOUCHER)
+    refusal = counter.sell(*counter.items(), payments=[BY_VOUCHER], status=400)
+    assert [one["param"] for one in refusal["errors"]] == ["payments[0].amount"]
+
+
+def test_a_corrected_payment_is_found_by_its_reference(counter):
+    sale, number = counter.sell_units(), uuid4().hex
+    for reference in ("mistyped", f"CH-{number}", f"CH-{number}"):
+        corrected = counter.on(sale, "payment", "PATCH", method="CHEQUE", reference=reference)
+    assert [one["reference"] for one in corrected["entries"]] == [None, None, "mistyped", None, f"CH-{number}"]
+    assert corrected["payment_reference"] == f"CH-{number}"
+    assert [one["number"] for one in counter.get(f"/orders?search=ch {number}")["orders"]] == [sale["number"]]
+    assert closing_of(counter)[0] == {"CHEQUE": "10.00"}
+
+
+def owing(counter):
+    """Return the id of a customer who owes 10.00, and the address of the account."""
+    user_id = counter.post("/users", {"name": "Garage Roy", "email": f"{uuid4().hex}@example.com"})["user_id"]
+    counter.call("PUT", f"/users/{user_id}/account", limit=50)
+    counter.sell_units(1, {"method": "STORE_ACCOUNT"}, user_id=user_id)
+    return user_id, f"/users/{user_id}/account"
+
+
+def test_the_payment_of_a_debt_keeps_its_reference_and_finds_its_customer(counter):
+    (user_id, account), number = owing(counter), uuid4().hex
+    payment = counter.post(f"{account}/payments", {"amount": 4, "method": "CHEQUE", "reference": "4711"})
+    path = f"{account}/payments/{payment['payment_id']}"
+    assert payment["reference"] == "4711"
+    assert "4711" in page_of(counter, f"{path}/receipt.html")
+    counter.call("PATCH", path, method="CHEQUE", reference=f"CH-{number}")
+    assert pick(counter.get(f"{account}/statement")["lines"][-1], "kind reference") == ["PAYMENT", f"CH-{number}"]
+    assert number in page_of(counter, f"{account}/statement.html")
+    assert [one["user_id"] for one in counter.get(f"/users?payment_reference=ch {number}")["users"]] == [user_id]
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_an_excess_and_the_reference_of_a_debts_payment_wait_for_the_upgrade(counter):
+    assert offer(counter, KEEPING, status=409)["code"] == "UPGRADE_UNFINISHED"
+    counter.call("POST", f"{owing(counter)[1]}/payments", 409, amount=4, method="CHEQUE", reference="4711")

@@ -33,8 +33,17 @@ def terms(shop):
 @case("pay_account")
 def payment(shop):
     open_till(shop)
-    vary = {"amount": 2, "method": "CHEQUE", "till": shop.word}
-    return Call(f"{account(shop)}/payments", {"amount": 1, "method": "CARD"}, vary, only=tuple(vary))
+    vary = {"amount": 2, "method": "CHEQUE", "till": shop.word, "reference": "4712"}
+    return Call(
+        f"{account(shop)}/payments", {"amount": 1, "method": "CARD", "reference": "4711"}, vary, only=tuple(vary)
+    )
+
+
+@case("list_users")
+def find_payer(shop):
+    shop.user("grace")
+    shop.send("POST", f"{account(shop)}/payments", {"amount": 1, "method": "CHEQUE", "reference": shop.word})
+    return Call("/users", vary={"?payment_reference": shop.word})
 
 
 @case("write_off_debt")
@@ -52,7 +61,9 @@ def paid(shop, **body):
 @case("correct_account_payment")
 def correct_payment(shop):
     url = paid(shop)
-    return Call(url, {"method": "CARD"}, {"method": "CHEQUE"}, read=url.split("payments")[0] + "statement")
+    return Call(
+        url, {"method": "CARD"}, {"method": "CHEQUE", "reference": "4712"}, read=url.split("payments")[0] + "statement"
+    )
 
 
 @case("print_account_payment")

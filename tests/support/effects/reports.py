@@ -29,12 +29,12 @@ def highest_spenders(shop):
 
 @case("report_sales_by_day")
 def sales_by_day(shop):
-    return report(shop, "sales-by-day", {})
+    return report(shop, "sales-by-day", {"?paid": "true"})
 
 
 @case("report_sales_by_hour")
 def sales_by_hour(shop):
-    return report(shop, "sales-by-hour", {"?until": "00:00"})
+    return report(shop, "sales-by-hour", {"?until": "00:00", "?paid": "true"})
 
 
 @case("report_sales_by_clerk")

@@ -153,7 +153,12 @@ def quote_order(shop):
 @case("correct_payment")
 def correct_payment(shop):
     url = f"/orders/{sell(shop, payments=[{'method': 'CASH', 'amount': 2}, {'method': 'CASH'}])}"
-    return Call(f"{url}/payment", {"entry": 1, "method": "CARD"}, {"entry": 2, "method": "CHEQUE"}, read=url)
+    return Call(
+        f"{url}/payment",
+        {"entry": 1, "method": "CARD"},
+        {"entry": 2, "method": "CHEQUE", "reference": "4711"},
+        read=url,
+    )
 
 
 def flagged_sale(shop):

@@ -119,7 +119,7 @@ def batch_exemption(shop):
 @case("change_shop")
 def change_payment_methods(shop):
     open_till(shop)
-    vary = {"payment_methods.method": "CHECK", "payment_methods.name": "Check"}
+    vary = {"payment_methods.method": "CHECK", "payment_methods.name": "Check", "payment_methods.keeps_excess": True}
     return Call("/shop", {"payment_methods": [{"method": "CHEQUE", "name": "Cheque"}]}, vary, only=("payment_methods",))
 
 

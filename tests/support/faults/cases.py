@@ -375,6 +375,25 @@ def pay_account(shop):
     return Call(f"{accounts.account(shop)}/payments", till(shop) | CASH | {"amount": 20})
 
 
+@case("pay_account-by_cheque")
+def pay_account_by_cheque(shop):
+    return Call(f"{accounts.account(shop)}/payments", {"amount": 20, "method": "CHEQUE", "reference": "4711"})
+
+
+@case("correct_payment-to_a_cheque")
+def correct_to_cheque(shop):
+    return Call(f"/orders/{sales.sell(shop)}/payment", {"method": "CHEQUE", "reference": "4711"})
+
+
+@case("change_product-giving_up_a_former_sku")
+def give_up_former_sku(shop):
+    first, second = (f"/products/{shop.product()}" for _ in range(2))
+    sku = shop.send("GET", first)["sku"]
+    shop.send("PATCH", first, {"sku": f"{shop.word}-first"})
+    shop.send("PATCH", second, {"sku": sku})
+    return Call(second, {"sku": f"{shop.word}-second"})
+
+
 @case("reverse_account_payment")
 def reverse_payment(shop):
     call = pay_account(shop)

@@ -145,7 +145,7 @@ def test_a_product_is_answered_with_exact_money_and_utc_times_and_without_what_i
     assert answered["category"] is None
     assert set(answered) == {
         *DETAILS,
-        "photo_id",
+        *("photo_id", "former_skus"),
         *("product_id", "sku", "barcode", "name", "price", "currency", "category", "low_stock_at"),
         *("description", "created_at", "updated_at", "updated_by", "tax_class"),
     }

@@ -14,6 +14,7 @@ import { deviceTill } from "./device-till.js";
 import { openDrawerFor } from "./equipment/drawer.js";
 import { decimalOf, methodName, methodOptions, moneyOf, ownMethods, unitsOf } from "./orders/labels.js";
 import { printAccountPayment } from "./orders/printing.js";
+import { referenceField } from "./payment-reference.js";
 
 /** @typedef {import("../ui/api.js").Schema<"Account">} Account */
 /** @typedef {import("../ui/api.js").Schema<"AccountPayment">} Payment */
@@ -52,7 +53,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
   const [done, setDone] = useState(/** @type {{ payment: Payment, change: bigint } | null} */ (null));
 
   /** @param {import("../ui/form.js").Values} values */
-  async function onSubmit({ amount, method, till = ownTill }) {
+  async function onSubmit({ amount, method, reference, till = ownTill }) {
     const given = unitsOf(amount ?? debt);
     // Cash beyond an open debt is change.
     const owed = unitsOf(method === "CASH" ? debt : unpaid);
@@ -63,7 +64,12 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
     if (method === "CASH" && given < owed && step && given % step) {
       return form.fail("amount", t("no_such_coins", { step: moneyOf(step) }));
     }
-    const body = { amount: decimalOf(min(given, owed)), method, till: till ?? undefined };
+    const body = {
+      amount: decimalOf(min(given, owed)),
+      method,
+      reference: reference || undefined,
+      till: till ?? undefined,
+    };
     const payment = await callOnce("POST", "/users/{user_id}/account/payments", { path: { user_id }, body }).catch(
       explainChangedDebt,
     );
@@ -117,6 +123,7 @@ export function PaymentDialog({ account, unpaid = account.debt, till: ownTill, o
         kind: "radio",
         options: methodOptions(...paymentMethods()),
       }),
+      referenceField(form.values.method),
       tills.length > 0 &&
         h(Field, { name: "till", label: t("till"), kind: "select", options: [...tills, ["", t("no_till")]] }),
     ),

@@ -126,6 +126,7 @@ export function ShiftReport({ shift, reload }) {
         rowUnlessZero("gift_cards_sold", shift.gift_cards_sold),
         rowUnlessZero("deposits", shift.deposits),
         rowUnlessZero("rounding", shift.rounding),
+        rowUnlessZero("excess", shift.excess ?? "0"),
         rowUnlessZero("discounts", shift.discounts),
       ]),
       shift.methods.some(isRealMethod) && [h("h3", null, t("methods")), figures(takingsRows(shift))],

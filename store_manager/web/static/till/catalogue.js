@@ -10,6 +10,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
  * @typedef {object} Product What the till keeps of a product. It keeps no cost.
  * @property {string} product_id
  * @property {string} sku
+ * @property {string[]} [former_skus]
  * @property {string} name
  * @property {string} price The price at the till's location.
  * @property {Record<string, string>} [prices]
@@ -40,7 +41,7 @@ import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-label
 const KEPT = new Set([
   ...["product_id", "sku", "name", "price", "barcode", "barcodes", "category", "tax_class", "family", "options"],
   ...["unit", "price_per", "tracked", "open_price", "scale_code", "sale_price", "sale_from", "sale_until", "prices"],
-  ...["photo_id", "pack_of", "pack_units", "asks_for_note"],
+  ...["photo_id", "pack_of", "pack_units", "asks_for_note", "former_skus"],
 ]);
 
 /**
@@ -92,12 +93,12 @@ export function nameOf({ name, options }) {
 }
 
 /**
- * Return the keys under which a product is found. Their first letter says barcode, SKU or label.
+ * Return the keys under which a product is found. Their first letter says barcode, SKU, former SKU or label.
  * @param {Product} product
  */
-function keysOf({ sku, barcode, barcodes = [], scale_code }) {
+function keysOf({ sku, barcode, barcodes = [], former_skus = [], scale_code }) {
   const keys = (barcode ? [barcode, ...barcodes] : barcodes).map((code) => `b${identityOfBarcode(code)}`);
-  keys.push(`s${identityOfSku(sku)}`);
+  keys.push(`s${identityOfSku(sku)}`, ...former_skus.map((former) => `f${identityOfSku(former)}`));
   return scale_code ? [...keys, `l${scale_code}`] : keys;
 }
 
@@ -205,7 +206,7 @@ export class Catalogue {
   }
 
   /**
-   * Return what a whole barcode, SKU or scale label means, in this order.
+   * Return what a whole barcode, SKU, scale label or former SKU means, in this order.
    * @param {string} code
    * @param {number} places The decimal places of a price on a label.
    * @returns {Picked | undefined}
@@ -219,7 +220,8 @@ export class Catalogue {
     const label = readScaleLabel(code, this.#shop()?.scale_label_layout);
     const weighed = label && this.#byCode.get(`l${label.scaleCode}`);
     if (!label || !weighed) {
-      return undefined;
+      const renamed = this.#byCode.get(`f${identityOfSku(code)}`);
+      return renamed && { product: renamed };
     }
     if (!label.value) {
       return { product: weighed };

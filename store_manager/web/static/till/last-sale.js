@@ -68,6 +68,7 @@ export function SlipLines({ till, sale: { slip } }) {
     h("p", { class: "figure total" }, h("span", null, t("total")), h("span", { class: "number" }, money(slip.total))),
     slip.rounding && figure(t("rounding"), slip.rounding),
     slip.payments.map(({ method, amount }) => figure(methodName(method), amount)),
+    slip.excess && figure(texts("payment")("excess"), slip.excess),
     describeBalances(slip.payments).map((sentence) => h("p", { class: "notice" }, sentence)),
     slip.change && h("div", { class: "printed" }, figure(t("change"), slip.change)),
     h(PointsEarned, { slip }),

@@ -4,7 +4,7 @@
 import { min, sum, toDecimal, toUnits } from "../shared/amounts.js";
 import { beep } from "../shared/beep.js";
 import { likeliest } from "../shared/keystrokes.js";
-import { methodName, ownMethods } from "../shared/orders/labels.js";
+import { keepsExcess, methodName, ownMethods } from "../shared/orders/labels.js";
 import { call, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
 import { explain, Mistake } from "../ui/errors.js";
@@ -16,7 +16,7 @@ import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { useAccount } from "./account.js";
 import { roundCash } from "./basket/pricing.js";
-import { applyTenders, equalShares, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
+import { applyTenders, equalShares, excessOf, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
 import { focusField } from "./input-guards.js";
 import { usableCodeOf } from "./new-code.js";
 import { AmountDue, MethodTiles, PaidPart } from "./payment-parts.js";
@@ -34,6 +34,7 @@ import { takeText } from "./scan/scan-field.js";
  * @property {string | null} [creditOwner] The customer whose store credit, points and account may pay.
  * @property {{amount: string}[]} [cardsSold] The gift cards in the total, for which points can't pay.
  * @property {boolean} [allowsPart] Whether the step can end with a deposit.
+ * @property {boolean} [isPart] Whether `total` is only a deposit, so that a voucher counts with its whole value.
  * @property {string | false} [warning]
  * @property {boolean} [isBlocked] Whether the total may still change.
  * @property {Tender[]} [tenders] What was put down before the step was left.
@@ -73,6 +74,7 @@ export function PaymentStep({
   creditOwner,
   cardsSold = [],
   allowsPart,
+  isPart,
   warning,
   isBlocked,
   onPay,
@@ -213,6 +215,9 @@ export function PaymentStep({
   /** @param {string} method CARD, or one of the shop's own. */
   async function payWithoutChange(method) {
     const offered = amountTaken(due);
+    if (keepsExcess(method)) {
+      return put({ method, offered, keepsExcess: true }, offered > due); // a mistyped value can still be removed
+    }
     if (offered > due) {
       const most = { due: format(due) };
       throw new Mistake(method === "CARD" ? t("card_above_due", most) : own("no_change", most));
@@ -400,6 +405,7 @@ export function PaymentStep({
       tenders.map((tender) =>
         h(PaidPart, { tender, places, onRemove: () => isOff || setTenders(tenders.filter((one) => one !== tender)) }),
       ),
+      excessOf(paid) > 0n && !isPart && h(Notice, null, own("excess_of", { amount: format(excessOf(paid)) })),
       warning && h(Notice, { kind: "warn" }, warning),
     ),
     due > 0n &&

@@ -10,7 +10,7 @@ import { dateTime, money, quantity } from "../ui/formats.js";
 import { Keypad } from "../ui/keypad.js";
 import { loaded, useLoad } from "../ui/loading.js";
 import { Empty, Notice } from "../ui/notice.js";
-import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
+import { h, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { go, href } from "../ui/routes.js";
 import { signedBy } from "../ui/shop-names.js";
 import { table } from "../ui/table.js";
@@ -18,6 +18,8 @@ import { hasText, texts } from "../ui/texts.js";
 import { usePhoto } from "./grid/photos.js";
 import { icon } from "./icons.js";
 import { focusField } from "./input-guards.js";
+import { knownAt, nothingKnown, useLastKnown } from "./offline/known-views.js";
+import { MAX_LOW } from "./offline/last-known-source.js";
 import { otherLocations, StockElsewhere } from "./other-shops.js";
 import { PaneHead } from "./panes.js";
 import { NumberInput } from "./scan/number-input.js";
@@ -30,7 +32,6 @@ import { useScanField } from "./scan/scan-field.js";
 
 const t = texts("counter");
 
-const MAX_LOW = 50;
 const MOVEMENTS = 8;
 /** So many pieces are more likely a short code that was scanned. */
 const UNLIKELY_PIECES = 10_000;
@@ -48,35 +49,83 @@ export function StockView({ till, path: [id] }) {
 function LowStock({ till }) {
   const query = { limit: MAX_LOW, location: till.namedLocation };
   const low = useLoad(() => call("GET", "/stocks/reports/low-stock", { query }), []);
+  useEffect(() => void (low.data && till.lastKnown.noteLow(low.data)), [low.data]);
+  if (useLastKnown(till, low)) {
+    return h(KnownLowStock, { till });
+  }
   return h(
     "section",
     { class: "stack" },
     h(PaneHead, { title: t("low"), note: t(low.data?.next ? "low_more" : "low_text") }),
-    loaded(low, ({ stocks }) => [
-      stocks.length === 0 && h(Empty, { title: t("nothing_low") }),
+    loaded(low, ({ stocks }) => drawLow(till, stocks)),
+  );
+}
+
+/** @param {{till: Till}} props */
+function KnownLowStock({ till }) {
+  const low = useLoad(async () => (await till.lastKnown.readLow()) ?? null, []);
+  return h(
+    "section",
+    { class: "stack" },
+    h(PaneHead, { title: t("low"), note: t(low.data?.isPartial ? "low_more" : "low_text") }),
+    loaded(low, (known) => (known ? [knownAt(known.at), drawLow(till, known.stocks)] : nothingKnown())),
+  );
+}
+
+/** @param {Till} till @param {import("./offline/last-known.js").LowLine[]} stocks */
+function drawLow(till, stocks) {
+  const rows = [...stocks]
+    .sort((one, other) => Math.sign(one.available) - Math.sign(other.available))
+    .map(({ product_id, name, sku, available, short }) => {
+      const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);
+      const left = short ? texts("stock")("units_short", { units }) : t("left", { quantity: units });
+      return h(
+        "li",
+        { key: product_id },
+        h(
+          "a",
+          { href: href("stock", product_id) },
+          h(Picture, { till, id: product_id }),
+          h("span", { class: "name" }, name),
+          h("span", { class: "sku" }, sku),
+          h("span", { class: `mark ${available ? "warn" : "bad"}` }, left),
+        ),
+      );
+    });
+  return [stocks.length === 0 && h(Empty, { title: t("nothing_low") }), h("ul", { class: "products low-stock" }, rows)];
+}
+
+/** @param {{till: Till, id: string}} props */
+function KnownStock({ till, id }) {
+  const product = till.copy.catalogue.get(id);
+  const stock = useLoad(async () => (await till.lastKnown.readStock(id)) ?? null, []);
+  if (!product) {
+    return nothingKnown();
+  }
+  /** @param {{available: number} | null} known */
+  function drawUnits(known) {
+    if (product?.tracked === false || !known) {
+      return h("p", null, product?.tracked === false ? t("untracked") : texts("waiting")("stock_unknown"));
+    }
+    const units = h("strong", { id: "available", class: "number" }, quantity(known.available, product?.unit));
+    return h("p", { class: "big" }, units, ` ${t("available")}`);
+  }
+  const facts = [product.sku, product.barcode, money(product.price)].filter(Boolean).join(" · ");
+  return h(
+    "div",
+    { class: "stack" },
+    stock.data && knownAt(stock.data.at),
+    h(
+      "div",
+      { class: "halves" },
       h(
-        "ul",
-        { class: "products low-stock" },
-        [...stocks]
-          .sort((one, other) => Math.sign(one.available) - Math.sign(other.available))
-          .map(({ product_id, name, sku, available, short }) => {
-            const units = quantity(short || available, till.copy.catalogue.get(product_id)?.unit);
-            const left = short ? texts("stock")("units_short", { units }) : t("left", { quantity: units });
-            return h(
-              "li",
-              { key: product_id },
-              h(
-                "a",
-                { href: href("stock", product_id) },
-                h(Picture, { till, id: product_id }),
-                h("span", { class: "name" }, name),
-                h("span", { class: "sku" }, sku),
-                h("span", { class: `mark ${available ? "warn" : "bad"}` }, left),
-              ),
-            );
-          }),
+        "section",
+        { class: "card stack one-stock" },
+        h("h2", { class: "name" }, product.name),
+        h("p", { class: "soft small" }, facts),
+        loaded(stock, drawUnits),
       ),
-    ]),
+    ),
   );
 }
 
@@ -109,6 +158,11 @@ function OneStock({ till, id }) {
       ]),
     [id],
   );
+  const counted = all.data?.[1];
+  useEffect(() => void (counted && till.lastKnown.noteStock(id, counted.available)), [counted]);
+  if (useLastKnown(till, all)) {
+    return h(KnownStock, { till, id });
+  }
   return h(
     "div",
     { class: "stack" },

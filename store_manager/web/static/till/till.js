@@ -21,6 +21,8 @@ import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
 import { CatalogueCopy } from "./offline/copy.js";
 import { adoptBasket, adoptSales } from "./offline/former-page.js";
+import { LastKnown } from "./offline/last-known.js";
+import { sourceOf } from "./offline/last-known-source.js";
 import { Lock } from "./offline/lock.js";
 import { Outbox } from "./offline/outbox.js";
 import { PartPayments } from "./offline/part-payments.js";
@@ -59,6 +61,8 @@ export class Till {
   connection = new Connection(this.changed);
   copy = new CatalogueCopy(this.#database.table("copies"), this.connection, () => this.#reprice());
   promotions = new PromotionsCopy(this.#database.table("copies"), this.connection);
+  #knownDatabase = new Database(`${NAME}/known`, ["lists", "units"]);
+  lastKnown = new LastKnown(this.#knownDatabase.table("lists"), this.#knownDatabase.table("units"), sourceOf(this));
   /** Why the total has changed without the clerk's doing. It stays until the sale ends. */
   totalNotice = "";
   outbox = new Outbox(this.#database.table("sales"), this.connection.post, this.changed);
@@ -194,7 +198,8 @@ export class Till {
       return problem ? this.say(problem, "bad") : undefined;
     }
     // With a filled basket it is more likely a mistyped SKU, which must stay visible.
-    if (cart === this.cart && cart.isEmpty && isOrderNumber(code) && this.isOnline && may("get_order")) {
+    const canOpen = may("get_order") && (this.isOnline || this.lastKnown.hasOrder(code));
+    if (cart === this.cart && cart.isEmpty && isOrderNumber(code) && canOpen) {
       cart.dismiss(entryId);
       go("orders", code);
     } else {
@@ -250,6 +255,7 @@ export class Till {
         this.partPayments.read(),
         this.parking.read(),
         this.swaps.read(),
+        this.lastKnown.open(),
       ]);
     } catch {
       this.hasStorage = false;
@@ -281,6 +287,9 @@ export class Till {
     addEventListener("appinstalled", () => this.#askToKeepData());
     setInterval(() => {
       this.lock.closeIfEnded();
+      if (!session() || isLocked() || mustSignIn()) {
+        this.lastKnown.forgetOrders();
+      }
       this.#followPromotionsIfIdle();
       const isUrgent = !this.isOnline || (this.outbox.waiting.length > 0 && Boolean(session()));
       if (performance.now() - this.#syncedAt >= (isUrgent ? RETRY_MS : REFRESH_MS)) {
@@ -338,6 +347,7 @@ export class Till {
     await Promise.all([loadShop().then(() => this.promotions.refresh()), loadLocations()]);
     this.#followPromotionsIfIdle();
     this.hasStorage = await sending;
+    this.lastKnown.refresh(); // after the waiting sales, which it must count
   }
 
   #reprice() {
@@ -435,6 +445,7 @@ export class Till {
       this.#database.clear("parked"),
       this.#swapDatabase.clear("swaps"),
     ]);
+    await Promise.all([this.#knownDatabase.clear("lists"), this.#knownDatabase.clear("units")]);
     localStorage.removeItem(TILL_KEY);
     localStorage.removeItem(`${NAME}/lock`);
     sessionStorage.removeItem(NAME);

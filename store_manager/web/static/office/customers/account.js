@@ -3,9 +3,11 @@
 import { explainChangedDebt, isInUse, PaymentDialog, paymentMethods } from "../../shared/accounts.js";
 import { decimalOf, methodKey, methodName, methodOptions, unitsOf } from "../../shared/orders/labels.js";
 import { printAccountPayment, printStatement } from "../../shared/orders/printing.js";
+import { referenceField } from "../../shared/payment-reference.js";
 import { ActionMenu } from "../../ui/action-menu.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm, Dialog } from "../../ui/dialog.js";
+import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { dateTime, decimalInput, money } from "../../ui/formats.js";
 import { list } from "../../ui/list/list.js";
@@ -188,10 +190,11 @@ export function AccountHistory({ account, reload }) {
 }
 
 /** @param {Schema<"StatementLine">} line */
-const nameLine = ({ kind, order_number, invoice_number, method, note }) =>
+const nameLine = ({ kind, order_number, invoice_number, method, reference, note }) =>
   [
     order_number ? `${t(kind)} ${order_number}` : t(kind),
     method && methodName(method),
+    reference,
     invoice_number && t("invoice", { number: invoice_number }),
     note,
   ]
@@ -200,12 +203,19 @@ const nameLine = ({ kind, order_number, invoice_number, method, note }) =>
 
 /** @param {{ userId: string, payment: Schema<"StatementLine">, onClose: () => unknown }} props */
 function Correction({ userId, payment, onClose }) {
-  const others = paymentMethods().filter((one) => one !== methodKey(payment.method));
-  const form = useForm({ method: others[0] });
+  const present = methodKey(payment.method);
+  const methods = paymentMethods().filter((one) => one !== "CASH" || one !== present);
+  const form = useForm({ method: methods.find((one) => one !== present), reference: payment.reference });
   /** @param {Values} values */
-  async function onSubmit({ method }) {
+  async function onSubmit({ method, reference }) {
+    if (method === present && (!reference || reference === payment.reference)) {
+      throw new Mistake(texts("orders")("same_method"));
+    }
     const path = { user_id: userId, payment_id: payment.payment_id ?? "" };
-    await call("PATCH", "/users/{user_id}/account/payments/{payment_id}", { path, body: { method } });
+    await call("PATCH", "/users/{user_id}/account/payments/{payment_id}", {
+      path,
+      body: { method, reference: reference || undefined },
+    });
     await onClose();
   }
   return h(
@@ -214,7 +224,8 @@ function Correction({ userId, payment, onClose }) {
     h(
       Form,
       { form, submit: t("save"), onSubmit, onCancel: onClose },
-      h(Field, { name: "method", label: t("method"), kind: "radio", options: methodOptions(...others) }),
+      h(Field, { name: "method", label: t("method"), kind: "radio", options: methodOptions(...methods) }),
+      referenceField(form.values.method),
     ),
   );
 }

@@ -21,7 +21,7 @@ const reports = texts("reports");
 /** `-` takes a line off. `=` marks a total, and `?` a line that is left out if it is zero in both periods. */
 const SECTIONS = {
   income:
-    "revenue -cost_of_sales =gross_profit -losses ?surpluses ?revaluations ?-bad_debts ?-loyalty_costs ?-cash_differences ?voided_balances =result",
+    "revenue -cost_of_sales =gross_profit -losses ?surpluses ?revaluations ?-bad_debts ?-loyalty_costs ?-cash_differences ?voided_balances ?kept_excess =result",
   stock:
     "opening_stock ?initial_stock purchases ?supplier_returns ?transfers -cost_of_sales -losses ?surpluses ?revaluations ?sold_ahead_change =closing_stock",
   balances: "debts gift_cards store_credit ?loyalty_points ?customer_deposits ?sold_ahead",

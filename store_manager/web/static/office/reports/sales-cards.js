@@ -6,6 +6,7 @@ import { texts } from "../../ui/texts.js";
 import { card, nothing, outlined, useRounds } from "./cards.js";
 import { PaymentsCard } from "./payments-card.js";
 import { hasSales, knowsHours, readSales, salesFigures, salesPlot } from "./sales-figures.js";
+import { readPaidSales, unpaidCard } from "./unpaid.js";
 
 const t = texts("reports");
 
@@ -19,15 +20,18 @@ const sketch = () =>
     SKETCH_PERCENTS.map((percent) => h("span", { style: { height: `${percent}%` } })),
   );
 
-/** One day is drawn by hour, and several by day. @param {import("./cards.js").Scope} scope */
+/** One day is drawn by hour, and several by day. @param {import("./cards.js").Scope & { setsUnpaidApart?: boolean }} scope */
 export function SalesCards(scope) {
   const { days, earlier, round, addressOf } = scope;
   const isByHour = days.from === days.to && knowsHours();
   const report = isByHour ? "hours" : "sales";
-  const load = useRounds(() => readSales(scope, isByHour), [JSON.stringify([days, earlier?.from, earlier?.to])], round);
+  /** @type {typeof readPaidSales} */
+  const read = scope.setsUnpaidApart ? readPaidSales : readSales;
+  const load = useRounds(() => read(scope, isByHour), [JSON.stringify([days, earlier?.from, earlier?.to])], round);
   const plot = outlined(load, (sales) => (hasSales(sales) ? salesPlot(sales) : [sketch(), nothing("no_sales")]));
   return [
     salesFigures(scope, load.data?.now, load.data?.before),
+    unpaidCard(days, load.data?.unpaid),
     h(
       "div",
       { class: "cards lead" },

@@ -12,20 +12,21 @@ import { dayPlot, hourPlot } from "./plots.js";
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Days, Span } from "./parts.js" */
 /** @typedef {{ orders: number, revenue: string, costed_revenue?: string, margin?: string | null }} Sold */
+/** @typedef {Days & { paid?: boolean | undefined }} Filter */
 /** @typedef {Awaited<ReturnType<typeof readSales>>} Sales */
 
 const t = texts("reports");
 
-/** @param {Days & { until?: string }} query */
+/** @param {Filter & { until?: string }} query */
 const readHours = async (query) => (await call("GET", "/orders/reports/sales-by-hour", { query })).hours;
 
-/** @param {Days} query */
-const readDays = async (query) => (await call("GET", "/orders/reports/sales-by-day", { query })).days;
+/** @param {Filter} query */
+export const readDays = async (query) => (await call("GET", "/orders/reports/sales-by-day", { query })).days;
 
 /** Only the report by hour knows the margin, and can end a day early. */
 export const knowsHours = () => may("report_sales_by_hour");
 
-/** Read the sales of some days, and of the last one only until a time. @param {Days} days @param {string} [until] */
+/** Read the sales of some days, and of the last one only until a time. @param {Filter} days @param {string} [until] */
 async function readUntil(days, until) {
   if (!until) {
     return readHours(days);
@@ -39,16 +40,18 @@ async function readUntil(days, until) {
 
 /**
  * Read the sales of both periods. `now` and `before` are for the key figures, and the others are for the chart.
- * @param {Span} span @param {boolean} isByHour
+ * @param {Span} span @param {boolean} isByHour @param {true} [paid] Whether unpaid orders are left out.
  */
-export async function readSales(span, isByHour) {
-  const query = earlierQuery(span);
+export async function readSales(span, isByHour, paid) {
+  const present = { ...span.days, paid };
+  const earlier = earlierQuery(span);
+  const query = earlier && { ...earlier, paid };
   const until = span.earlier?.until;
   const [hours, hoursBefore, wholeHoursBefore, days, daysBefore] = await Promise.all([
-    knowsHours() ? readHours(span.days) : undefined,
+    knowsHours() ? readHours(present) : undefined,
     knowsHours() && query ? readUntil(query, until) : undefined,
     isByHour && query && until ? readHours(query) : undefined,
-    isByHour ? undefined : readDays(span.days),
+    isByHour ? undefined : readDays(present),
     isByHour || !query ? undefined : readDays(query),
   ]);
   return {

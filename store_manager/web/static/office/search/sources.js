@@ -91,14 +91,21 @@ async function findProducts(text) {
   return { results: [...exact, ...others.map(describeProduct)], hasMore: Boolean(page?.next) };
 }
 
+/** Return who has paid a debt with this reference. A server of 1.4.0 refuses the question. @param {string} text */
+async function findPayers(text) {
+  const page = await unlessRefused(call("GET", "/users", { query: { payment_reference: text }, quiet: true }), [400]);
+  return page?.users ?? [];
+}
+
 /** @type {Source["find"]} */
 async function findCustomers(text) {
-  const { users, next } = await call("GET", "/users", searchFor(text));
-  const results = users.map(({ user_id, name, phone, email }) => ({
+  const [{ users, next }, payers] = await Promise.all([call("GET", "/users", searchFor(text)), findPayers(text)]);
+  const others = users.filter((user) => !payers.some((payer) => payer.user_id === user.user_id));
+  const results = [...payers, ...others].map(({ user_id, name, phone, email }, place) => ({
     address: href("customers", user_id),
     title: name ?? texts("orders")("erased_customer"),
     picture: avatar({ name }),
-    note: joined(phone, email),
+    note: place < payers.length ? texts("search")("paid_with", { reference: text }) : joined(phone, email),
   }));
   return { results, hasMore: Boolean(next) };
 }

@@ -24,7 +24,9 @@ export function PaymentMethods({ shop, open }) {
   const add = open((props) => h(MethodDialog, props));
   const entries = (shop.payment_methods ?? []).map((own) => {
     const edit = open((props) => h(MethodDialog, { ...props, own }));
-    const note = t("method_code", { code: own.method });
+    const note = [own.keeps_excess && t("keeps_excess"), t("method_code", { code: own.method })]
+      .filter(Boolean)
+      .join(" · ");
     return h(Entry, { name: own.name, note }, entryOpener(`${ui("edit")} ${own.name}`, edit));
   });
   const isFull = entries.length >= MAX_METHODS;
@@ -46,15 +48,19 @@ function codeFor(name, listed) {
 /** @param {EditorProps & { own?: Method }} props */
 function MethodDialog({ shop, own, onClose }) {
   const listed = shop.payment_methods ?? [];
-  const form = useForm({ name: own?.name });
+  const form = useForm({ name: own?.name, keeps_excess: Boolean(own?.keeps_excess) });
   /** @param {string} code @returns {Edit["describe"]} */
-  const describer = (code) => (settings) => settings.payment_methods.find((one) => one.method === code)?.name ?? "";
+  const describer = (code) => (settings) => {
+    const found = settings.payment_methods.find((one) => one.method === code);
+    return [found?.name, found?.keeps_excess && t("keeps_excess")].filter(Boolean).join(" · ");
+  };
   /** @param {import("../../ui/form.js").Values} values @returns {Edit} */
-  function edit({ name }) {
+  function edit({ name, keeps_excess }) {
     const method = own?.method ?? codeFor(name, listed);
+    const entry = { method, name, ...(keeps_excess && { keeps_excess }) };
     return {
       apply: ({ payment_methods = [] }) => ({
-        payment_methods: withEntry(payment_methods, (one) => one.method === method, { method, name }),
+        payment_methods: withEntry(payment_methods, (one) => one.method === method, entry),
       }),
       describe: describer(method),
       refusal: t("method_exists"),
@@ -79,5 +85,6 @@ function MethodDialog({ shop, own, onClose }) {
       maxLength: 40,
       suggestions: own ? undefined : unlisted.map((one) => one.name),
     }),
+    h(Field, { name: "keeps_excess", label: t("keeps_excess"), hint: t("keeps_excess_hint"), kind: "checkbox" }),
   );
 }

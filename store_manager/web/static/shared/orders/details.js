@@ -10,10 +10,11 @@ import { language, texts } from "../../ui/texts.js";
 import { InvoiceButton } from "../invoices.js";
 import { MailReceipt, mayMail, useMails } from "../mail.js";
 import { priceText } from "../measures.js";
-import { decimalOf, figures, methodName, nameUnits, unitsOf } from "./labels.js";
+import { decimalOf, figures, methodName, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, Readiness } from "./readiness.js";
+import { excessIn } from "./refunds.js";
 import { SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -112,6 +113,10 @@ function drawTotals(order) {
   ]);
 }
 
+/** @param {bigint} excess */
+const drawExcess = (excess) =>
+  excess > 0n && h("span", { class: "small" }, texts("payment")("excess_of", { amount: moneyOf(excess) }));
+
 /** @param {{ order: Order }} props */
 function Entries({ order }) {
   const { order_id, entries, currency } = order;
@@ -127,7 +132,10 @@ function Entries({ order }) {
     h(
       "div",
       { class: "order-summary" },
-      `${t(`entry_${entry.kind}`)} · ${methodName(entry.method)}`,
+      [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference]
+        .filter(Boolean)
+        .join(" · "),
+      drawExcess(excessIn(order, entry, places())),
       h(
         "span",
         { class: "soft small" },

@@ -33,6 +33,10 @@ export const methodKey = (method) => (method ?? "").trim().replace(/\s+/g, " ").
 /** Return the codes of the methods that the shop has added to cash and card. */
 export const ownMethods = () => shop()?.payment_methods?.map((one) => one.method) ?? [];
 
+/** Tell whether a method may pay more than is due, and gives no change. @param {string} method */
+export const keepsExcess = (method) =>
+  Boolean(shop()?.payment_methods?.find((one) => one.method === method)?.keeps_excess);
+
 /** @param {string | null} method */
 export const methodName = (method) =>
   shop()?.payment_methods?.find((one) => one.method === methodKey(method))?.name ??

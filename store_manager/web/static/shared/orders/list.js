@@ -90,7 +90,7 @@ export function orderList({ query, linkTo, ...options }) {
 }
 
 /** @param {Order} one @param {Order} other */
-const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
+export const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
 
 /** After a deposit, less than the total is to be paid. @param {Order} order */
 const markOf = (order) =>
@@ -118,7 +118,7 @@ function whenOf({ created_at }) {
   return `${day.slice(0, 4) === now.slice(0, 4) ? dayAndMonth(day) : date(day)}, ${time(created_at)}`;
 }
 
-/** @param {Order} order */
+/** @param {Pick<Order, "status" | "pickup_at" | "location">} order */
 export const pickupOf = ({ status, pickup_at, location }) =>
   isOpen({ status }) && pickup_at && t("pickup_at", { time: showPickup(pickup_at, location) });
 

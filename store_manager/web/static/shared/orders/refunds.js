@@ -90,14 +90,30 @@ function moneyFor(order, amount, places) {
   return amount >= goods ? money : shareOf(money, amount, goods);
 }
 
+/**
+ * Return the excess of a voucher in an entry, as `services/money/excess.py` does. A correction can take it off.
+ * @param {Order} order @param {Schema<"OrderEntry">} entry @param {number} places
+ */
+export function excessIn({ entries, flags }, { tendered, method }, places) {
+  if (!tendered || method?.trim().toUpperCase() === "CASH") {
+    return 0n;
+  }
+  const payments = entries.filter((one) => one.kind === "PAYMENT");
+  const taken = sum(payments.map((one) => toUnits(one.amount, places) + toUnits(one.rounding, places)));
+  const charged = flags.find((flag) => flag.kind === "TOTAL")?.actual;
+  const excess = charged ? taken - toUnits(charged, places) : toUnits(payments.at(-1)?.rounding ?? "0", places);
+  return Number(tendered) < 0 ? -excess : excess;
+}
+
 /** Return the payments and refunds of an order, each as after its last correction. @param {Order} order */
 export const correctedEntries = ({ entries }) =>
   entries
     .filter((entry) => entry.kind !== "CORRECTION")
     .map((entry) => {
       const correction = entries.filter((one) => one.kind === "CORRECTION" && one.payment === entry.number).at(-1);
-      const { method, changes_card, rounding } = correction ?? entry;
-      return { ...entry, method, changes_card, rounding: entry.kind === "PAYMENT" ? rounding : entry.rounding };
+      const { method, reference, changes_card, rounding, tendered } = correction ?? entry;
+      const money = entry.kind === "PAYMENT" && { rounding, tendered };
+      return { ...entry, method, reference, changes_card, ...money };
     });
 
 /** Return the money that each payment can still give back: points, the account, then the newest. @param {Order} order @param {number} places */
@@ -115,7 +131,8 @@ function moneyLeft(order, places) {
       payment.method?.replace(/[\W_]/g, "") ?? "",
     );
     const isUncovered = differs && (claimsCard || payment.method === `UNVERIFIED_${ACCOUNT}`) && !payment.changes_card;
-    return { method: payment.method, money: isUncovered ? 0n : moneyOf(payment) - sum(refunds.map(moneyOf)) };
+    const taken = moneyOf(payment) - (differs ? excessIn(order, payment, places) : 0n);
+    return { method: payment.method, money: isUncovered ? 0n : taken - sum(refunds.map(moneyOf)) };
   });
 }
 

@@ -1,6 +1,6 @@
 // The payments of the payment step, and what they leave to pay.
 
-import { min, toDecimal } from "../../shared/amounts.js";
+import { min, sum, toDecimal } from "../../shared/amounts.js";
 import { payCash, roundCash } from "./pricing.js";
 
 /**
@@ -10,6 +10,7 @@ import { payCash, roundCash } from "./pricing.js";
  * @property {string} [source] The code of the gift card, or the owner of the store credit.
  * @property {string} [left] What remains on the card or the credit.
  * @property {string} [cardId]
+ * @property {boolean} [keepsExcess] For a voucher: `offered` is its face value, and the shop keeps what is not due.
  *
  * @typedef {Tender & {amount: bigint, rounding: bigint, change: bigint}} Paid
  * @typedef {{method: string, amount: string, tendered?: string, gift_card?: string, store_credit?: string}} Payment
@@ -45,15 +46,18 @@ export function applyTenders(total, tenders, step) {
   return { paid, due, change: paid.at(-1)?.change ?? 0n };
 }
 
+/** Return what a voucher was worth beyond the amount that it paid. @param {Paid[]} paid */
+export const excessOf = (paid) => sum(paid.filter((one) => one.keepsExcess).map((one) => one.offered - one.amount));
+
 /**
  * Return a payment as the API takes it.
  * @param {Paid} paid
  * @param {number} places
  * @returns {Payment}
  */
-export const paymentOf = ({ method, amount, offered, source = "" }, places) => ({
+export const paymentOf = ({ method, amount, offered, source = "", keepsExcess }, places) => ({
   method,
-  amount: toDecimal(amount, places),
+  amount: toDecimal(keepsExcess ? offered : amount, places),
   ...(method === "CASH" && { tendered: toDecimal(offered, places) }),
   ...(method === "GIFT_CARD" && { gift_card: source }),
   ...(method === "STORE_CREDIT" && { store_credit: source }),

@@ -4,6 +4,7 @@ import { sum, toDecimal } from "../../shared/amounts.js";
 import { requestOf } from "../basket/basket.js";
 import { pointsEarned } from "../basket/points.js";
 import { savingsToSend } from "../basket/promotions.js";
+import { excessOf } from "../basket/tenders.js";
 import { nameOf } from "../catalogue.js";
 
 /**
@@ -24,6 +25,7 @@ import { nameOf } from "../catalogue.js";
  * @property {boolean} [pricesIncludeTax]
  * @property {string | undefined} [change]
  * @property {string | undefined} [rounding]
+ * @property {string | undefined} [excess]
  */
 
 /**
@@ -57,13 +59,14 @@ export function slipOf(basket, priced, paid, places) {
     cards: basket.cards,
     payments: paid.map((one) => ({
       method: one.method,
-      amount: amount(one.amount + one.rounding + one.change),
+      amount: amount(one.keepsExcess ? one.offered : one.amount + one.rounding + one.change),
       ...(one.left && { left: one.left }),
     })),
     total: amount(priced.total),
     pricesIncludeTax: priced.pricesIncludeTax,
     change: paid.some((one) => one.method === "CASH") ? amount(paid.at(-1)?.change) : undefined,
     rounding: rounding ? amount(rounding) : undefined,
+    excess: excessOf(paid) ? amount(excessOf(paid)) : undefined,
   };
 }
 

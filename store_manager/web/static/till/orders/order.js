@@ -17,12 +17,14 @@ import { describeBalances } from "../balances.js";
 import { paymentOf } from "../basket/tenders.js";
 import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
+import { useLastKnown } from "../offline/known-views.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
 import { SetCustomer } from "./customer.js";
 import { Exchange } from "./goods.js";
+import { KnownOrderPage } from "./last-known.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { Cancellation, Correction, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
@@ -50,6 +52,8 @@ const DIALOGS = {
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
   const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id: id } }), [id]);
+  const showsLastKnown = useLastKnown(till, load);
+  useEffect(() => void (load.data && till.lastKnown.noteOrder(load.data)), [load.data]);
   const [chosenStep, setStep] = useState(/** @type {Step | null} */ (deposit ? "deposit" : null));
   // The address keeps the deposit, and a reload must not ask for it twice.
   const isUnpaid = load.data?.status === "CONFIRMED" && load.data.entries.length === 0;
@@ -129,6 +133,7 @@ export function OrderPage({ till, id, deposit }) {
         total: step === "deposit" ? deposit : order.due,
         creditOwner: order.user_id ?? undefined,
         allowsPart: true,
+        isPart,
         onPay: (payments, _change, paid) => pay(order, isPart ? paid.map(asTaken) : payments, paid),
         onCancel,
       },
@@ -183,6 +188,9 @@ export function OrderPage({ till, id, deposit }) {
   }
 
   const back = [href("orders"), t("all_orders")];
+  if (showsLastKnown) {
+    return h(KnownOrderPage, { till, id, back });
+  }
   return [!load.data && h(PaneHead, { title: t("order"), back }), loaded(load, draw)];
 }
 

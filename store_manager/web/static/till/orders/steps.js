@@ -24,6 +24,7 @@ import {
   unitsToHandOver,
   unitsToReturn,
 } from "../../shared/orders/refunds.js";
+import { referenceField } from "../../shared/payment-reference.js";
 import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -252,9 +253,10 @@ export function Correction({ order, finish, onCancel }) {
   const form = useForm({ entry: String(first.number), method: methodKey(first.method) === "CASH" ? "CARD" : "CASH" });
   /** @param {Values} values */
   function onSubmit(values) {
-    const body = { entry: Number(values.entry), method: values.method || values.other };
+    const reference = values.reference || undefined;
+    const body = { entry: Number(values.entry), method: values.method || values.other, reference };
     const entry = entries.find((one) => one.number === body.entry) ?? first;
-    if (methodKey(body.method) === methodKey(entry.method)) {
+    if (methodKey(body.method) === methodKey(entry.method) && (!reference || reference === entry.reference)) {
       throw new Mistake(t("same_method"));
     }
     const summary = summaryOf(order, [], [`${describe(entry)} → ${methodName(body.method)}`]);
@@ -280,6 +282,7 @@ export function Correction({ order, finish, onCancel }) {
       ],
     }),
     !form.values.method && h(Field, { name: "other", label: t("method_name"), required: true, maxLength: 64 }),
+    referenceField(form.values.method),
   );
 }
 

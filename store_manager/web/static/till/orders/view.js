@@ -5,12 +5,13 @@ import { daysOf, periodNamed, readPeriod } from "../../shared/orders/period.js";
 import { PeriodChip } from "../../shared/orders/period-chip.js";
 import { OrderSearch } from "../../shared/orders/search.js";
 import { Empty } from "../../ui/notice.js";
-import { h, useState } from "../../ui/preact.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
 import { useScanField } from "../scan/scan-field.js";
 import { UnlistedReturn } from "./goods.js";
+import { KnownOrders } from "./last-known.js";
 import { OrderPage } from "./order.js";
 
 /** @import { Till } from "../till.js" */
@@ -43,6 +44,7 @@ export function OrdersView({ till, path: [first = "", deposit = ""] }) {
 /** @param {{ till: Till, text: string, period: string, setPeriod: (period: string) => void }} props */
 function Lists({ till, text, period, setPeriod }) {
   useScanField(till, { label: t("find"), onText: (typed) => go("orders", typed) });
+  useEffect(() => void till.copy.refresh(), [text]); // the till may not know yet that the server is away
   /** @param {string} name @param {...string} parts */
   const link = (name, ...parts) =>
     h("a", { href: href("orders", ...parts), "aria-current": text === (parts[0] ?? "") ? "page" : undefined }, t(name));
@@ -69,6 +71,14 @@ function Lists({ till, text, period, setPeriod }) {
       linkTo,
       empty: h(Empty, { title: t("none_in_period") }),
     });
+  function present() {
+    if (!till.isOnline) {
+      return h(KnownOrders, { till, text });
+    }
+    return text
+      ? h(OrderSearch, { key: text, text, linkTo })
+      : h("div", { class: "order-board" }, openOrders("PAID"), openOrders("CONFIRMED"));
+  }
   return [
     h(
       "div",
@@ -78,10 +88,6 @@ function Lists({ till, text, period, setPeriod }) {
       till.mayAsk("return_without_order") &&
         h("a", { class: "button quiet", href: href("orders", "return") }, t("unlisted_return")),
     ),
-    text === ""
-      ? h("div", { class: "order-board" }, openOrders("PAID"), openOrders("CONFIRMED"))
-      : text === "past"
-        ? past()
-        : h(OrderSearch, { key: text, text, linkTo }),
+    text === "past" ? past() : present(),
   ];
 }

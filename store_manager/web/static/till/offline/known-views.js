@@ -1,0 +1,25 @@
+// What the views of the last known orders and stock share.
+
+import { dateTime } from "../../ui/formats.js";
+import { Empty, Notice } from "../../ui/notice.js";
+import { h, useEffect } from "../../ui/preact.js";
+import { texts } from "../../ui/texts.js";
+
+/** @import {Till} from "../till.js" */
+
+const t = texts("waiting");
+
+/** @param {number} at */
+export const knownAt = (at) => h(Notice, { kind: "warn" }, t("known_at", { time: dateTime(at) }));
+
+export const nothingKnown = (text = t("needs_server")) => h(Empty, { title: t("nothing_known"), text });
+
+/**
+ * Tell whether a view has to show what was last known. It loads again once the server is back.
+ * @param {Till} till @param {import("../../ui/loading.js").Load<unknown>} load
+ */
+export function useLastKnown(till, { data, error, reload }) {
+  useEffect(() => void (error && till.copy.refresh()), [error]); // the till may not know yet that the server is away
+  useEffect(() => void (till.isOnline && error && data === undefined && reload()), [till.isOnline]);
+  return !till.isOnline && data === undefined;
+}
