@@ -1,13 +1,11 @@
 // The customer of a basket, and the one step that makes a basket a customer order.
 
-import { CustomerForm } from "../shared/customer-form.js";
+import { useCustomerSearch } from "../shared/customer-search.js";
 import { joinPickup, splitPickup } from "../shared/orders/pickup.js";
-import { call } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
-import { incompleteDates, readField, SearchField } from "../ui/form.js";
+import { incompleteDates, readField } from "../ui/form.js";
 import { money, parseMoney } from "../ui/formats.js";
-import { loaded, useDebounced, useLoad } from "../ui/loading.js";
 import { isChain, locationName } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h, useRef, useState } from "../ui/preact.js";
@@ -28,34 +26,17 @@ import { describeShortages } from "./shortages.js";
 const t = texts("counter");
 const orders = texts("orders");
 
-/** Return the field of a customer that a search text belongs in. @param {string} text */
-const fieldOf = (text) => (text.includes("@") ? "email" : /^[\d\s()+.-]+$/.test(text) ? "phone" : "name");
-
 /**
  * Let the clerk find or add a customer. `requireChoice` throws while a name is only typed, as it would be lost.
  * @param {Till} till @param {Customer | null} customer @param {(customer: Customer | null) => void} onChoose
  */
-export function useCustomerChoice(till, customer, onChoose) {
-  const [typed, setTyped] = useState("");
-  const [isAdding, setAdding] = useState(false);
-  const text = typed.trim();
-  const search = useDebounced(text);
-  const found = useLoad(
-    async () => (search.length < 2 ? null : call("GET", "/users", { query: { search, limit: 8 } })),
-    [search],
-  );
+function useCustomerChoice(till, customer, onChoose) {
   const mayAdd = till.isOnline && till.may("create_user");
-  /** @param {import("../ui/api.js").Schema<"User">} user */
-  function choose({ user_id, name, email, tax_exemption, exempt_from }) {
-    onChoose({ user_id, name: name ?? "", email, tax_exemption, exempt_from });
-    setTyped("");
-    setAdding(false);
-  }
-  /** @param {import("../ui/api.js").Schema<"User">} user */
-  function choice(user) {
-    const label = [user.name, user.phone ?? user.email].filter(Boolean).join(" · ");
-    return h("button", { type: "button", class: "quiet", onClick: () => choose(user) }, label);
-  }
+  const { search, newCustomer, text } = useCustomerSearch(
+    mayAdd,
+    ({ user_id, name, email, tax_exemption, exempt_from }) =>
+      onChoose({ user_id, name: name ?? "", email, tax_exemption, exempt_from }),
+  );
   function requireChoice() {
     if (text) {
       throw new Mistake(t(mayAdd ? "customer_not_chosen" : "customer_not_added", { text }));
@@ -68,18 +49,7 @@ export function useCustomerChoice(till, customer, onChoose) {
         h("strong", null, customer.name),
         iconButton("close", t("remove", { name: customer.name }), () => onChoose(null)),
       )
-    : till.may("list_users") && [
-        h(SearchField, { label: t("customer_search"), value: typed, onInput: setTyped }),
-        loaded(
-          found,
-          (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),
-        ),
-        text &&
-          mayAdd &&
-          h("button", { type: "button", class: "quiet", onClick: () => setAdding(true) }, t("add_customer")),
-      ];
-  const newCustomer =
-    isAdding && h(CustomerForm, { typed: { [fieldOf(text)]: text }, onSaved: choose, onClose: () => setAdding(false) });
+    : till.may("list_users") && search;
   return { chooser, newCustomer, text, requireChoice };
 }
 

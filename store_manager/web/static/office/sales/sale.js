@@ -1,19 +1,22 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
 import { titleOf } from "../../shared/invoices.js";
+import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js";
 import { collected, OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
-import { call } from "../../ui/api.js";
+import { call, Refused } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, number } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
-import { isChain, locationName } from "../../ui/locations.js";
+import { isChain, locationName, worksAt } from "../../ui/locations.js";
+import { notify } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { href, pageUrl } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
-import { columns, factList, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { columns, DialogButton, factList, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { Flags } from "./flags.js";
 
@@ -37,11 +40,42 @@ export function Sale({ id }) {
         marks: statusMark(order),
         note: dateTime(order.created_at),
         actions: may("make_sale") && linkButton(pageUrl("/counter") + href("orders", id), t("open_at_counter")),
+        menu: worksAt(order.location) && correctionButtons(order, load.reload),
         figures: figuresOf(order),
       },
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
       columns(h(OrderDetails, { order, view: "sales" }), [h(Buyer, { order }), h(Details, { order })]),
     ),
+  );
+}
+
+/** @param {Order} order @param {() => Promise<unknown>} reload */
+function correctionButtons(order, reload) {
+  /** @param {() => void} close @param {Promise<Order>} request @param {string} outcome */
+  async function finish(close, request, outcome) {
+    try {
+      await request;
+      notify(outcome);
+    } catch (error) {
+      if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
+        throw error;
+      }
+      notify(orders("changed_meanwhile"), "bad");
+    }
+    close();
+    await reload();
+  }
+  return listCorrections(order, may("set_customer")).map((name) =>
+    h(DialogButton, {
+      key: name,
+      label: orders(`step_${name}`),
+      dialog: (close) =>
+        h(
+          Dialog,
+          { title: orders(`title_${name}`, { number: order.number }), onClose: close },
+          h(CORRECTIONS[name], { order, finish: finish.bind(null, close), onCancel: close }),
+        ),
+    }),
   );
 }
 

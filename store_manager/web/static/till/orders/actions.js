@@ -1,5 +1,6 @@
 // What an order's status and the caller's role allow, and which of it is the next step.
 
+import { listCorrections } from "../../shared/orders/corrections.js";
 import { isSale, places } from "../../shared/orders/labels.js";
 import { printOrder, printReceipt } from "../../shared/orders/printing.js";
 import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
@@ -41,8 +42,6 @@ export function listActions(till, order, begin) {
   const isOver = isSale(order) || status === "CANCELLED";
   const hasGoodsOut = lines.some((line) => unitsToReturn(inUnits(line)) > 0);
   const hasMoneyLeft = isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n;
-  const takesCustomer = isOwn && (isOpen || isSold) && !order.user_id && order.returns.length === 0;
-  const maySetCustomer = entries.length > 0 ? till.mayAsk("set_customer") : may("change_order");
   const hasReceipt = isSold && lines.length > 0 && entries.length > 0;
   const copy = entries.some((entry) => entry.till); // a till has offered the original
   /** @param {Step} name */
@@ -58,8 +57,7 @@ export function listActions(till, order, begin) {
     isUnpaid && isHere && may("change_items") && action("change_items", () => till.changeOrder(order)),
     isUnpaid && may("print_order") && action("print_order", () => printOrder(order_id, versionOf(order))),
     hasReceipt && may("print_receipt") && action("print_receipt", () => printReceipt(order_id, undefined, { copy })),
-    isOpen && may("change_order") && step("notes"),
-    takesCustomer && maySetCustomer && step("customer"),
+    ...(isOwn ? listCorrections(order, till.mayAsk("set_customer")).map(step) : []),
     hasMoneyLeft && till.mayAsk("return_items") && step("refund"),
     isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment") && step("correct"),
     isOver && isHere && lines.length > 0 && may("repeat_order") && action("repeat", () => repeat(order)),

@@ -1,6 +1,7 @@
 // One order at the till, with the steps that its status allows.
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
+import { CORRECTIONS, targetOf } from "../../shared/orders/corrections.js";
 import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
@@ -22,12 +23,11 @@ import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
-import { SetCustomer } from "./customer.js";
 import { Exchange } from "./goods.js";
 import { KnownOrderPage } from "./last-known.js";
 import { drawOutcome, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
-import { Cancellation, Correction, HandOver, Notes, Refund, Return, targetOf } from "./steps.js";
+import { Cancellation, Correction, HandOver, Refund, Return } from "./steps.js";
 import { Swap } from "./swap.js";
 
 /** @import { Paid, Payment } from "../basket/tenders.js" */
@@ -44,10 +44,10 @@ const DIALOGS = {
   refund: Refund,
   cancel: Cancellation,
   correct: Correction,
-  notes: Notes,
+  ...CORRECTIONS,
 };
 
-/** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "swap" | "customer"} Step */
+/** @typedef {keyof typeof DIALOGS | "pay" | "deposit" | "exchange" | "swap"} Step */
 
 /** @param {{ till: Till, id: string, deposit: string }} props */
 export function OrderPage({ till, id, deposit }) {
@@ -180,13 +180,13 @@ export function OrderPage({ till, id, deposit }) {
         h(
           Dialog,
           { title: t(`title_${step}`, { number: order.number }), onClose: onCancel },
-          step === "customer"
-            ? h(SetCustomer, { ...props, till })
-            : h(DIALOGS[step], { ...props, till: till.code, location: till.namedLocation }),
+          h(DIALOGS[step], { ...props, till: till.code, location: till.namedLocation, asksForNote }),
         ),
     ];
   }
 
+  /** @param {Order["lines"][number]} line */
+  const asksForNote = ({ product_id }) => Boolean(till.copy.catalogue.get(product_id)?.asks_for_note);
   const back = [href("orders"), t("all_orders")];
   if (showsLastKnown) {
     return h(KnownOrderPage, { till, id, back });

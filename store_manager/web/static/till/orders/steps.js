@@ -2,6 +2,7 @@
 
 import { findAccount } from "../../shared/accounts.js";
 import { sum } from "../../shared/amounts.js";
+import { NoteField, targetOf } from "../../shared/orders/corrections.js";
 import {
   decimalOf,
   methodKey,
@@ -14,7 +15,7 @@ import {
   places,
   unitsOf,
 } from "../../shared/orders/labels.js";
-import { joinPickup, splitPickup } from "../../shared/orders/pickup.js";
+import { findRepeatedNote, noteNames, splitByNote } from "../../shared/orders/line-notes.js";
 import {
   correctedEntries,
   redirect,
@@ -25,14 +26,14 @@ import {
   unitsToReturn,
 } from "../../shared/orders/refunds.js";
 import { referenceField } from "../../shared/payment-reference.js";
-import { call, callOnce, Refused, versionOf } from "../../ui/api.js";
+import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money, parseMoney } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
-import { h } from "../../ui/preact.js";
+import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keptForPoints } from "./spent-points.js";
@@ -45,14 +46,12 @@ import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPac
  * @property {Order} order
  * @property {string | undefined} till
  * @property {string | undefined} location Where goods come back.
+ * @property {(line: Units["line"]) => boolean} asksForNote
  * @property {(request: Promise<Order>, outcome: string) => Promise<void>} finish Awaits the change, and shows `outcome`.
  * @property {() => void} onCancel
  */
 
 const t = texts("orders");
-
-/** @param {Order} order */
-export const targetOf = (order) => ({ path: { order_id: order.order_id }, version: versionOf(order) });
 
 /** The choice of how money goes back. An empty value means the way it was paid. */
 export const refundMethodField = () =>
@@ -104,23 +103,36 @@ export const summaryOf = (order, chosen, sentences) => [
   ...sentences,
 ];
 
-/** @param {StepProps} props */
-export function HandOver({ order, finish, onCancel }) {
+/** Each piece can get a serial number. @param {StepProps} props */
+export function HandOver({ order, asksForNote, finish, onCancel }) {
   const form = useForm(typedUnits(order, unitsToHandOver));
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
-  function onSubmit() {
+  const [showsAllNotes, setShowsAllNotes] = useState(false);
+  const withNotes = chosen.filter(({ line }) => showsAllNotes || asksForNote(line));
+  /** @param {Values} values */
+  function onSubmit(values) {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
+    }
+    const repeated = chosen.map((units) => findRepeatedNote(units, values)).find(Boolean);
+    if (repeated) {
+      return form.fail(repeated, t("repeated_serial"));
     }
     const isAll =
       sum(chosen.map((one) => BigInt(one.quantity))) === sum(order.lines.map((one) => BigInt(unitsToHandOver(one))));
     // Only notes tell the units of a product apart, and a server of 1.3.0 refuses `line`.
-    const hasNotes = order.lines.some((line) => line.note);
-    const items = chosen.map((units) => ({ ...namedLine(units), line: hasNotes ? units.line.line : undefined }));
+    const parts = chosen.flatMap((units) => splitByNote(units, values));
+    const addsNotes = parts.some(({ note }) => note);
+    const hasNotes = addsNotes || order.lines.some((line) => line.note);
+    const items = parts.map((part) => ({
+      ...namedLine(part),
+      line: hasNotes ? part.line.line : undefined,
+      note: part.note,
+    }));
     const send = (flag = {}) =>
       callOnce("POST", "/orders/{order_id}/fulfilment", {
         ...targetOf(order),
-        body: isAll ? flag : { items, ...flag },
+        body: isAll && !addsNotes ? flag : { items, ...flag },
       });
     const request = send().catch(async (error) => {
       const isWaiting = error instanceof Refused && error.code === "STOCK_SHORT";
@@ -129,10 +141,33 @@ export function HandOver({ order, finish, onCancel }) {
     });
     return finish(request, t(isAll ? "handed_over" : "handed_over_partly"));
   }
+  /** @param {Units["line"]} line */
+  function drawNotes(line) {
+    const units = withNotes.find((one) => one.line === line);
+    const fields = (units ? noteNames(units) : []).map((name, piece, all) => {
+      const label = all.length > 1 ? t("numbered_serial", { number: piece + 1 }) : t("serial");
+      const autofocus = units === withNotes[0] && piece === 0;
+      return h(NoteField, { key: name, name, label, "aria-label": `${label} · ${line.name}`, autofocus });
+    });
+    return units && h("div", { class: "unit-notes" }, fields);
+  }
+  /** @param {{ currentTarget: HTMLButtonElement }} event */
+  function showAllNotes({ currentTarget: { form: element } }) {
+    setShowsAllNotes(true);
+    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (element?.querySelector("[data-note]"))?.focus());
+  }
+  const notesButton =
+    withNotes.length < chosen.length &&
+    h("button", { type: "button", class: "bare", onClick: showAllNotes }, t("add_serials"));
+  const isScanFirst = withNotes.length > 0;
   return h(
     Form,
     { form, submit: t("hand_over_now"), onSubmit, onCancel, contents: contentsOf(chosen) },
-    h(UnitFields, { order, form, available: unitsToHandOver }),
+    h(
+      UnitFields,
+      { order, form, available: unitsToHandOver, drawBelow: drawNotes, hasFocus: !isScanFirst },
+      notesButton,
+    ),
   );
 }
 
@@ -283,29 +318,5 @@ export function Correction({ order, finish, onCancel }) {
     }),
     !form.values.method && h(Field, { name: "other", label: t("method_name"), required: true, maxLength: 64 }),
     referenceField(form.values.method),
-  );
-}
-
-/** Changes the note and the pick-up time. @param {StepProps} props */
-export function Notes({ order, finish, onCancel }) {
-  const form = useForm({ note: order.note, ...splitPickup(order.pickup_at, order.location) });
-  /** @param {Values} values */
-  function onSubmit({ note, day, time }) {
-    if (time && !day) {
-      return form.fail("day", t("pickup_needs_day"));
-    }
-    const body = { note, pickup_at: joinPickup({ day, time }, order.location) || null };
-    return finish(call("PATCH", "/orders/{order_id}", { ...targetOf(order), body }), t("saved"));
-  }
-  return h(
-    Form,
-    { form, submit: texts("ui")("save"), onSubmit, onCancel },
-    h(
-      "div",
-      { class: "pickup-fields" },
-      h(Field, { name: "day", label: t("pickup_day"), kind: "date" }),
-      h(Field, { name: "time", label: t("pickup_time"), kind: "time" }),
-    ),
-    h(Field, { name: "note", label: t("note"), kind: "textarea", maxLength: 500 }),
   );
 }

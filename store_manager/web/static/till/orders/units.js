@@ -11,6 +11,7 @@ import { iconButton } from "../icons.js";
 
 /** @import { FormState, Values } from "../../ui/form.js" */
 /** @import { Line, Order, Units } from "../../shared/orders/refunds.js" */
+/** @import { ComponentChildren } from "../../ui/preact.js" */
 /** @typedef {(line: Line) => number} Available */
 
 const t = texts("orders");
@@ -58,9 +59,16 @@ export const namedLine = ({ line, quantity }) => ({
 
 /**
  * A tap on a quantity opens the keypad below it. With `opensPacks`, pass the order through `withOpenPacks`.
- * @param {{ order: Order, form: FormState, available: Available, opensPacks?: boolean }} props
+ * @param {object} props
+ * @param {Order} props.order
+ * @param {FormState} props.form
+ * @param {Available} props.available
+ * @param {boolean} [props.opensPacks]
+ * @param {boolean} [props.hasFocus] Whether a dialog begins in the first quantity.
+ * @param {(line: Line) => ComponentChildren} [props.drawBelow]
+ * @param {ComponentChildren} [props.children] A button above the lines.
  */
-export function UnitFields({ order, form, available, opensPacks }) {
+export function UnitFields({ order, form, available, opensPacks, hasFocus = true, drawBelow, children }) {
   const [typing, setTyping] = useState({ name: "", field: "" });
   const lines = order.lines.filter((line) => available(line) > 0);
 
@@ -81,7 +89,7 @@ export function UnitFields({ order, form, available, opensPacks }) {
       max: line.unit ? most / 1000 : most,
       placeholder: "0",
       inputMode: "none",
-      autofocus: index === 0,
+      autofocus: hasFocus && index === 0,
       onFocus: (/** @type {{ currentTarget: HTMLInputElement }} */ event) => event.currentTarget.select(),
       onClick(/** @type {{ currentTarget: HTMLInputElement }} */ { currentTarget }) {
         currentTarget.select();
@@ -106,6 +114,7 @@ export function UnitFields({ order, form, available, opensPacks }) {
         !isSingles &&
         h("button", { type: "button", class: "bare", onClick: openPack }, t("single_units")),
       typing.name === name && h(Keypad, { field: typing.field, hasDecimals: Boolean(line.unit) }),
+      drawBelow?.(line),
     );
   }
 
@@ -114,7 +123,12 @@ export function UnitFields({ order, form, available, opensPacks }) {
   return h(
     "div",
     { class: "unit-fields" },
-    h("button", { type: "button", class: "bare", onClick: toggle }, t(isAll ? "choose_none" : "choose_all")),
+    h(
+      "div",
+      { class: "unit-tools" },
+      children,
+      h("button", { type: "button", class: "bare", onClick: toggle }, t(isAll ? "choose_none" : "choose_all")),
+    ),
     lines.map(drawLine),
   );
 }
