@@ -30,9 +30,30 @@ def test_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
     page.see("The rest stays reserved.", "Handed over: 1")
     assert seller.on_hand(tea) == 9
     page.click("Hand over")
-    page.field(tea["name"]).send_keys(Keys.ENTER)
-    page.see("Everything is handed over.")
+    page.click("Add serial numbers")
+    page.field("Serial number 1").send_keys("WTU-1", Keys.ENTER)
+    page.check("orders-serial-numbers")
+    page.type("WTU-2", Keys.ENTER)
+    page.click("Confirm the hand-over")
+    page.see("Everything is handed over.", "WTU-1, WTU-2")
     assert (seller.read(order)["status"], seller.on_hand(tea)) == ("FULFILLED", 7)
+
+    names = [unique_word(), unique_word()]
+    wrong, right = (site.post("/users", {"name": name})["user_id"] for name in names)
+    site.put(f"/orders/{order['order_id']}/customer", {"user_id": wrong})
+    page.open(f"/office#/sales/{order['order_id']}")
+    page.click("Serial numbers and item notes")
+    page.fill(tea["name"], "WTU-1, WTU-3")
+    page.click("Save")
+    page.see("WTU-1, WTU-3")
+    page.click("Change the customer")
+    page.fill("Customer\u2019s name", names[1])
+    page.click(names[1])
+    page.see("From now on")
+    page.check("sales-change-customer")
+    page.click("Save")
+    page.see(f"{names[1]} is now the customer.")
+    assert seller.read(order)["user_id"] == right
 
 
 def test_one_can_of_a_pack_is_returned_for_what_the_till_announces(page, site, seller):

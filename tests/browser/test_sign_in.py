@@ -275,6 +275,7 @@ def test_a_paid_sale_gets_a_new_customer_with_a_managers_approval(page, team):
     type_pin(page, "Marie")
     page.see(f"{name} is now the customer.")
     page.click("More")
+    page.see("Change the customer")
     page.see_no("Add the customer")
     assert team.owner.get(f"/users/{team.owner.get(path).json['user_id']}").json["name"] == name
 
