@@ -40,7 +40,7 @@ export function useCustomerSearch(mayAdd, onChoose) {
   const choice = (user) =>
     h("button", { type: "button", class: "quiet", onClick: () => choose(user) }, describeCustomer(user));
   const search = [
-    h(SearchField, { label: t("customer_search"), value: typed, onInput: setTyped }),
+    h(SearchField, { label: t("customer_search"), value: typed, autofocus: true, onInput: setTyped }),
     loaded(
       found,
       (page) => page && (page.users.length ? page.users.map(choice) : h("p", { class: "soft" }, t("no_customer"))),

@@ -274,8 +274,8 @@ function drawControl(kind, options, attributes) {
   return h("input", { autocomplete: "off", ...own, ...attributes });
 }
 
-/** A search field outside a form. @param {{ label: string, value: string, onInput: (value: string) => void }} props */
-export function SearchField({ label, value, onInput }) {
+/** A search field outside a form. @param {{ label: string, value: string, autofocus?: boolean, onInput: (value: string) => void }} props */
+export function SearchField({ label, value, autofocus, onInput }) {
   const id = useId();
   return h(
     "div",
@@ -285,6 +285,7 @@ export function SearchField({ label, value, onInput }) {
       id,
       type: "search",
       value,
+      autofocus,
       maxLength: 100,
       autocomplete: "off",
       onInput: (/** @type {Event} */ event) => onInput(/** @type {HTMLInputElement} */ (event.target).value),
