@@ -27,7 +27,7 @@ EXEMPTION_KINDS = {"INTRA_EU": "K", "EXPORT": "G", "REVERSE_CHARGE": "AE"}
 EDITION = 3
 """The form of the page and the XML of new invoices. What would change that of an issued one needs a new edition."""
 SECOND_EDITION = 2
-"""That of versions 1.3.0 and 1.4.0. It has the same columns and XML as the third, and the page of the first."""
+"""That of versions 1.3.0 and 1.4.0. It has the page of the first, and lacks the `order_reference` of the third."""
 
 _MAX_ENTRIES = 100_000
 _WRITER = "store_manager.services.orders.invoices"
@@ -83,6 +83,7 @@ class Invoice(StoreModel):
     kind = shown(columns.Text(required=True), "INVOICE or CREDIT_NOTE", example=INVOICE)
     order_id = shown(columns.UUID(required=True), "The order")
     order_number = shown(columns.Text(required=True), "The order's number", example="7KQ4-M2XD")
+    order_reference = shown(columns.Text(), "The order's `reference`; null before version 1.5.0", example="WEB-1001")
     entry = shown(columns.Integer(required=True), "The first entry of the sale or refund in the order", example=1)
     revision = hidden(columns.Integer())
     """Counts the documents of the booking from 0, or null. Each odd one cancels the one before."""

@@ -1,4 +1,4 @@
-"""The index by which orders are found by their references and the notes of their lines."""
+"""The index by which orders are found by their references and their notes."""
 
 from __future__ import annotations
 

@@ -29,3 +29,10 @@ VC Saint-Vincent-et-les-Grenadines; VG Îles Vierges britanniques; VI Îles Vier
 WF Wallis-et-Futuna; WS Samoa; YE Yémen; ZA Afrique du Sud; ZM Zambie
 """
 FRENCH_COUNTRIES = dict(entry.strip().split(" ", 1) for entry in _ENTRIES.split(";"))
+
+
+def translate_address(lines: str, country: str | None, home: str | None) -> str:
+    """Return what `addresses.write` gave for a `country` and a `home`, with the country in French."""
+    if country == home or country not in FRENCH_COUNTRIES:
+        return lines
+    return "\n".join([*lines.split("\n")[:-1], FRENCH_COUNTRIES[country]])

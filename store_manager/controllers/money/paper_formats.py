@@ -11,7 +11,7 @@ from datetime import date
 from typing import TYPE_CHECKING
 
 from store_manager import money
-from store_manager.controllers.money.paper_countries import FRENCH_COUNTRIES
+from store_manager.controllers.money.paper_countries import translate_address
 from store_manager.controllers.money.receipts import FRENCH_NUMBERS, LARGE_UNITS, write_quantity
 from store_manager.http.shared_fields import write_rate
 
@@ -75,9 +75,7 @@ class Formats:
 
     def address(self, lines: str, country: str | None, home: str | None) -> str:
         """Return what `addresses.write` gave for a `country` and a `home`, with the country in the paper's language."""
-        if self.language != "fr" or country == home or country not in FRENCH_COUNTRIES:
-            return lines
-        return "\n".join([*lines.split("\n")[:-1], FRENCH_COUNTRIES[country]])
+        return translate_address(lines, country, home) if self.language == "fr" else lines
 
     def money(self, amount: Decimal) -> str:
         """Return an amount as in "$1,234.50" or "1 234,50 $". A currency without a sign has its code.

@@ -18,6 +18,7 @@ from store_manager import money
 from store_manager.controllers.catalogue.barcode_images import draw_bars, encode_128
 from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import PROMOTION
+from store_manager.controllers.money.paper_countries import translate_address
 from store_manager.controllers.shop.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, field_error
 from store_manager.http import vocabularies
@@ -41,6 +42,7 @@ from store_manager.services.money import methods, receipts
 from store_manager.services.money.bookings import SALE
 from store_manager.services.orders import lifecycle
 from store_manager.services.shop import shop
+from store_manager.services.text import addresses
 
 if TYPE_CHECKING:
     from decimal import Decimal
@@ -241,7 +243,7 @@ class PrintedReceipt(StoreResource):
 @ns.route("/<order_id>/slip.html")
 @ns.doc(params=path_id("order_id", "The order's id"))
 class PrintedOrder(StoreResource):
-    """An order that is not fully paid, as a page."""
+    """An open order, as a page."""
 
     @endpoint(
         ns,
@@ -254,7 +256,10 @@ class PrintedOrder(StoreResource):
         media_type="text/html",
     )
     def get(self, order_id: UUID, query: dict[str, Any]) -> Response:
-        """Show a confirmed order as a page to print, with what is paid and due."""
+        """Show an open order as a page to print, with its delivery address.
+
+        A CONFIRMED order shows what is paid and due. A PAID one lists the goods that have yet to leave, without prices.
+        """
         return respond_with_page(receipts.build_slip(lifecycle.get(order_id)), query)
 
 
@@ -291,6 +296,17 @@ def _draw_code(number: str) -> _Code:
     return _Code("bars", f"data:image/svg+xml,{quote(svg)}")
 
 
+def _write_address(receipt: receipts.Receipt, language: str) -> str | None:
+    """Return the recipient, the lines of the address and the phone. Only a foreign address names its country."""
+    address, home = receipt.address, receipt.shop.country
+    if address is None:
+        return None
+    lines = addresses.write(address, home)
+    if language == "fr":
+        lines = translate_address(lines, address.country, home)
+    return "\n".join(filter(None, (address.name, lines, address.phone)))
+
+
 def _render(receipt: receipts.Receipt, language: str, query: dict[str, Any]) -> str:
     texts, places = TEXTS[language], money.decimal_places(receipt.currency)
     timezone = ZoneInfo(receipt.shop.timezone) if receipt.shop.timezone else store().timezone
@@ -310,6 +326,7 @@ def _render(receipt: receipts.Receipt, language: str, query: dict[str, Any]) -> 
         is_gift=query.get("gift"),
         is_copy=query.get("copy"),
         texts=texts,
+        address=_write_address(receipt, language),
         time=lambda at: at.replace(tzinfo=UTC).astimezone(timezone).strftime("%Y-%m-%d %H:%M"),
         till_name=till if _SAYS_TILL.search(till) else texts["till"].format(till=till),
         code=_draw_code(receipt.reference),

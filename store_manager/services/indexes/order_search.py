@@ -1,4 +1,4 @@
-"""The terms by which an order is found: its references as a whole, and each word in the notes of its lines.
+"""The terms by which an order is found: its references as a whole, and each word in its notes.
 
 An order without any has no row in the index, so a plain sale sends no statement for it.
 """
@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from store_manager.dao import order_search as order_search_rows
 from store_manager.models.gift_cards import UNVERIFIED
 from store_manager.models.order_money import EntryKind
+from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import fold
 
 if TYPE_CHECKING:
@@ -33,7 +34,12 @@ def term_of(text: str) -> str:
     return "".join(_split(text))
 
 
-def _terms_of(order: Order) -> set[str]:
+def _terms_of_note(note: str) -> set[str]:
+    return set(filter(None, (term_of(note), *map(term_of, _BETWEEN_CODES.split(note)), *_split(note))))
+
+
+def _terms_of_codes(order: Order) -> set[str]:
+    """Return the terms of an order's references, and of the notes of its lines."""
     references = [order.head.reference]
     if order.head.indexes_payments:
         references += [
@@ -45,13 +51,29 @@ def _terms_of(order: Order) -> set[str]:
     terms = set(map(term_of, filter(None, references)))
     for row in order.lines:
         if (note := row.line_note) and (row.quantity or order.terms.is_sale):
-            terms.update(filter(None, (term_of(note), *map(term_of, _BETWEEN_CODES.split(note)), *_split(note))))
+            terms |= _terms_of_note(note)
     return terms
+
+
+def rows_of_codes(order: Order) -> list[IndexRow]:
+    """Return the rows for an order's references and the notes of its lines, which servers of 1.4.0 write too."""
+    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, _terms_of_codes(order))
+
+
+def rows_of_note(order: Order) -> list[IndexRow]:
+    """Return the further rows for an order's own note. There are none while 1.3.0 must restore the backups."""
+    return list_note_rows(order) if order.head.note and upgrades.TO_1_4.is_finished() else []
+
+
+def list_note_rows(order: Order) -> list[IndexRow]:
+    """Return the further rows of an order that has a note, whatever upgrade is unfinished."""
+    terms = _terms_of_note(order.head.note) - _terms_of_codes(order)
+    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, terms)
 
 
 def rows_of(order: Order) -> list[IndexRow]:
     """Return the rows that an order needs in the index."""
-    return order_search_rows.rows_of(order.head.order_id, order.head.created_at, _terms_of(order))
+    return [*rows_of_codes(order), *rows_of_note(order)]
 
 
 def choose_terms(typed: str) -> set[str]:
@@ -59,7 +81,9 @@ def choose_terms(typed: str) -> set[str]:
     return {term_of(typed), max(_split(typed), key=lambda word: (not word.isalpha(), len(word)), default="")}
 
 
-def matches(order: Order, typed: str) -> bool:
-    """Tell whether an order has a search text as one term, or each of its words."""
-    terms = _terms_of(order)
+def matches(order: Order, typed: str, *, with_note: bool) -> bool:
+    """Tell whether an order has a search text as one term, or each of its words. `with_note` counts its own note."""
+    terms = _terms_of_codes(order)
+    if with_note and order.head.note:
+        terms |= _terms_of_note(order.head.note)
     return term_of(typed) in terms or terms.issuperset(_split(typed))

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import uuid5
 
 from store_manager.dao import gift_cards as card_rows
+from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import NotFound, OrderStateConflict
 from store_manager.models.claims import ResourceState
@@ -22,7 +23,7 @@ from store_manager.models.order_money import (
     read_pricing,
     sum_taxes,
 )
-from store_manager.models.orders import OrderStatus, number_of
+from store_manager.models.orders import OPEN_STATUSES, OrderStatus, number_of
 from store_manager.money import ZERO, round_amount
 from store_manager.services.money import (
     bookings,
@@ -46,6 +47,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.models.gift_cards import Card, CardOperation
+    from store_manager.models.order_addresses import OrderAddress
     from store_manager.models.order_money import AppliedPromotion
     from store_manager.models.orders import Order, OrderRow
 
@@ -124,6 +126,13 @@ class Receipt:
     debt: Decimal | None = None
     """Whose account the booking has changed, and what that owed afterwards."""
     pickup: PickUp | None = None
+    address: OrderAddress | None = None
+    """Only a slip has it. Receipts are mailed, and must stay the same after an erasure."""
+
+    @property
+    def is_packing_slip(self) -> bool:
+        """Whether it is the slip of a paid order, which lists the goods that have yet to leave, without prices."""
+        return self.kind == SLIP and self.order is not None and self.order.head.status == OrderStatus.PAID
 
     @property
     def shows_basket(self) -> bool:
@@ -211,12 +220,10 @@ def _list_paid(order: Order, last_number: int) -> list[Entry]:
 
 
 def build_slip(order: Order) -> Receipt:
-    """Return what is paid and due of an order now, for `add_order`. Raises `OrderStateConflict` unless CONFIRMED."""
+    """Return what is paid and due of an order now, for `add_order`. Raises `OrderStateConflict` unless it is open."""
     head, settings = order.head, shop.current().at(order.location)
-    if head.status != OrderStatus.CONFIRMED:
-        message = (
-            f"The order is {head.status}. Only a {OrderStatus.CONFIRMED} order has a slip; a paid one has its receipt."
-        )
+    if head.status not in OPEN_STATUSES:
+        message = f"The order is {head.status}. Only an open order has a slip; a sale has its receipt."
         raise OrderStateConflict(message, order_status=head.status)
     return Receipt(
         kind=SLIP,
@@ -236,6 +243,7 @@ def build_slip(order: Order) -> Receipt:
         payments=[ReceiptPayment(replace(one, tendered=None), None) for one in _list_paid(order, len(order.entries))],
         due=order.due,
         points=ReceiptPoints(),
+        address=address_rows.find_of(order),
     )
 
 
@@ -251,6 +259,8 @@ def add_order(receipt: Receipt) -> Receipt:
         return receipt
     head = order.head
     receipt = replace(receipt, pickup=PickUp(_name_customer(head.user_id), head.pickup_at, head.note))
+    if receipt.is_packing_slip:
+        return replace(receipt, lines=_list_units_left(order))
     if receipt.entry in head.deposit_totals:
         return receipt
     items = tuple(
@@ -258,6 +268,11 @@ def add_order(receipt: Receipt) -> Receipt:
     )
     lines = [_build_line(order, SALE, item) for item in items]
     return replace(receipt, lines=lines, discounts=order.terms.discounts, taxes=list_taxes(order, receipt.shop, items))
+
+
+def _list_units_left(order: Order) -> list[ReceiptLine]:
+    left = ((line.row, line.row.quantity - line.handed_over - line.given_up) for line in order.present_lines)
+    return [_build_line(order, SALE, bookings.Item(row, units, ZERO, {})) for row, units in left if units]
 
 
 def build_for_payout(card_id: UUID, payout_id: UUID, currency: str) -> Receipt:

@@ -175,6 +175,8 @@ def _draft(
         draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
     if is_sale and settlement.on_account:
         draft = draft.replace(due_on=booked_on + timedelta(days=accounts.due_days_of(order)))
+    if edition == EDITION:
+        draft = draft.replace(order_reference=order.head.reference)
     if edition is None:
         draft = _as_first_edition(draft)
     else:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 from store_manager.dao import listings as listing_rows
@@ -10,11 +10,13 @@ from store_manager.dao import order_numbers as order_number_rows
 from store_manager.dao import order_search as order_search_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import recovery as checkpoint_rows
+from store_manager.dao import users as user_rows
 from store_manager.dao.listings import MAX_USERS
 from store_manager.errors import (
     FieldError,
     RequestInvalid,
 )
+from store_manager.models.claims import ResourceState
 from store_manager.models.orders import (
     OPEN_STATUSES,
     STATUSES,
@@ -121,10 +123,25 @@ def _search(typed: str) -> _Source:
     if numbered := _find_by_number(typed):
         return _among(numbered)
     buyers = _find_buyers(typed)
-    by_terms = _Source(
-        partial(order_search_rows.walk, order_search.choose_terms(typed)), partial(order_search.matches, typed=typed)
-    )
+    by_terms = _with_terms(typed)
     return _any_of([by_terms, _with_ids(receipt_numbers.find_typed(typed)), *([_of_buyers(buyers)] if buyers else [])])
+
+
+def _with_terms(typed: str) -> _Source:
+    """Return the orders whose references or notes have a text. An erased customer's name may be in an order's note."""
+    is_erased = cache(_is_erased)
+
+    def has(order: Order) -> bool:
+        if order_search.matches(order, typed, with_note=False):
+            return True
+        return order_search.matches(order, typed, with_note=True) and not is_erased(order.head.user_id)
+
+    return _Source(partial(order_search_rows.walk, order_search.choose_terms(typed)), has)
+
+
+def _is_erased(user_id: UUID | None) -> bool:
+    user = user_rows.find(user_id) if user_id else None
+    return user is not None and user.state == ResourceState.DELETED
 
 
 def _with_reference(reference: str) -> _Source:

@@ -9,7 +9,7 @@ from store_manager.dao import product_details as product_detail_rows
 from store_manager.dao import scans as scanned_rows
 from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue.products import complete_indexes
-from store_manager.services.indexes import legacy_search
+from store_manager.services.indexes import indexed_resources, legacy_search, order_listings, order_search
 from store_manager.services.system import upgrades
 
 REMINDER = (
@@ -26,4 +26,14 @@ def finish() -> None:
             conditional.retry_until_response(partial(product_detail_rows.copy_details, product))
         conditional.retry_until_response(partial(complete_indexes, page.items))
         conditional.retry_until_response(partial(low_stock.fill_newer_lists, [one.product_id for one in page.items]))
+    if not upgrades.TO_1_5.is_finished_by_now():
+        _index_notes()
     upgrades.finish()
+
+
+def _index_notes() -> None:
+    """Let the orders of older servers be found by their notes."""
+    for page in scanned_rows.scan_orders():
+        for order in page.items:
+            if order.head.note and order_listings.INDEXED.is_listed(order):
+                conditional.retry_until_response(partial(indexed_resources.restore, order_search.list_note_rows(order)))

@@ -88,8 +88,8 @@
         {{ party(invoice.buyer, false) }}
       </ram:BuyerTradeParty>
       <ram:SellerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.order_number }}</ram:IssuerAssignedID></ram:SellerOrderReferencedDocument>
-      {%- if invoice.buyer_order_number %}
-      <ram:BuyerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.buyer_order_number }}</ram:IssuerAssignedID></ram:BuyerOrderReferencedDocument>
+      {%- if invoice.buyer_order_number or invoice.order_reference %}
+      <ram:BuyerOrderReferencedDocument><ram:IssuerAssignedID>{{ invoice.buyer_order_number or invoice.order_reference }}</ram:IssuerAssignedID></ram:BuyerOrderReferencedDocument>
       {%- endif %}
     </ram:ApplicableHeaderTradeAgreement>
     <ram:ApplicableHeaderTradeDelivery>

@@ -36,6 +36,7 @@ WAITING_FOR_1_4 = {
     "type:recount": {"closed_shift", "more_counted", "more_left", "next_counted_shift"},
 }
 WAITING_FOR_1_5 = {
+    "invoices": {"order_reference"},
     "order_addresses": {
         *("order_id", "address_id", "order_version", "created_at"),
         *("name", "street", "postcode", "city", "province", "country", "phone"),

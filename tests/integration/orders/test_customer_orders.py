@@ -1,13 +1,18 @@
 """At the counter: notes on lines, deposits and their papers, a customer who is named afterwards, and an even swap."""
 
 from decimal import Decimal
+from uuid import UUID
 
 import pytest
 
 from store_manager.controllers.mail.bodies import convert
+from store_manager.dao import indexes as index_rows
+from store_manager.dao import orders as order_rows
 from store_manager.models.order_search import OrderSearchTerm
 from store_manager.models.shop import LoyaltyRule
+from store_manager.services.indexes import order_listings, order_search
 from store_manager.services.system import upgrades
+from store_manager.services.upkeep import finishing_upgrades
 from tests.support import audits
 from tests.support.shop.invoices import BUYER, SELLER
 from tests.support.shop.sale_items import CARD, new_item, one, stock_of
@@ -122,7 +127,7 @@ def test_one_paper_shows_the_order_and_a_reprint_keeps_its_amounts(counter):
     reprint = paper(counter, order, "receipt.html?entry=1")
     assert [text in reprint for text in ("100.00", "60.00", "Chain")] == [True, True, False]
     assert details in paper(counter, order, "receipt.html")
-    counter.on(order, "slip.html", "GET", status=409)
+    counter.on(counter.on(order, "fulfilment"), "slip.html", "GET", status=409)
 
 
 def test_a_customer_who_is_named_afterwards_gets_the_points_of_that_time(counter):
@@ -193,3 +198,59 @@ def test_during_an_upgrade_only_an_offline_sale_may_have_what_older_servers_woul
         ]
         assert {one["code"] for one in refusals} == {"UPGRADE_UNFINISHED"}
         assert [api.sell(noted, sold_at=order["created_at"])["number"]] == numbers(api, "search=frameZ")
+
+
+def test_a_paid_order_has_a_slip_with_its_address_and_the_goods_that_are_left(counter):
+    lamp, shade = new_item(name="Lamp", quantity=5), new_item(name="Shade")
+    address = {"name": "Zoé <Roy>", "street": "Torstraße 8", "postcode": "10115", "city": "Berlin", "country": "DE"}
+    order = counter.place(lamp, shade, address=address | {"phone": "030 4711"}, pickup_at="2099-01-05T15:00:00Z")
+    printed = "Delivery: 2099-01-05 10:00 Deliver to: Zoé <Roy> Torstraße 8 10115 Berlin Germany 030 4711 Lamp"
+    assert printed in paper(counter, order, "slip.html")
+    counter.on(order, "payment", method="CARD")
+    counter.on(order, "fulfilment", items=[one(lamp), one(shade)])
+    counter.on(order, "cancellations", items=[one(lamp)])
+    assert f"{printed} | 3 Nothing left to pay" in paper(counter, order, "slip.html")
+    assert "Berlin Allemagne 030" in paper(counter, order, "slip.html?lang=fr")
+    assert "Berlin" not in paper(counter, order, "receipt.html")
+
+
+def test_every_paper_prints_the_reference(counter):
+    item = new_item(tax_class="zero")
+    order = counter.place(item, reference="WEB-1001")
+    assert "Reference: WEB-1001" in paper(counter, order, "slip.html")
+    counter.on(order, "payment", method="CARD")
+    counter.on(order, "fulfilment")
+    counter.on(order, "returns", items=[item])
+    for query in ("", "?entry=2"):
+        assert "Reference: WEB-1001" in paper(counter, order, f"receipt.html{query}")
+    issued = [counter.on(order, "invoices", buyer=BUYER), counter.on(order, "invoices", entry=2)]
+    counter.on(order, verb="PATCH", reference="WEB-1002")
+    for url in (f"/invoices/{invoice['number']}" for invoice in issued):
+        assert "Order reference | WEB-1001" in convert(counter.request("GET", f"{url}.html").text).text
+        assert (
+            "<ram:BuyerOrderReferencedDocument><ram:IssuerAssignedID>WEB-1001<"
+            in counter.request("GET", f"{url}.xml").text
+        )
+
+
+def test_an_order_is_found_by_its_present_note_until_its_customer_is_erased(api):
+    user_id = api.post("/users", {"name": "Ada"})["user_id"]
+    guest = api.place(new_item(), note="For Mme Lefèvre-Quint, call first")
+    sale = api.sell(new_item(), note="Lefèvre's gift", user_id=user_id, reference="KEPT2")
+    assert numbers(api, "search=lefevre") == [sale["number"], guest["number"]]
+    assert numbers(api, "search=QUINT mme") == [guest["number"]]
+    api.on(guest, verb="PATCH", note="For Ogunleye")
+    api.request("DELETE", f"/users/{user_id}")
+    found = [numbers(api, f"search={typed}") for typed in ("lefevre", "ogunleye", "KEPT2")]
+    assert found == [[], [guest["number"]], [sale["number"]]]
+
+
+def test_the_notes_that_older_servers_wrote_are_found_after_the_upgrade(api):
+    with unfinished_upgrade(upgrades.TO_1_5):
+        order = api.place(new_item(), note="Abernathy")
+        stored = order_rows.find(UUID(order["order_id"]))
+        index_rows.remove(order_search.rows_of(stored))
+        assert index_rows.find_missing(order_listings.INDEXED.required_rows_of(stored)) == []
+        assert numbers(api, "search=Abernathy") == []
+        finishing_upgrades.finish()
+        assert numbers(api, "search=Abernathy") == [order["number"]]
