@@ -171,3 +171,30 @@ def test_another_size_is_swapped_evenly_after_the_sale_price_has_ended(page, sit
     page.click("Save the exchange")
     page.see("The exchange is recorded")
     assert booked(site, large)["total"] == sale["total"]
+
+
+def test_an_order_is_delivered_to_its_customers_address_until_that_is_changed(page, site):
+    lamp = site.product()
+    zoe = site.post("/users", {"name": f"Zoé {unique_word()}", "street": "8, rue Neuve", "city": "Laval"})
+    page.sign_in("clerk")
+    open_counter(page)
+    scan(page, lamp["barcode"])
+    page.click("More")
+    page.click("Customer order")
+    page.type(zoe["name"])
+    page.click(zoe["name"])
+    page.click("Add a delivery address")
+    page.fill("Phone", "514 555-0142")
+    page.click("Save")
+    page.see(f"Deliver to {zoe['name']}, 8, rue Neuve, Laval")
+    page.click("Save the order")
+    page.click("Orders")
+    page.see("To deliver")
+    page.click(booked(site, lamp)["number"])
+    page.click("Change")
+    page.fill("City", "Longueuil")
+    page.check("order-address")
+    page.click("Save")
+    page.see("Longueuil")
+    page.click("Print the slip")
+    assert find_missing(["8, rue Neuve Longueuil 514 555-0142"], printed(page)) == []

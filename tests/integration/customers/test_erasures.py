@@ -75,8 +75,10 @@ def test_only_tax_records_keep_the_words_of_an_erased_customer(api, customer, da
     api.call("POST", "/batches/customers", lines=[{"email": customer.email, "name": f"Dr {word}son"}] * 2, status=207)
     api.call("PATCH", customer.url, name=f"Ada {word}", phone=word, tax_exemption=word)
     customer.buy(user_id=customer.user_id)
+    address = dict.fromkeys(("name", "street", "city", "phone"), word)
+    api.on(api.place(customer.item, user_id=customer.user_id, address=address), verb="DELETE")
     listed = set(personal_data.KEPT).union(*personal_data.ERASED)
-    assert {"users", "claims", "search_terms", "mails"} <= customer.find_tables(database) <= listed
+    assert {"users", "claims", "search_terms", "mails", "order_addresses"} <= customer.find_tables(database) <= listed
     customer.erase()
     assert customer.find_tables(database) == {"invoices", "orders"}
     customer.erase(404)

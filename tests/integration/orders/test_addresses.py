@@ -5,6 +5,7 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from store_manager import clocks
 from store_manager.controllers.orders import order_inputs, orders
 from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
@@ -15,6 +16,8 @@ from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.models import OrderAddress, OrderRow
 from store_manager.services.orders import address_expiry, addresses
 from store_manager.services.recovery import recovery
+from store_manager.services.till_records import lost_orders, seals
+from store_manager.services.till_records.records import Record
 from tests.support.load.dying_servers import AT_ONCE
 from tests.support.races import follow_once
 from tests.support.shop.sale_items import new_item, one
@@ -127,6 +130,23 @@ def test_the_audit_deletes_what_an_old_backup_brings_back(api, travel):
     ]
     assert {(one.code, one.repaired) for one in found} == {("PERSONAL_DATA_LEFT", True)}
     assert list_cities(order["order_id"]) == list_cities(str(without_order)) == []
+
+
+def test_a_tills_record_has_no_address_and_brings_back_no_replaced_one(api):
+    order = api.place(new_item(), address=ADDRESS)
+    stored, restored_at = order_rows.find(UUID(order["order_id"])), clocks.now()
+    assert b"Lyon" not in seals.unseal(Record(restored_at, order=stored).seal())
+
+    def bring_back(version):
+        lost = stored.replace(address_id=uuid4(), version=version)
+        lost_orders.bring_back(lost, Record(restored_at, order=lost), restored_at)
+
+    bring_back(10)
+    assert "Enter it again" in api.on(order, "address", "GET", status=404)["detail"]
+    assert "The address is missing." in api.request("GET", f"/orders/{order['order_id']}/slip.html?lang=en").text
+    api.on(order, "address", "PUT", **ADDRESS | {"city": "Bron"})
+    bring_back(20)
+    assert api.on(order, "address", "GET")["city"] == "Bron"
 
 
 @pytest.mark.usefixtures("during_upgrade_to_1_5")

@@ -15,11 +15,6 @@ def set_address(shop):
     return Call(url, ADDRESS, OTHER_PARTS, read=url)
 
 
-@case("remove_address")
-def remove_address(shop):
-    return Call(f"{shop.order(shop.product(9), address=ADDRESS)}/address")
-
-
 @case("place_order")
 def order_with_address(shop):
     user_id = shop.user()

@@ -35,7 +35,7 @@ from tests.support.effects import (
     sales,
     suppliers,
 )
-from tests.support.effects.addresses import order_with_address
+from tests.support.effects.addresses import ADDRESS, order_with_address
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.excess_deposits import shrink
 from tests.support.effects.suppliers import supplier
@@ -182,6 +182,7 @@ def correct_a_serial_number(shop):
     return Call(url, {"line_notes": [{"line": 0, "note": "Frame 8"}]})
 
 
+case("remove_address")(lambda shop: Call(f"{shop.order(shop.product(9), address=ADDRESS)}/address"))
 case("place_order-address")(order_with_address)
 
 

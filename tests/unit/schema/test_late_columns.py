@@ -22,7 +22,7 @@ from store_manager.settings import Settings
 UNFIXED = ("4.1.10",) * 3
 
 CREATED_WIDE = {
-    "invoices": "lines reductions taxes",  # the table was created with them
+    "invoices": "lines reductions taxes total",  # the table was created with them
     "products": """
         barcode barcodes category change_id copied_json cost created_at currency description details_json family
         low_stock_at name open_price option_names options pack_size pending_barcode photo_id price price_per prices

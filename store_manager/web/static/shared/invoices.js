@@ -38,9 +38,9 @@ export const usesInvoices = () => Boolean(shop()?.street);
 const detailField = (name, required) => h(Field, { name, label: t(name), maxLength: LENGTHS[name], required });
 
 /** Return the fields of an address, without its country. @param {boolean} required */
-export const addressFields = (required) => [
+export const addressFields = (required, { needsPostcode = required } = {}) => [
   detailField("street", required),
-  detailField("postcode", required),
+  detailField("postcode", needsPostcode),
   detailField("city", required),
   detailField("province", false),
 ];

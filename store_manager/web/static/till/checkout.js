@@ -213,15 +213,15 @@ export function sell(till, payments, paid) {
   });
 }
 
-/** Reserve the basket, by default at the till's location. @param {Till} till */
-export function keepForPickUp(till, location = till.namedLocation) {
+/** Reserve the basket, by default at the till's location. @param {Till} till @param {string | undefined} [location] @param {import("../shared/orders/address-lines.js").Address} [address] */
+export function keepForPickUp(till, location = till.namedLocation, address = undefined) {
   const { cart, places } = till;
   const { basket, priced } = basketAt(till, location ?? till.location);
   const slip = { ...slipOf(basket, priced, [], places), points: 0, pickupLocation: location };
-  const pickup = { customer: basket.customer?.name, at: basket.pickupAt, note: basket.note };
+  const pickup = { customer: basket.customer?.name, at: basket.pickupAt, note: basket.note, address };
   /** @param {import("./shortages.js").Flag} flag */
   function send(flag) {
-    const body = { ...orderRequestOf(basket, priced, places), location, ...flag };
+    const body = { ...orderRequestOf(basket, priced, places), location, address, ...flag };
     return submit(till, { at: now().toISOString(), path: "/orders", body, slip, pickup }, body);
   }
   if (!till.isOnline && till.may("adjust_stock")) {

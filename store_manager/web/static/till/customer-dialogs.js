@@ -14,6 +14,7 @@ import { texts } from "../ui/texts.js";
 import { AccountLine } from "./account.js";
 import { basketAt, keepForPickUp } from "./checkout.js";
 import { iconButton } from "./icons.js";
+import { useOrderAddress } from "./order-address.js";
 import { describeShortages } from "./shortages.js";
 
 /**
@@ -114,6 +115,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
   const { cart } = till;
   const { customer, pickupAt } = cart.basket;
   const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
+  const delivery = useOrderAddress(cart.basket);
   const [typedDeposit, setDeposit] = useState("");
   const fields = useRef(/** @type {HTMLDivElement | null} */ (null));
   const location = elsewhere ?? till.location;
@@ -138,7 +140,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
     }
     const deposit = readDeposit(till, typedDeposit, total);
     cart.agreedShortages = shortages;
-    const saleId = await keepForPickUp(till, elsewhere);
+    const saleId = await keepForPickUp(till, elsewhere, delivery.address);
     onClose();
     const order = till.outbox.sales.find(({ id }) => id === saleId)?.order;
     if (deposit && order) {
@@ -152,6 +154,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
   const action = t(Number(parseMoney(typedDeposit)) > 0 ? "to_deposit" : "save_order");
   return (
     choice.newCustomer ||
+    delivery.form ||
     h(
       Dialog,
       { title: `${t("keep_for_pickup")} · ${money(total)}`, onClose },
@@ -161,10 +164,15 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
         shortages.length > 0 &&
           h(Notice, { kind: "warn" }, [...describeShortages(till, shortages), t("order_anyway_text")].join(" ")),
         choice.chooser,
+        delivery.line,
         h(
           "div",
           { class: "pickup-fields" },
-          field(orders("pickup_day"), { type: "date", defaultValue: pickup.day }, (day) => changePickup({ day })),
+          field(
+            orders(delivery.address ? "delivery_day" : "pickup_day"),
+            { type: "date", defaultValue: pickup.day },
+            (day) => changePickup({ day }),
+          ),
           field(orders("pickup_time"), { type: "time", defaultValue: pickup.time }, (time) => changePickup({ time })),
         ),
         noteField(cart),

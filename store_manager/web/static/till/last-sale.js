@@ -3,6 +3,7 @@
 import { openPrintDialog, printDocument } from "../shared/equipment/printer.js";
 import { InvoiceButton } from "../shared/invoices.js";
 import { priceText } from "../shared/measures.js";
+import { linesOf } from "../shared/orders/address.js";
 import { methodName } from "../shared/orders/labels.js";
 import { showPickup } from "../shared/orders/pickup.js";
 import { GiftReceipt, printMarked, printOrder, printReceipt } from "../shared/orders/printing.js";
@@ -148,8 +149,11 @@ export function LastSale({ till, sale, isCopy }) {
       [
         pickup.customer,
         pickup.at &&
-          texts("orders")("pickup_at", { time: showPickup(pickup.at, slip.pickupLocation ?? till.location) }),
+          texts("orders")(pickup.address ? "delivery_at" : "pickup_at", {
+            time: showPickup(pickup.at, slip.pickupLocation ?? till.location),
+          }),
         pickup.note,
+        ...(pickup.address ? [texts("orders")("address"), ...linesOf(pickup.address)] : []),
       ].map((text) => text && h("p", null, text)),
     h(SlipLines, { till, sale }),
     h(

@@ -5,7 +5,7 @@ import { noteErased } from "../../shared/erasures.js";
 import { ADDRESS } from "../../shared/invoices.js";
 import { isSale } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
-import { call, Refused, versionOf } from "../../ui/api.js";
+import { call, download, Refused, versionOf } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { date, money } from "../../ui/formats.js";
 import { returnTo } from "../../ui/list/address.js";
@@ -65,6 +65,8 @@ function CustomerPage({ user, reload }) {
   const credit = useLoad(() => findCredit(user_id), []);
   const hasPoints = Boolean(points.data?.points || points.error || shop()?.loyalty);
 
+  const exportAddresses = () => download(`/users/${user_id}/addresses`, {}, `${user.name}.csv`);
+
   async function erase() {
     // The warnings must not depend on what has loaded so far.
     const [card, balance] = await Promise.all([
@@ -110,6 +112,7 @@ function CustomerPage({ user, reload }) {
       menu: [
         accountProps && accountEntries(accountProps),
         points.data && voiding(points.data, points.reload),
+        may("list_addresses") && h(Action, { run: exportAddresses }, t("export_addresses")),
         may("delete_user") && h(Action, { class: "danger", run: erase }, t("erase")),
       ],
       figures: [

@@ -1,6 +1,7 @@
 // One sale. Money changes hands only at the till, which knows its drawer.
 
 import { titleOf } from "../../shared/invoices.js";
+import { OrderAddress } from "../../shared/orders/address.js";
 import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js";
 import { collected, OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
@@ -44,7 +45,11 @@ export function Sale({ id }) {
         figures: figuresOf(order),
       },
       order.flags.length > 0 && h(Flags, { order, onReviewed: load.reload }),
-      columns(h(OrderDetails, { order, view: "sales" }), [h(Buyer, { order }), h(Details, { order })]),
+      columns(h(OrderDetails, { order, view: "sales" }), [
+        h(Buyer, { order }),
+        h(OrderAddress, { order, onChanged: load.reload }),
+        h(Details, { order }),
+      ]),
     ),
   );
 }

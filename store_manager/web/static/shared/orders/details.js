@@ -44,7 +44,9 @@ export function OrderDetails({ order, view }) {
 
 /** The goods with their totals, and what there is to know about their pick-up. @param {{ order: Order }} props */
 export function OrderGoods({ order }) {
-  const pickup = order.pickup_at && t("pickup_at", { time: showPickup(order.pickup_at, order.location) });
+  const pickup =
+    order.pickup_at &&
+    t(order.has_address ? "delivery_at" : "pickup_at", { time: showPickup(order.pickup_at, order.location) });
   return h(
     "div",
     { class: "card order-card" },

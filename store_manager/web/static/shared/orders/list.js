@@ -103,7 +103,16 @@ const totalOf = (order) => money(order.lines.length ? order.total : `-${order.re
 
 /** @param {Order} order */
 export const marksOf = (order) =>
-  h("span", { class: "order-marks" }, markOf(order), " ", isOpen(order) && readinessMark(order.waiting));
+  h(
+    "span",
+    { class: "order-marks" },
+    markOf(order),
+    " ",
+    isOpen(order) && [
+      readinessMark(order.waiting),
+      order.has_address && [" ", h("span", { class: "mark" }, t("to_deliver"))],
+    ],
+  );
 
 /** @param {Order} order */
 const placeOf = ({ location }) => h("span", { class: "order-place" }, locationName(location));
@@ -118,9 +127,11 @@ function whenOf({ created_at }) {
   return `${day.slice(0, 4) === now.slice(0, 4) ? dayAndMonth(day) : date(day)}, ${time(created_at)}`;
 }
 
-/** @param {Pick<Order, "status" | "pickup_at" | "location">} order */
-export const pickupOf = ({ status, pickup_at, location }) =>
-  isOpen({ status }) && pickup_at && t("pickup_at", { time: showPickup(pickup_at, location) });
+/** @param {Pick<Order, "status" | "pickup_at" | "location" | "has_address">} order */
+export const pickupOf = ({ status, pickup_at, location, has_address }) =>
+  isOpen({ status }) &&
+  pickup_at &&
+  t(has_address ? "delivery_at" : "pickup_at", { time: showPickup(pickup_at, location) });
 
 /** @param {Order} order */
 const nameLines = ({ lines }) =>

@@ -72,7 +72,7 @@ export const printReceipt = (order_id, entry, options) =>
     ...options,
   });
 
-/** Print an order that is not fully paid. Each version has its own original. @param {string} order_id */
+/** Print the slip of an open order. Each version has its own original. @param {string} order_id */
 export const printOrder = (order_id, version = "") =>
   printPaper(`${order_id} slip ${version}`, `/orders/${order_id}/slip.html`);
 

@@ -31,7 +31,7 @@ const STOCK_PAGES_AT_ONCE = 5;
 /** @param {Schema<"Order"> | Schema<"OrderSummary">} order */
 function summaryOf(order) {
   const { order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name } = order;
-  const { currency, total, paid, due, refunded } = order;
+  const { currency, total, paid, due, refunded, has_address } = order;
   const lines = order.lines.map(({ name, unit, quantity, handed_over, given_up }) => ({
     name,
     unit,
@@ -41,7 +41,7 @@ function summaryOf(order) {
   }));
   return {
     ...{ order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name },
-    ...{ currency, total, paid, due, refunded, lines },
+    ...{ currency, total, paid, due, refunded, has_address, lines },
   };
 }
 

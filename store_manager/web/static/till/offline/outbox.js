@@ -34,7 +34,7 @@ import { sendFormer } from "./former-page.js";
  * @property {string} [problem] Why the server refused it, in the server's words.
  * @property {string} [problemCode]
  * @property {string | null} [email] The address of its customer, until the sale is booked.
- * @property {{customer?: string, at: string, note: string} | null} [pickup] For the slip of an order, until it is booked.
+ * @property {{customer?: string, at: string, note: string, address?: import("../../shared/orders/address-lines.js").Address | undefined} | null} [pickup] For the slip of an order, until it is booked.
  * @property {import("./receipt-mails.js").WaitingMail} [mail]
  * @property {Booked} [order]
  */
@@ -255,7 +255,7 @@ export class Outbox {
 }
 
 /**
- * A booked sale keeps only its slip: its request may contain the code of a gift card that paid.
+ * A booked sale keeps only its slip: its request may contain an address, or the code of a gift card that paid.
  * @param {Booked} order
  * @returns {Partial<Sale>}
  */

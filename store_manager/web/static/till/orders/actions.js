@@ -56,6 +56,9 @@ export function listActions(till, order, begin) {
     status === "PAID" && isHere && may("place_order") && till.mayAsk("give_up_items") && step("swap"),
     isUnpaid && isHere && may("change_items") && action("change_items", () => till.changeOrder(order)),
     isUnpaid && may("print_order") && action("print_order", () => printOrder(order_id, versionOf(order))),
+    status === "PAID" &&
+      may("print_order") &&
+      action("print_packing_slip", () => printOrder(order_id, versionOf(order))),
     hasReceipt && may("print_receipt") && action("print_receipt", () => printReceipt(order_id, undefined, { copy })),
     ...(isOwn ? listCorrections(order, till.mayAsk("set_customer")).map(step) : []),
     hasMoneyLeft && till.mayAsk("return_items") && step("refund"),

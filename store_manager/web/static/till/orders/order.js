@@ -1,6 +1,7 @@
 // One order at the till, with the steps that its status allows.
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
+import { OrderAddress } from "../../shared/orders/address.js";
 import { CORRECTIONS, targetOf } from "../../shared/orders/corrections.js";
 import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
@@ -175,7 +176,11 @@ export function OrderPage({ till, id, deposit }) {
         { ...head, note: dateTime(order.created_at) },
         rare.map((action) => drawAction(action, action.name === "cancel" ? "danger" : "quiet")),
       ),
-      h(Panes, { next: nextPane, rest: h(OrderCards, { till, order }) }, h(OrderDetails, { order, view: "orders" })),
+      h(
+        Panes,
+        { next: nextPane, rest: [h(OrderAddress, { order, onChanged: load.reload }), h(OrderCards, { till, order })] },
+        h(OrderDetails, { order, view: "orders" }),
+      ),
       step &&
         h(
           Dialog,
