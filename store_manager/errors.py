@@ -354,6 +354,12 @@ class CustomerOwes(Conflict):
     code = "CUSTOMER_OWES"
 
 
+class OrdersOpen(Conflict):
+    """Open orders depend on the product or the customer. `details["orders"]` names them."""
+
+    code = "ORDERS_OPEN"
+
+
 class ShiftClosed(Conflict):
     """The shift is already closed."""
 

@@ -63,7 +63,7 @@ _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
     *changeable_columns(OrderRow),
     *("address_id", "user_id", "customer_set_at", "has_late_points"),
-    *("customer_changes", "has_cleared_notes"),
+    *("customer_changes", "has_cleared_notes", "promises"),
 )
 _PUT = {
     name: prepare(
@@ -84,6 +84,8 @@ _PUT = {
 """For each map, the write of one item. It is only sent in a batch with a condition on `version`."""
 _SET_EDIT = prepare(OrderRow.objects.filter(order_id=param()).update(edit_id=param()))
 """Likewise only sent in such a batch."""
+_SET_PROMISES = prepare(OrderRow.objects.filter(order_id=param()).update(promises=param()))
+"""Likewise."""
 _SETTLE = prepare(OrderRow.objects.filter(order_id=param()).iff(version=param()).update(settled=True))
 _REPLACE_VALUES = prepare(
     OrderRow.objects.filter(order_id=param()).iff(version=param(), stock_values=param()).update(stock_values=param())
@@ -301,6 +303,22 @@ def change_lines(
     elif step_key:
         added["step_keys"] = {f"items {first.version + 1}": step_key}
     return _advance(Order((first, *lines[1:])), changed, added, entries, others=others)
+
+
+def begin_increase(
+    order: Order, empty_lines: Sequence[OrderRow], promises: Sequence[tuple[UUID, datetime, int]], *, at: datetime
+) -> Order | None:
+    """Note that an order is about to reserve more; return the new, unsettled order, or None if the order has changed.
+
+    It gets the `empty_lines` in addition to its own. The `promises` replace its own, unless there are none.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    others = [_replace_line(line) for line in empty_lines]
+    if promises:
+        order = order.replace(promises=[tuple(one) for one in promises])
+        others.append(_SET_PROMISES.part(order.head))
+    return _advance(Order((*order.lines, *empty_lines)), {"updated_at": at}, {}, others=others)
 
 
 def overwrite(stored: Order, later: Order) -> bool:

@@ -95,7 +95,7 @@ def _name_columns(fields: Fields, rows: tuple[str, ...], prefix: str | None = No
     for name, field in fields.items():
         if rows and name == rows[0]:
             yield from _name_columns(field.container.model, rows[1:], _prefix_inside(name, prefix))
-        elif name not in (NEXT, PROGRESS):
+        elif name not in (NEXT, PROGRESS) and getattr(field, "is_in_tables", True):
             yield (prefix or "") + name
 
 

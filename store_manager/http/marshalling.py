@@ -38,10 +38,11 @@ def _split(fields: Mapping[str, restx.Raw]) -> tuple[dict[str, restx.Raw], Conve
     """Return the fields that every response has, and the reader of the attribute that the others name in `only_with`.
 
     An object without a value in that attribute does not pay for these fields. Its response omits them, except for
-    the required ones, which have their value `otherwise`.
+    the required ones, which have their value `otherwise`. `only_with` may also be a function of the object.
     """
     usual = {name: field for name, field in fields.items() if not hasattr(field, "only_with")}
-    return usual, next((attrgetter(field.only_with) for name, field in fields.items() if name not in usual), None)
+    source = next((field.only_with for name, field in fields.items() if name not in usual), None)
+    return usual, attrgetter(source) if isinstance(source, str) else source
 
 
 def _blank_of(fields: Mapping[str, restx.Raw]) -> dict[str, Any]:

@@ -135,6 +135,7 @@ PROBLEM_TYPES: dict[str, ProblemType] = {
     ),
     "INSUFFICIENT_BALANCE": ProblemType(409, "The card or drawer holds too little", "`detail` says what is left."),
     "CUSTOMER_OWES": ProblemType(409, "The account is not settled", "First take a payment, write off or pay out."),
+    "ORDERS_OPEN": ProblemType(409, "Open orders depend on it", "First hand over or cancel the `orders`."),
     "SHIFT_CLOSED": ProblemType(409, "The shift is already closed", "`GET /tills` names the open shift."),
     "IDEMPOTENCY_KEY_IN_USE": ProblemType(
         409, "The first request with this key is still being processed", "Retry after a short pause.", retry_after_s=2
@@ -257,6 +258,13 @@ SHORT_LINE = Representation(
         "available": WholeField(required=True, description="Units that can be sold, sent or received", example=1),
     },
 )
+OPEN_ORDER = Representation(
+    "OpenOrder",
+    {
+        "order_id": IdField(required=True, description="The order's id"),
+        "number": TextField(required=True, description="Its short number", example="1Y7T-TPYS"),
+    },
+)
 PROBLEM_CODE = vocabularies.declare("ProblemCode", PROBLEM_TYPES)
 PROBLEM = Representation(
     "Problem",
@@ -275,6 +283,7 @@ PROBLEM = Representation(
         ),
         "errors": restx.List(restx.Nested(FIELD_ERROR.model), description="Every invalid field"),
         "lines": restx.List(restx.Nested(SHORT_LINE.model), description="Every line that asks for too many units"),
+        "orders": restx.List(restx.Nested(OPEN_ORDER.model), description="With `ORDERS_OPEN`: the oldest 20 of them"),
         "product_id": IdField(description="With `SKU_TAKEN` and `BARCODE_TAKEN`: the product that has it"),
         "user_id": IdField(description="With `EMAIL_TAKEN`: the user who has it, unless your role is `webshop`"),
         "supplier_id": IdField(description="With `SUPPLIER_EXISTS`: the supplier that has the name"),

@@ -45,7 +45,8 @@ ROLL_FORWARD_REASON = declare(
 )
 MAIL_STATUS = declare("MailStatus", mails.STATUSES)
 MAIL_KIND = declare(
-    "MailKind", (mails.RECEIPT, mails.PURCHASE_ORDER, invoices.INVOICE, invoices.CREDIT_NOTE, invoices.QUOTE)
+    "MailKind",
+    (mails.RECEIPT, mails.PURCHASE_ORDER, invoices.INVOICE, invoices.CREDIT_NOTE, invoices.QUOTE, mails.ORDER_READY),
 )
 INVOICE_KIND = declare("InvoiceKind", (invoices.INVOICE, invoices.CREDIT_NOTE))
 EXEMPTION_KIND = declare("ExemptionKind", invoices.EXEMPTION_KINDS)

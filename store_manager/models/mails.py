@@ -10,7 +10,7 @@ from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import hidden, shown, staff_name
 from store_manager.models.text_enums import TextEnum
 
-RECEIPT, PURCHASE_ORDER = "RECEIPT", "PURCHASE_ORDER"
+RECEIPT, PURCHASE_ORDER, ORDER_READY = "RECEIPT", "PURCHASE_ORDER", "ORDER_READY"
 """The kinds of mail, beside those of `store_manager.models.invoices`."""
 
 
@@ -44,7 +44,11 @@ class Mail(VersionedModel):
     __options__ = _OPTIONS
 
     mail_id = shown(columns.UUID(partition_key=True), "The mail's id")
-    kind = shown(columns.Text(required=True), "RECEIPT, PURCHASE_ORDER, INVOICE, CREDIT_NOTE or QUOTE", example=RECEIPT)
+    kind = shown(
+        columns.Text(required=True),
+        "RECEIPT, PURCHASE_ORDER, INVOICE, CREDIT_NOTE, QUOTE or ORDER_READY",
+        example=RECEIPT,
+    )
     document_id = shown(columns.UUID(required=True), "The order, purchase order or saved quote; otherwise random")
     address = shown(columns.Text(), "The recipient's address", name="to", example="jd@example.ca")
     subject = shown(columns.Text(), "The subject", example="Receipt 7KQ4-M2XD")

@@ -23,6 +23,7 @@ from cassandra.cqlengine.usertype import UserType
 
 from store_manager.models.base import TABLE_OPTIONS, StoreModel, VersionedModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, writable
+from store_manager.models.frozen_columns import FrozenList
 from store_manager.models.handovers import (
     NOTHING,
     Handover,
@@ -42,7 +43,6 @@ from store_manager.models.order_money import (
     read_terms,
     sum_taxes,
 )
-from store_manager.models.stocks import FrozenList
 from store_manager.models.text_enums import TextEnum
 
 if TYPE_CHECKING:
@@ -152,7 +152,7 @@ class OrderRow(VersionedModel):
 
     __table_name__ = "orders"
     __written_by__ = "store_manager.services.orders.lifecycle"
-    __keeps_null__ = frozenset({"customer_changes"})
+    __keeps_null__ = frozenset({"customer_changes", "promises"})
 
     order_id = shown(columns.UUID(partition_key=True), "The order's id")
     line = hidden(columns.SmallInt(primary_key=True))
@@ -244,6 +244,10 @@ class OrderRow(VersionedModel):
     """
     indexes_payments = hidden(columns.Boolean(static=True))
     """Whether the references of its payments are in the search index. Servers before 1.4.0 do not write them there."""
+    promises: columns.List[tuple[UUID, datetime, int]] = hidden(
+        FrozenList(columns.Tuple(columns.UUID(), columns.DateTime(), columns.BigInt()), static=True, default=None)
+    )
+    """When units were added to the order, oldest first, as `services.documents.promises.Promise`."""
     deposit_totals = hidden(columns.Map(columns.SmallInt(), columns.Decimal(), static=True))
     """For each entry after which the items were changed, the total that its receipt shows."""
     customer_set_at = hidden(columns.DateTime(static=True))

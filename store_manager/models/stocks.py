@@ -18,13 +18,14 @@ The key column `product_id` holds a `StockId`, which is the product's id only at
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, Any, NamedTuple, NewType
+from typing import TYPE_CHECKING, NamedTuple, NewType
 from uuid import UUID, uuid5
 
 from cassandra.cqlengine import columns
 
 from store_manager.models.base import MAX_QUANTITY, QUICK_READ_OPTIONS, StoreModel
 from store_manager.models.exposure import hidden, on_create, shown, staff_name
+from store_manager.models.frozen_columns import FrozenList, FrozenMap
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Cost
 from store_manager.models.text_enums import TextEnum
@@ -133,22 +134,6 @@ class StockPlace(NamedTuple):
     def stock_id(self) -> StockId:
         """The id of the stock."""
         return stock_id_of(self.product_id, self.location)
-
-
-class FrozenMap(columns.Map):
-    """A map that is written whole. Cassandra sorts it by its name, so it is no late column in a wide table."""
-
-    def __init__(self, key_type: columns.Text, value_type: columns.Tuple) -> None:
-        super().__init__(key_type, value_type)
-        self._freeze_db_type()
-
-
-class FrozenList(columns.List):
-    """A list that is written whole, for the same reason."""
-
-    def __init__(self, value_type: columns.Column, **options: Any) -> None:
-        super().__init__(value_type, **options)
-        self._freeze_db_type()
 
 
 class StockPartition(StoreModel):

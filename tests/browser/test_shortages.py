@@ -185,3 +185,30 @@ def test_an_exchange_and_a_changed_order_take_what_is_sold_out(page, site):
     page.click("Order anyway")
     page.see(f"Waiting for: 1 \u00d7 {pot['name']}")
     assert booked(site, pot)["order_id"] == order["order_id"]
+
+
+def test_a_delivery_says_for_whom_to_put_goods_aside_and_the_till_shows_the_ready_order(page, site):
+    mower = site.product(0)
+    karim = site.post(
+        "/users", {"name": "Karim Haddad", "phone": "514 555-0102", "email": f"{mower['sku']}@example.ca"}
+    )
+    order = site.post("/orders", {"items": items(mower, 2), "user_id": karim["user_id"], "allow_short": True})
+    page.open(f"/office#/stock/{mower['product_id']}")
+    page.click("Receive")
+    page.type("1" + Keys.ENTER)
+    page.see("Put aside for customers", "Karim Haddad", "Waiting for goods")
+    page.check("put-aside")
+    page.click("Done")
+
+    page.open("/office#/delivery")
+    page.fill("Scan a barcode", mower["barcode"] + Keys.ENTER)
+    page.field(f"Quantity of {mower['name']}")
+    page.click("Save the delivery")
+    page.see("Put aside for customers", "514 555-0102", "Ready", "Print the slip", "E-mail that it is ready")
+
+    page.open(f"/counter#/orders/{order['order_id']}")
+    page.see("514 555-0102", "E-mail that it is ready")
+    assert page.driver.execute_script("return document.querySelector('main a[href^=tel]').href") == "tel:514555-0102"
+    page.wait(
+        lambda: page.driver.execute_script("return document.querySelector('#tab-orders [title^=Ready]')"), "the badge"
+    )

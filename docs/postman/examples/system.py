@@ -14,6 +14,15 @@ MAILS = (
     Example("mail_saved_quote", body=TO, needs=MAIL),
     Example("mail_receipt", "{{sale_id}}", body=TO, needs=MAIL),
     Example(
+        "place_order",
+        name="Place an order to be picked up",
+        body={"items": teas(1)},
+        saves={"ready_order_id": "answer.order_id"},
+        needs=MAIL,
+    ),
+    Example("mail_order_ready", "{{ready_order_id}}", body=TO, needs=MAIL),
+    Example("cancel_order", "{{ready_order_id}}", name="Cancel the order that nobody has picked up", needs=MAIL),
+    Example(
         "issue_invoice",
         "{{web_order_id}}",
         name="Issue an invoice to the order's customer",

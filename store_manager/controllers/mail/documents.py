@@ -5,19 +5,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 from uuid import uuid4
 
-from store_manager.controllers.mail import bodies
+from store_manager.controllers.mail import bodies, ready_orders
 from store_manager.controllers.money.receipts import respond_with_page
 from store_manager.controllers.orders import invoice_documents
 from store_manager.controllers.orders import quotes as saved_quotes
 from store_manager.controllers.purchasing import printed_orders
 from store_manager.errors import FieldError, RequestInvalid, UserNotFound
 from store_manager.http.contexts import store
-from store_manager.models.mails import PURCHASE_ORDER, RECEIPT
+from store_manager.models.mails import ORDER_READY, PURCHASE_ORDER, RECEIPT
 from store_manager.services.catalogue import suppliers
 from store_manager.services.customers import users
 from store_manager.services.mail import messages
 from store_manager.services.money import receipts
-from store_manager.services.orders import invoices, lifecycle, quotes
+from store_manager.services.orders import invoices, lifecycle, quotes, waiting
 from store_manager.services.purchasing.purchases import PURCHASE_ORDERS
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
@@ -40,6 +40,21 @@ def compose_receipt(
     page = respond_with_page(receipt, {"lang": language, "paper": "a4"}).get_data(as_text=True)
     recipient = _address_customer(order.head.user_id, to)
     return _describe(page, language, receipt.shop.name) | recipient | {"kind": RECEIPT, "document_id": order_id}
+
+
+def compose_order_ready(order_id: UUID, to: str | None = None, lang: str | None = None) -> dict[str, Any]:
+    """Return the columns of the mail that says that an order is ready.
+
+    Raises `UpgradeUnfinished`, `OrderNotFound`, `OrderStateConflict`, `RequestInvalid`.
+    """
+    upgrades.TO_1_5.require_finished("The e-mail that an order is ready")
+    order = lifecycle.get(order_id)
+    waiting.require_open_and_ready(order)
+    settings = shop.current()
+    language = lang or settings.language
+    recipient = _address_customer(order.head.user_id, to)
+    page = ready_orders.render(order, language, store().timezone)
+    return _describe(page, language, settings.name) | recipient | {"kind": ORDER_READY, "document_id": order_id}
 
 
 def compose_invoice(number: str, to: str | None = None, lang: str | None = None) -> dict[str, Any]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from store_manager.controllers.shop.location_fields import LocationField
+from store_manager.controllers.stock.put_aside import PUT_ASIDE, with_orders
 from store_manager.errors import field_error
 from store_manager.http import vocabularies
 from store_manager.http.fields import CostField, DayField, IdField, TextField, WholeField
@@ -13,6 +14,7 @@ from store_manager.http.shared_fields import list_of
 from store_manager.models.base import MAX_QUANTITY
 from store_manager.models.consignments import MAX_LINES, STATUSES, ConsignmentRow
 from store_manager.services.indexes.consignment_listings import OPEN
+from store_manager.services.orders import arrived_goods
 from store_manager.services.orders.numbers import read_number
 from store_manager.services.purchasing import queries
 from store_manager.services.purchasing.steps import DraftDetails, Item
@@ -131,8 +133,14 @@ def represent(name: str, id_name: str, own: Fields, line: Fields, step: Fields, 
         "created_by": shown_fields(ConsignmentRow, only=("made_by",), under="head")["made_by"],
         "items": list_of(Representation(f"{name}Line", line), "One for each product", attribute="line_list"),
         "steps": list_of(Representation(f"{name}Step", of_step), "What was done after the draft, oldest first"),
+        **PUT_ASIDE,
     }
     return Representation(name, fields, version="head.version")
+
+
+def show_arrival(consignment: Consignment) -> object:
+    """Return a consignment whose goods have just arrived, with the customers' orders that they are for."""
+    return with_orders(consignment, lambda: arrived_goods.count_last_arrival(consignment))
 
 
 def find_page(kind: str, query: dict[str, Any]) -> Page[Consignment]:

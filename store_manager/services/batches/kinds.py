@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections import Counter
 from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import partial
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.batches import BatchLine
     from store_manager.models.products import Product
+    from store_manager.models.stocks import StockPlace
     from store_manager.services.batches.lines import Line
 
 MAX_NOTE = 500
@@ -103,6 +105,10 @@ class Kind(ABC):
     def do(self, batch: Batch, line: Line) -> str:
         """Do a planned line, or find that it was done; return its outcome."""
 
+    def count_arrived(self, batch: Batch, lines: list[Line]) -> Counter[StockPlace]:  # noqa: ARG002 - most deliver nothing
+        """Return the units that these done lines have delivered to each stock."""
+        return Counter()
+
     def undo_together(self, batch: Batch, lines: list[Line]) -> None:  # noqa: B027 - most lines stand alone
         """Reverse those of these lines that share a write, and note them as `CHANGED`. Raises no `StoreError`."""
 
@@ -122,6 +128,11 @@ class RoutedKind(Kind):
     ) -> None:
         self._may_repeat = may_repeat
         self._is_first, self._first, self._other = is_first, first, otherwise
+
+    def count_arrived(self, batch: Batch, lines: list[Line]) -> Counter[StockPlace]:
+        """Add up what the lines of both kinds have delivered."""
+        first = self._first.count_arrived(batch, [line for line in lines if self._is_first(line)])
+        return first + self._other.count_arrived(batch, [line for line in lines if not self._is_first(line)])
 
     def _kind_of(self, line: Line) -> Kind:
         return self._first if self._is_first(line) else self._other

@@ -21,7 +21,7 @@ from store_manager.services.batches.resources import (
     changed_since_error,
     has_values,
 )
-from store_manager.services.catalogue import products, rules
+from store_manager.services.catalogue import ordered_products, products, rules
 from store_manager.services.shop import shop
 from store_manager.services.stock import balances
 from store_manager.services.text.normalization import normalize_code
@@ -108,6 +108,9 @@ class ProductKind(ResourceKind[Product]):
     def plan(self, lines: list[Line]) -> None:
         """Compare each line with its product, and with the product's stock."""
         super().plan(lines)
+        switching = {line.planned_id: line for line in lines if line.problem is None and _switches_tracking(line)}
+        for product_id, error in ordered_products.find_tracking_errors(switching).items():
+            switching[product_id].note_error(error)
         product_stocks.plan_counts(lines)
 
     def do_all(self, batch: Batch, lines: list[Line]) -> None:
@@ -167,6 +170,8 @@ class ProductKind(ResourceKind[Product]):
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Restore the former values and stock; retire a new product that nobody has changed, stocked or ordered."""
+        if _switches_tracking(line) and self._has_new_tracking(line):
+            ordered_products.require_switchable(line.planned_id)
         changes_only_values = not (product_stocks.list_planned_locations(line) or restored_products.is_planned(line))
         if line.before is not None and changes_only_values:
             return super().undo(batch, line)
@@ -176,6 +181,11 @@ class ProductKind(ResourceKind[Product]):
         if line.before is None:
             return self._undo_creation(batch, line, product)
         return self._undo_change(batch, line, product)
+
+    def _has_new_tracking(self, line: Line) -> bool:
+        """Tell whether the product has the tracking that a line gave it, so that an undo would switch it."""
+        product = self.resource.rows.find(line.planned_id)
+        return product is not None and product.tracked != (line.before or {})["tracked"]
 
     def _undo_change(self, batch: Batch, line: Line, product: Product) -> str:
         """Undo the counts of a line, and then its values. Raises `VersionStale` first if others have changed those."""
@@ -198,6 +208,10 @@ class ProductKind(ResourceKind[Product]):
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
         products.retire(product.product_id, None if has_moved else product.version)
         return LineOutcome.CHANGED
+
+
+def _switches_tracking(line: Line) -> bool:
+    return "tracked" in (line.before or {})
 
 
 def _lacks_base(line: Line) -> bool:

@@ -40,6 +40,7 @@ from store_manager.models.consignments import (
     StepAction,
 )
 from store_manager.models.orders import number_of
+from store_manager.models.stocks import StockPlace
 from store_manager.money import ZERO, round_to_step
 from store_manager.services.batches import purchase_items
 from store_manager.services.batches.kinds import Batch, Kind, fit_note, refuse_repeated
@@ -137,6 +138,16 @@ class _OrderKind(Kind):
         """Tell what each line would do."""
         for line in lines:
             line.outcome = _outcome_of(line)
+
+    def count_arrived(self, batch: Batch, lines: list[Line]) -> Counter[StockPlace]:
+        """Return the units of the arrivals that these lines have made."""
+        orders = consignment_rows.find_many({line.planned_id for line in lines})
+        arrived: Counter[StockPlace] = Counter()
+        for line in lines:
+            if order := orders.get(line.planned_id):
+                for product_id, units in _count(_steps_with(order, _mark_of(batch, line))).items():
+                    arrived[StockPlace(product_id, order.head.destination)] += units
+        return arrived
 
     def undo(self, batch: Batch, line: Line) -> str:
         """Send the units of a line back with their own value. Close the order if the line has created it."""

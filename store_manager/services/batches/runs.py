@@ -75,10 +75,12 @@ from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
+    from collections import Counter
     from datetime import datetime
     from decimal import Decimal
 
     from store_manager.models.products import Product
+    from store_manager.models.stocks import StockPlace
 
 __all__ = [
     "Batch",
@@ -146,6 +148,13 @@ def run(
             return _preview(batch)
         recorded = _find_first_call(batch.head, key)
         return _carry_out(records.read(recorded, batch) if recorded else batch, key)
+
+
+def count_arrived(batch: Batch) -> Counter[StockPlace]:
+    """Return the units that a batch has delivered to each stock."""
+    done = (LineOutcome.CREATED, LineOutcome.CHANGED)
+    lines = [line for line in batch.lines if line.outcome in done and line.taken_back != LineOutcome.CHANGED]
+    return KINDS[batch.head.kind].count_arrived(batch, lines)
 
 
 def has_lines(head: BatchLine, lines: list[dict[str, Any]]) -> bool:

@@ -6,6 +6,7 @@ Both read the movements first, and write only if the stock still has the version
 
 from __future__ import annotations
 
+from collections import Counter
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import Enum, auto
@@ -107,6 +108,14 @@ def _is_count(line: Line) -> bool:
 
 class StockKind(Kind):
     """Counts, or adjustments."""
+
+    def count_arrived(self, batch: Batch, lines: list[Line]) -> Counter[StockPlace]:  # noqa: ARG002 - as other kinds
+        """Return by how many units each stock has grown."""
+        arrived: Counter[StockPlace] = Counter()
+        for line in lines:
+            if line.before and line.after:
+                arrived[StockPlace(line.planned_id, line.location)] += line.after["quantity"] - line.before["quantity"]
+        return arrived
 
     def locations_of(self, line: Line) -> list[str]:
         """Return the location of the stock."""

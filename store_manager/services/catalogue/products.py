@@ -30,7 +30,7 @@ from store_manager.models.former_costs import FormerCost
 from store_manager.models.intents import Scope
 from store_manager.models.products import Product
 from store_manager.models.stocks import stock_id_of
-from store_manager.services.catalogue import former_skus, low_stock, packs, rules, sample_products
+from store_manager.services.catalogue import former_skus, low_stock, ordered_products, packs, rules, sample_products
 from store_manager.services.documents import follow_ups
 from store_manager.services.documents.intents import Intent
 from store_manager.services.indexes import indexed_resources, legacy_search
@@ -331,9 +331,11 @@ def _claims_of_sku(sku: str) -> list[ClaimKey]:
 def change(product_id: UUID, changes: dict[str, Any], version: int | None) -> Product:
     """Change a product if it still has this version; None accepts any.
 
-    Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `UpgradeUnfinished`.
+    Raises `ProductNotFound`, `VersionStale`, `SkuTaken`, `BarcodeTaken`, `OrdersOpen`, `UpgradeUnfinished`.
     """
     shop.require_known(changes)
+    if "tracked" in changes and changes["tracked"] != get(product_id).tracked:
+        ordered_products.require_switchable(product_id)
     return row_changes.change(PRODUCTS, product_id, rules.complete(changes, is_new=False), version)
 
 
@@ -351,8 +353,10 @@ def prepare_change(product: Product, changes: dict[str, Any]) -> PreparedChange[
 def retire(product_id: UUID, version: int | None) -> None:
     """Retire a product: it is neither shown nor sold any more, and its SKU and barcode are free again.
 
-    Raises `ProductNotFound`, `VersionStale`.
+    Raises `ProductNotFound`, `VersionStale`, and `OrdersOpen` if orders wait for it.
     """
+    if is_on_sale(product_rows.find(product_id)):
+        ordered_products.require_retirable(product_id)
     row_changes.end(PRODUCTS, product_id, version)
 
 

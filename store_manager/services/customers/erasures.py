@@ -23,6 +23,7 @@ from store_manager.models.users import ERASURE_MARK
 from store_manager.services.access import callers
 from store_manager.services.customers import personal_data
 from store_manager.services.customers.users import USERS
+from store_manager.services.documents import open_orders
 from store_manager.services.documents.intents import Intent
 from store_manager.services.money import accounts
 from store_manager.services.requests import outcomes
@@ -37,7 +38,7 @@ if TYPE_CHECKING:
 def erase(user_id: UUID, version: int | None) -> None:
     """Erase a customer who still has this version; None accepts any. It also finishes an interrupted erasure.
 
-    Raises `CustomerOwes`, `UserNotFound`, `VersionStale`.
+    Raises `CustomerOwes`, `OrdersOpen`, `UserNotFound`, `VersionStale`.
     """
     outcomes.locate(f"/users/{user_id}")
     _mark(user_id, version)
@@ -59,11 +60,18 @@ def _mark(user_id: UUID, version: int | None) -> None:
         user = lookups.get(USERS, user_id)
         check_version(user.version, version)
         accounts.require_settled(accounts.find(user_id, serial=True))
+        _require_no_money_held(user_id)
         if upgrades.TO_1_3.is_finished():
             Intent(Scope.ERASING, user_id, clocks.now()).write()
         if user_rows.change(user, {"erasure_begun_at": clocks.now(), "erasure_begun_by": callers.caller_name()}):
             return
     raise Contended("Other requests keep changing this user; nothing was changed.")
+
+
+def _require_no_money_held(user_id: UUID) -> None:
+    """Raise `OrdersOpen` if the customer has paid for goods that have not left. Nobody could tell whose they are."""
+    if paid := [order for order in open_orders.find_of_customer(user_id) if order.paid > order.paid_back]:
+        raise open_orders.orders_open_error("The shop holds this customer's money for open orders.", paid)
 
 
 def finish(user_id: UUID) -> bool:

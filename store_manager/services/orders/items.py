@@ -37,6 +37,7 @@ from store_manager.money import ZERO, round_amount
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.catalogue.products import is_on_sale
+from store_manager.services.documents import promises
 from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import step_key_of
 from store_manager.services.indexes import change_log, change_plans, order_listings, sales_sums
@@ -165,7 +166,8 @@ def _change_lines(
         # 2. Begin the change: the order is not settled from now on. New lines have no units yet, but tell which
         # products may be reserved.
         new_lines = [_without_units(line) for line in lines[len(order.lines) :]]
-        begun = order_rows.change_lines(order, [*order.lines, *new_lines], at=at)
+        renewed = promises.add(order, more, at) if upgrades.TO_1_5.is_finished() else []
+        begun = order_rows.begin_increase(order, new_lines, renewed, at=at)
         if begun is None:
             parallel.run_in_background(intent.withdraw)
             return None

@@ -1,4 +1,4 @@
-"""Which open orders wait for their goods. Nothing stores that: the units on hand serve the oldest orders (ADR 053)."""
+"""Which open orders wait for their goods. Nothing stores that: it follows from the queues of `promises` (ADR 053)."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager.dao import orders as order_rows
-from store_manager.dao import scans as scanned_rows
 from store_manager.dao import stocks as stock_rows
-from store_manager.errors import StockShort
-from store_manager.models.orders import OPEN_STATUSES, Order, OrderStatus
-from store_manager.models.stocks import HEAD, OperationState, stock_id_of
+from store_manager.errors import OrderStateConflict, StockShort
+from store_manager.models.orders import OPEN_STATUSES, Order
+from store_manager.models.stocks import stock_id_of
+from store_manager.services.documents import promises
 from store_manager.services.stock import balances
 
 if TYPE_CHECKING:
@@ -38,8 +38,8 @@ def mark(listed: Sequence[Order]) -> list[ListedOrder]:
     ]
 
 
-class LackingItem(NamedTuple):
-    """Units for which an order waits. For a pack, they are units of its base product."""
+class OrderedUnits(NamedTuple):
+    """Some of an order's units of a product. For a pack, they are units of its base product."""
 
     product_id: UUID
     quantity: int
@@ -48,14 +48,19 @@ class LackingItem(NamedTuple):
     unit: str | None
 
 
-def list_lacking(order: Order) -> list[LackingItem]:
-    """Return the units for which an order waits, with the names that their products had when they were ordered."""
+def list_lacking(order: Order) -> list[OrderedUnits]:
+    """Return the units for which an order waits."""
+    return name_units(order, find(order))
+
+
+def name_units(order: Order, units_by_product: Mapping[UUID, int]) -> list[OrderedUnits]:
+    """Return these units of an order, with the names that their products had when they were ordered."""
     lines = {line.row.product_id: line for line in order.present_lines}
     items = []
-    for product_id, units in find(order).items():
+    for product_id, units in units_by_product.items():
         line = lines[product_id]
         sku, name = line.pricing.base_label or (line.row.sku, line.row.name)
-        items.append(LackingItem(product_id, units, sku, name, line.pricing.unit))
+        items.append(OrderedUnits(product_id, units, sku, name, line.pricing.unit))
     return items
 
 
@@ -84,6 +89,16 @@ def require_ready(order: Order, units: Mapping[UUID, int]) -> None:
         raise StockShort(message, lines=lines)
 
 
+def require_open_and_ready(order: Order) -> None:
+    """Raise `OrderStateConflict` unless the order is open, and all that it has yet to hand over is in stock."""
+    status = order.head.status
+    if status not in OPEN_STATUSES:
+        raise OrderStateConflict(f"The order is {status}, so nothing is left to pick up.", order_status=status)
+    if lacking := list_lacking(order):
+        names = ", ".join(item.name for item in lacking)
+        raise OrderStateConflict(f"The order still waits for {names}. First receive the goods.", order_status=status)
+
+
 def _list_promised(order: Order) -> dict[StockId, int]:
     if order.head.status not in OPEN_STATUSES:
         return {}
@@ -96,7 +111,7 @@ def _find_lacking(
 ) -> dict[UUID, dict[UUID, int]]:
     """Return those of the promised units that are not there, by order and product."""
     short = {key: head for key, head in heads.items() if head.reserved > head.on_hand}
-    served = {key: _serve(key) if head.on_hand else {} for key, head in short.items()}
+    served = {key: _serve(head) for key, head in short.items()}
     lacking = defaultdict["UUID", dict["UUID", int]](dict)
     for order_id, units_by_stock in promised.items():
         for key, units in units_by_stock.items():
@@ -105,18 +120,9 @@ def _find_lacking(
     return lacking
 
 
-def _serve(stock_id: StockId) -> dict[UUID, int]:
-    """Return how many units on hand each order gets. Those that are just being taken from the stock come first."""
-    rows = [row for page in scanned_rows.scan_stock(stock_id) for row in page.entries]
-    left = sum(row.on_hand for row in rows if row.kind == HEAD)
-    held = {row.order_id: row.held for row in rows if row.operation_state == OperationState.HELD}
-    queue = sorted(
-        (not (order.terms.is_sale or order.head.status == OrderStatus.FULFILLED), order.head.created_at, order_id)
-        for order_id, order in order_rows.find_many(held).items()
-        if order.head.status not in (OrderStatus.CANCELLED, OrderStatus.REJECTED, OrderStatus.VOID)
-    )
-    served = {}
-    for *_, order_id in queue:
-        served[order_id] = min(held[order_id], left)
-        left -= served[order_id]
-    return served
+def _serve(head: Stock) -> Mapping[UUID, int]:
+    """Return how many units on hand each order gets."""
+    if not head.on_hand:
+        return {}
+    queue = promises.read_queue(head.place)
+    return queue.serve(queue.on_hand)

@@ -26,6 +26,7 @@ from store_manager.services.indexes.sales_totals import Dimension
 from store_manager.services.purchasing import purchases, transit
 from store_manager.services.purchasing.costs import UsualCosts
 from store_manager.services.purchasing.steps import Item
+from store_manager.services.reports import special_orders
 from store_manager.services.reports.reorder_rules import Levels, count_packs, levels_from_sales
 from store_manager.services.requests import long_reports, paging
 from store_manager.services.requests.page_cache import PageShare
@@ -157,14 +158,22 @@ class _Planner:
             if one.packs
         }
 
+    def _count_sold(self, product: Product, location: str, stocks: list[Stock]) -> int:
+        """Return the recent sales of a location, without its special orders."""
+        sold = self._demand.sold[location].get(product.product_id.hex, 0)
+        if sold <= 0:
+            return sold
+        stock = next((one for one in stocks if one.place.location == location), None)
+        return max(sold - special_orders.count_units(stock, self._recent.bounds[0]), 0)
+
     def _decide(self, product: Product, supplier: Supplier | None, stocks: list[Stock], incoming: int) -> Suggestion:
         """Add up the product's own levels, and those that follow from the sales of the other locations."""
         own, basis = [one for one in self._locations if one in (product.reorder_points or ())], dict[str, Any]()
         parts = [Levels(product.reorder_points[one], product.reorder_targets[one]) for one in own]
         if len(own) < len(self._locations):
-            terms, key = supplier or Supplier(), product.product_id.hex
+            terms = supplier or Supplier()
             basis = {name: getattr(terms, name) for name in ("lead_days", "safety_days", "cover_days")}
-            basis["sold"] = sum(self._demand.sold[one].get(key, 0) for one in self._locations if one not in own)
+            basis["sold"] = sum(self._count_sold(product, one, stocks) for one in self._locations if one not in own)
             basis["days"] = (self._recent.end - self._recent.start).days + 1
             sent = self._demand.sent[product.product_id]
             parts.append(levels_from_sales(**basis | {"sold": basis["sold"] + sent}))

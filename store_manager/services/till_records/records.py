@@ -122,6 +122,8 @@ def _read(column: columns.Column, value: Any) -> Any:
         return {_read(column.key_col, key): _read(column.value_col, one) for key, one in value.items()}
     if isinstance(column, columns.List):
         return [_read(column.value_col, one) for one in value]
+    if isinstance(column, columns.Tuple):
+        return tuple(_read(part, one) for part, one in zip(column.types, value, strict=True))
     if isinstance(column, columns.UserDefinedType):
         return column.user_type(**{name: _read(one, value.get(name)) for name, one in column.user_type._fields.items()})
     reader = _READERS.get(type(column))

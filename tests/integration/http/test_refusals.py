@@ -58,6 +58,7 @@ REFUSALS = {
         f"POST {INVOICE}/mails": TO,
         "POST /purchase-orders/{id}/mails": TO,
         "POST /orders/quote/mails": TO | ONE_UNIT,
+        "POST /orders/{sale}/ready-mails": TO,
         "POST /mails/{id}/retry": None,
     },
     (409, "CONFLICT"): {"GET /restore/report": None, "POST /restore/waivers": {"till": "front"}},

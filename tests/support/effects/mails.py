@@ -16,6 +16,12 @@ def mail_receipt(shop):
     return Call(mails_of_sale(shop), {"lang": "en"}, vary, only=("to", "language"))
 
 
+@case("mail_order_ready")
+def mail_order_ready(shop):
+    url = mails_of_sale(shop).replace("/mails", "/ready-mails")
+    return Call(url, {"lang": "en"}, {"to": f"jd@{shop.word}.example", "lang": "fr"}, only=("to", "language"))
+
+
 @case("mail_purchase_order")
 def mail_purchase_order(shop):
     shop.enter_context(with_settings(shop.client.application, smtp_host="127.0.0.1", smtp_from=SENDER))

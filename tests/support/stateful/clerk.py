@@ -34,6 +34,7 @@ MOVES_NOTHING = {
     "print_quote",
     "mail_quote",
     "mail_saved_quote",
+    "mail_order_ready",
     "send_print",
     "open_drawer",
     "upload_till_records",

@@ -57,6 +57,8 @@ class Promise:
 
     path: str
     item: dict
+    times: list
+    """For each of its units, the number of the request that has promised it."""
     is_paid: bool = False
 
 
@@ -154,10 +156,9 @@ class Staff:
         return self.shelf.booked - self.promised
 
     def lacking_for(self, promise):
-        """Return the units that a customer can't get if all earlier customers come first."""
-        queue = self.shelf.promises[: self.shelf.promises.index(promise) + 1]
-        lacking = sum(self.units_of(one.item) for one in queue) - self.shelf.units
-        return min(max(lacking, 0), self.units_of(promise.item))
+        """Return the units that a customer can't get if each unit goes to the earliest promise."""
+        queue = sorted((time, one.path) for one in self.shelf.promises for time in one.times)
+        return sum(path == promise.path for _, path in queue[max(self.shelf.units, 0) :])
 
     def read_stock(self):
         response = self.client.get(self.stock_path())
@@ -173,7 +174,7 @@ class Staff:
             assert found == (shelf.units, min(self.promised, shelf.units), 0), "the stock is not the shelf"
             if promise := self.some_promise():
                 waiting = sum(one["quantity"] for one in self.get(f"{promise.path}/waiting")["items"])
-                assert waiting == self.lacking_for(promise), "the oldest orders are not served first"
+                assert waiting == self.lacking_for(promise), "the oldest promises are not served first"
 
     # Requests
 
@@ -508,7 +509,9 @@ class Staff:
         item = self.some_item(4)
         body = {"items": [item], "location": self.shelf.location}
         order = self.insist("order", "POST", "/orders", fits=self.units_of(item) <= self.free, **body)
-        self.shelf.promises.append(Promise(f"/orders/{order['order_id']}", item))
+        self.shelf.promises.append(
+            Promise(f"/orders/{order['order_id']}", item, [self.requests_sent] * self.units_of(item))
+        )
 
     def edit(self):
         if (promise := self.some_promise()) and not promise.is_paid:
@@ -516,6 +519,7 @@ class Staff:
             fits = self.units_of(item) - self.units_of(promise.item) <= max(self.free, 0)
             self.insist("edit", "PUT", f"{promise.path}/items", fits=fits, items=[item])
             promise.item = item
+            promise.times = (promise.times + [self.requests_sent] * self.units_of(item))[: self.units_of(item)]
 
     def cancel(self):
         if promise := self.some_promise():
@@ -540,6 +544,7 @@ class Staff:
         self.tell(Kind.SALE, -self.units_of(item))
         shelf.units -= self.units_of(item)
         promise.item = item | {"quantity": promise.item["quantity"] - item["quantity"]}
+        del promise.times[: self.units_of(item)]
         if not promise.item["quantity"]:
             shelf.promises.remove(promise)
 

@@ -136,6 +136,7 @@ def test_every_call_of_the_table_is_documented(operations: dict[str, Any]) -> No
         *("GET /journal/export", "GET /journal/period"),
         *("GET /suppliers", "POST /suppliers"),
         *(f"{method} /supplier-matches" for method in ("GET", "PUT", "DELETE")),
+        "POST /orders/{order_id}/ready-mails",
         *("POST /orders/{order_id}/mails", "POST /purchase-orders/{purchase_order_id}/mails"),
         *("POST /orders/{order_id}/invoices", "GET /invoices", "GET /invoices/{number}", "GET /invoices/{number}.html"),
         *("GET /invoices/{number}.xml", "POST /invoices/{number}/mails", "POST /invoices/{number}/cancellation"),

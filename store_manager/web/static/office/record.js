@@ -110,9 +110,6 @@ export function factList(facts, empty) {
   return known.length > 0 ? h("dl", { class: "record-facts" }, entries) : empty;
 }
 
-/** @param {string | null} phone */
-export const phoneLink = (phone) => phone && h("a", { href: `tel:${phone.replace(/\s/g, "")}` }, phone);
-
 /** @param {string | null} email */
 export const mailLink = (email) => email && h("a", { href: `mailto:${email}` }, email);
 

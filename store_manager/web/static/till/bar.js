@@ -14,6 +14,7 @@ import { texts } from "../ui/texts.js";
 import { AlarmMark } from "./alarms.js";
 import { icon } from "./icons.js";
 import { WaitingDialog } from "./offline/waiting-sales.js";
+import { READY_BADGE_ID, ReadyBadge } from "./orders/ready-badge.js";
 import { useTill, useViews } from "./shell.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
@@ -67,10 +68,12 @@ function Tabs({ till }) {
         id: `tab-${view.name}`,
         href: href(view.name),
         "aria-current": view === current ? "page" : undefined,
+        "aria-describedby": view.name === "orders" ? READY_BADGE_ID : undefined,
         onClick: () => till.say(""),
       },
       icon(view.name),
       t(`tab_${view.name}`),
+      view.name === "orders" && h(ReadyBadge, { till }),
     ),
   );
   const office =

@@ -2,6 +2,7 @@
 
 import { pricedAt } from "../shared/at-location.js";
 import { LARGE_UNITS, parseUnits } from "../shared/measures.js";
+import { announceOrders } from "../shared/orders/put-aside.js";
 import { changeStock, shortageNotice } from "../shared/shortages.js";
 import { call, callOnce, Refused } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
@@ -269,7 +270,10 @@ function Booking({ till, product, stock, reload }) {
     const body = { delta: kind === "receive" ? amount : -amount, reason, note: values.note.trim() || null };
     const path = { product_id };
     return changeStock(
-      (flag) => callOnce("POST", "/stocks/{product_id}/adjustments", { path, query, body: { ...body, ...flag } }),
+      (flag) =>
+        callOnce("POST", "/stocks/{product_id}/adjustments", { path, query, body: { ...body, ...flag } }).then(
+          announceOrders,
+        ),
       -body.delta,
     );
   }

@@ -4,7 +4,7 @@ import { h, useId, useLayoutEffect, useRef, useState } from "./preact.js";
 import { texts } from "./texts.js";
 
 /** @import { ComponentChildren } from "./preact.js" */
-/** @typedef {{ title: string, text?: string, content?: ComponentChildren, action: string, cancel?: string, isDanger?: boolean }} Question */
+/** @typedef {{ title: string, text?: string, content?: ComponentChildren, action: string, cancel?: string | null, isDanger?: boolean }} Question */
 
 const t = texts("ui");
 
@@ -51,6 +51,9 @@ let ask = () => {};
 /** Ask before something that can't be undone. @param {Question} question @returns {Promise<boolean>} */
 export const confirm = (question) => new Promise((answer) => ask({ ...question, answer }));
 
+/** Show something until people have read it. It outlasts a change of the view. @param {Pick<Question, "title" | "content" | "action">} news */
+export const inform = (news) => void confirm({ ...news, cancel: null });
+
 /** The place of the questions of `confirm`. The frame draws it. */
 export function Questions() {
   const [questions, setQuestions] = useState(/** @type {Parameters<typeof ask>[0][]} */ ([]));
@@ -76,7 +79,7 @@ export function Questions() {
     h(
       "div",
       { class: "buttons" },
-      h("button", { type: "button", class: "quiet", onClick: () => close(false) }, refusal),
+      question.cancel !== null && h("button", { type: "button", class: "quiet", onClick: () => close(false) }, refusal),
       h(
         "button",
         { type: "button", class: question.isDanger ? "danger" : "", onClick: () => close(true) },

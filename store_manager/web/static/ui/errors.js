@@ -25,6 +25,9 @@ export function explain(error) {
   if (!hasText("errors", error.code)) {
     return error.message;
   }
+  if (error.code === "ORDERS_OPEN") {
+    return t(error.code, { numbers: error.problem.orders?.map((order) => order.number).join(", ") ?? "" });
+  }
   const [reason] = error.message.split(/\.(?: |$)/);
   const wayThatWorks = error.code === "ORDER_STATE_CONFLICT" && translate(reason, "refusals");
   if (wayThatWorks) {

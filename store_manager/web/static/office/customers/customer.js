@@ -3,6 +3,7 @@
 import { CustomerForm } from "../../shared/customer-form.js";
 import { noteErased } from "../../shared/erasures.js";
 import { ADDRESS } from "../../shared/invoices.js";
+import { phoneLink } from "../../shared/orders/contact.js";
 import { isSale } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
 import { call, download, Refused, versionOf } from "../../ui/api.js";
@@ -16,7 +17,7 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
-import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
 import { AccountHistory, AccountTerms, accountEntries, debtOf, TakePayment } from "./account.js";

@@ -1,5 +1,6 @@
 // The screen of a delivery or a stocktake: scan, correct the quantities, book, and see what was booked.
 
+import { putAside } from "../../shared/orders/put-aside.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { dateTime } from "../../ui/formats.js";
@@ -267,6 +268,7 @@ function Result({ booked, isCount, title }) {
   });
   return [
     h(Finding, { kind: "good" }, title),
+    putAside([...new Set(booked.map((one) => one.batch))]),
     table({
       label: title,
       rows,

@@ -16,7 +16,7 @@ import { parseUnits, unitsInput } from "./units.js";
  * @typedef {{ lines: Line[], reference: string, extras: Record<string, string>, pending: Pending | null }} Draft
  */
 /** @typedef {(lines: Line[], reference: string, key: string) => Promise<Schema<"Batch">>} Send */
-/** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string }} Booked */
+/** @typedef {{ line: Line, result: Schema<"BatchLine">, batchId: string, batch: Schema<"Batch"> }} Booked */
 
 export const MAX_BATCH_LINES = 100;
 
@@ -112,6 +112,7 @@ export class Tally {
         line,
         result: batch.lines[index],
         batchId: String(batch.batch_id),
+        batch,
       }));
       const refused = results
         .filter(({ result }) => result.outcome === "refused")

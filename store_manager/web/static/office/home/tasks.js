@@ -185,7 +185,7 @@ async function readOpenOrders({ location, today }) {
         h("span", { class: "number" }, number),
       ],
       address: `${pageUrl("/counter")}${href("orders", order_id)}`,
-      note: [waiting ? texts("orders")("waiting") : t("pickup"), isChain() && locationName(order.location)]
+      note: [texts("orders")(waiting ? "waiting" : "ready"), isChain() && locationName(order.location)]
         .filter(Boolean)
         .join(" · "),
       when: pickup_at && Object.values(splitPickup(pickup_at, order.location)).join("T"),

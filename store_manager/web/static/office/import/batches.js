@@ -15,6 +15,7 @@ import { call, Unanswered } from "../../ui/api.js";
  * @property {Row[]} changed
  * @property {Row[]} refused
  * @property {string[]} [lostPromotions] Those that name a category which a product leaves.
+ * @property {Pick<Schema<"Batch">, "put_aside">[]} [arrivals] By batch, the orders that its goods are for.
  * @property {(Fields | null)[][]} seen By batch and line, the values that were replaced, or would be.
  */
 
@@ -77,6 +78,9 @@ export async function sendLines(sheet, { preview, countedAt, onProgress }) {
     const batch = await untilKnown(() => call("POST", path, { body, timeoutMs: TIMEOUT_MS, ...options }), onProgress);
     const lost = batch.lines.flatMap((line) => line.lost_promotions ?? []);
     outcomes.lostPromotions = [...new Set([...(outcomes.lostPromotions ?? []), ...lost])];
+    if (batch.put_aside !== undefined) {
+      outcomes.arrivals = [...(outcomes.arrivals ?? []), { put_aside: batch.put_aside }];
+    }
     outcomes.seen[index] = batch.lines.map((line) => line.from);
     for (const [place, line] of batch.lines.entries()) {
       if (isShown[place]) {

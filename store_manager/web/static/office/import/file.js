@@ -1,5 +1,6 @@
 // One file on its way in: it is read as soon as it is chosen, then previewed, then imported.
 
+import { putAside } from "../../shared/orders/put-aside.js";
 import { call, Refused, serverNow } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { explain, Mistake } from "../../ui/errors.js";
@@ -345,6 +346,7 @@ function Result({ preview, bar, onStart, onLayout, onCosts, onRoundDown, onRow, 
     invoice ? h(InvoiceHeading, { invoice }, heading) : heading,
     isDone &&
       h(Finding, { kind: refused ? "warn" : "good" }, refused ? t("done_partly", { count: refused }) : t("done")),
+    putAside(outcomes.arrivals ?? []),
     isPartOfDelivery &&
       h(Finding, { kind: "warn", isBanner: true }, invoice ? t("open_lines", { count: refused }) : t("delivery_whole")),
     invoice && !isDone && before > 0 && h(Finding, { kind: "warn" }, t("invoice_known")),

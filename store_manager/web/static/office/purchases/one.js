@@ -1,7 +1,9 @@
 // One purchase order: what has arrived, and the steps that it can take.
 
 import { MailPurchaseOrder } from "../../shared/mail.js";
+import { phoneLink } from "../../shared/orders/contact.js";
 import { printPurchaseOrder } from "../../shared/orders/printing.js";
+import { announceOrders } from "../../shared/orders/put-aside.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
@@ -31,7 +33,7 @@ import {
 import { nameCell } from "../goods/catalogue.js";
 import { usePictured } from "../goods/thumbnails.js";
 import { priceUnitOf, showUnits } from "../goods/units.js";
-import { columns, mailLink, phoneLink, RecordPage } from "../record.js";
+import { columns, mailLink, RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { CorrectCosts } from "./costs.js";
 import { partiesOf } from "./list.js";
@@ -272,7 +274,7 @@ export function Counting({ order, step, reload }) {
     limitOf: (line) => (step === "receive" ? (line.lacking ?? line.outstanding) : line.arrived - line.returned),
     send: (options) =>
       step === "receive"
-        ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path })
+        ? call("POST", "/purchase-orders/{purchase_order_id}/arrivals", { ...options, path }).then(announceOrders)
         : step === "return"
           ? call("POST", "/purchase-orders/{purchase_order_id}/returns", { ...options, path })
           : call("POST", "/purchase-orders/{purchase_order_id}/corrections", { ...options, path }),

@@ -2,9 +2,11 @@
 
 import { titleOf } from "../../shared/invoices.js";
 import { OrderAddress } from "../../shared/orders/address.js";
+import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
 import { CORRECTIONS, listCorrections } from "../../shared/orders/corrections.js";
 import { collected, OrderDetails } from "../../shared/orders/details.js";
 import { CustomerName, decimalOf, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { isReady } from "../../shared/orders/readiness.js";
 import { call, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { dateTime, money, number } from "../../ui/formats.js";
@@ -17,7 +19,7 @@ import { may } from "../../ui/session.js";
 import { signedBy, tillName } from "../../ui/shop-names.js";
 import { texts } from "../../ui/texts.js";
 import { linkButton } from "../consignments/parts.js";
-import { columns, DialogButton, factList, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { columns, DialogButton, factList, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { Section } from "../section.js";
 import { Flags } from "./flags.js";
 
@@ -102,12 +104,10 @@ function figuresOf({ lines, status, total, paid, paid_back, due, currency, entri
 }
 
 /** The contact is left out if it can't be read, as that of an erased customer. @param {{ order: Order }} props */
-function Buyer({ order: { user_id, customer_name } }) {
+function Buyer({ order }) {
+  const { user_id, customer_name } = order;
   const readableId = may("get_user") ? user_id : null;
-  const { data: user } = useLoad(
-    async () => (readableId ? call("GET", "/users/{user_id}", { path: { user_id: readableId }, quiet: true }) : null),
-    [readableId],
-  );
+  const user = useCustomer(user_id);
   const name = h(CustomerName, { id: user_id, name: customer_name });
   const customers = texts("customers");
   return (
@@ -121,6 +121,7 @@ function Buyer({ order: { user_id, customer_name } }) {
         [customers("phone"), user && phoneLink(user.phone)],
         [customers("email"), user && mailLink(user.email)],
       ]),
+      isReady(order) && h("div", { class: "buttons" }, h(ReadyMail, { order, customer: user })),
     )
   );
 }

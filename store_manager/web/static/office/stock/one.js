@@ -1,5 +1,6 @@
 // The stock of one product: its units and value, its movements, and the ways to change it.
 
+import { announceOrders } from "../../shared/orders/put-aside.js";
 import { changeStock, shortageNotice } from "../../shared/shortages.js";
 import { call, callOnce, Refused, serverNow } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
@@ -195,7 +196,7 @@ function Booking({ kind, product, location, onClose }) {
         path: { product_id },
         query: { location: named(location) },
         body: { ...change, note: note ?? undefined, ...flag },
-      });
+      }).then(announceOrders);
     }
   }
 

@@ -1,5 +1,6 @@
 // The suppliers: a list with a search, and each supplier's page with its purchase orders.
 
+import { phoneLink } from "../../shared/orders/contact.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { date } from "../../ui/formats.js";
@@ -12,7 +13,7 @@ import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
 import { linkButton } from "../consignments/parts.js";
 import { OrderList } from "../purchases/list.js";
-import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, phoneLink, RecordPage } from "../record.js";
+import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { showCount } from "../record-lists.js";
 import { Section } from "../section.js";
 import { SupplierForm } from "./form.js";

@@ -1,5 +1,6 @@
 // One transfer: where its goods are, and the steps that it can take.
 
+import { announceOrders } from "../../shared/orders/put-aside.js";
 import { call, callOnce } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { money } from "../../ui/formats.js";
@@ -185,7 +186,7 @@ export function Arrival({ transfer, step, reload }) {
           items: body.items.map(({ product_id, quantity = 0 }) => ({ product_id, quantity })),
           location: place,
         },
-      }),
+      }).then(announceOrders),
   });
   return [h("p", null, h("strong", null, t("goes_to", { name: locationName(place) }))), counting];
 }

@@ -13,6 +13,9 @@ const t = texts("orders");
 /** @param {{ status: string }} order */
 export const isOpen = ({ status }) => status === "CONFIRMED" || status === "PAID";
 
+/** @param {{ status: string, waiting?: boolean | null }} order */
+export const isReady = (order) => isOpen(order) && order.waiting === false;
+
 /** A server of 1.3.0 does not say whether an order waits. @param {boolean | undefined} isWaiting */
 export const readinessMark = (isWaiting) =>
   isWaiting !== undefined &&

@@ -2,9 +2,11 @@
 
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { OrderAddress } from "../../shared/orders/address.js";
+import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
 import { CORRECTIONS, targetOf } from "../../shared/orders/corrections.js";
 import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
 import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { isReady } from "../../shared/orders/readiness.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
@@ -160,7 +162,7 @@ export function OrderPage({ till, id, deposit }) {
     const { next, frequent, rare } = arrange(actions.filter(isOffered));
     const nextPane = [
       outcome && drawOutcome(outcome),
-      h("div", { class: "order-standing" }, drawCustomer(order), drawBalance(order)),
+      h("div", { class: "order-standing" }, h(Customer, { order }), drawBalance(order)),
       order.location !== till.location && drawOtherLocation(till, order),
       h(
         "div",
@@ -202,14 +204,24 @@ export function OrderPage({ till, id, deposit }) {
 /** @param {OrderAction} action @param {string} look */
 const drawAction = ({ name, label, run }, look) => h(Action, { key: name, class: look, run }, label);
 
-/** @param {Order} order */
-const drawCustomer = ({ user_id, customer_name }) =>
-  h(
-    "p",
+/** @param {{ order: Order }} props */
+function Customer({ order }) {
+  const { user_id, customer_name } = order;
+  const customer = useCustomer(user_id);
+  return h(
+    "div",
     { class: user_id ? "customer-line" : "customer-line soft" },
     icon("person"),
     user_id ? h(CustomerName, { id: user_id, name: customer_name }) : t("no_customer"),
+    customer &&
+      h(
+        "div",
+        { class: "customer-contact" },
+        phoneLink(customer.phone),
+        isReady(order) && h(ReadyMail, { order, customer }),
+      ),
   );
+}
 
 /** Draw what is due, or else what the order came to. @param {Order} order */
 function drawBalance({ status, lines, total, due, paid, paid_back, currency }) {

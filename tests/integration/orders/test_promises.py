@@ -1,0 +1,208 @@
+"""What was promised to a customer stays theirs, and the shop learns when it has come (ADR 053)."""
+
+from decimal import Decimal
+from uuid import UUID
+
+import pytest
+
+from store_manager.dao import mails as mail_rows
+from store_manager.dao import orders as order_rows
+from store_manager.errors import DatabaseUnavailable
+from store_manager.services.documents import open_orders, promises
+from store_manager.services.till_records.records import Record
+from tests.support import stories
+from tests.support.servers.mail_servers import SENDER, with_settings
+from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.purchasing import item, new_goods, purchase, transfer
+from tests.support.shop.sale_items import pick
+
+PHONE = "514 555-0102"
+
+
+class Shop(stories.Shop):
+    """Its product was never stocked."""
+
+    def order_of(self, quantity, **more):
+        return self.place(self.units(quantity), allow_short=True, **more)
+
+    def edit(self, order, *items):
+        return self.call("PUT", f"/orders/{order['order_id']}/items", items=list(items), allow_short=True)
+
+    def receive(self, quantity, location="main"):
+        return self.adjust(self.units(1), quantity, location, reason="RECEIVED")
+
+    def lacking(self, *orders):
+        return [sum(one["quantity"] for one in self.on(order, "waiting", "GET")["items"]) for order in orders]
+
+    def batch(self, kind, *lines, query=""):
+        return self.call("POST", f"/batches/{kind}{query}", lines=list(lines), status=200 if query else 207)
+
+    def new_customer(self):
+        body = {"name": "Karim Haddad", "phone": PHONE, "email": f"{self.name}@example.ca"}
+        return self.call("POST", "/users", **body)["user_id"]
+
+    def suggested(self):
+        found = self.get("/reorder-suggestions?limit=1")["suggestions"]
+        return sum(one["quantity"] for one in found if one["product_id"] == self.product_id)
+
+    @property
+    def path(self):
+        return f"/products/{self.product_id}"
+
+    @property
+    def sku(self):
+        return self.get(self.path)["sku"]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _chain(database):  # noqa: ARG001
+    with chain_of_shops():
+        yield
+
+
+@pytest.fixture
+def shop(app):
+    return Shop(app)
+
+
+def numbers_in(problem):
+    assert problem["code"] == "ORDERS_OPEN"
+    assert all(order["number"] in problem["detail"] for order in problem["orders"])
+    return [order["number"] for order in problem["orders"]]
+
+
+def shares_in(arrival):
+    return [(one["number"], one["items"][0]["quantity"], one["waiting"]) for one in arrival.get("put_aside", [])]
+
+
+def test_an_older_order_that_grows_does_not_take_the_unit_of_a_newer_one(shop):
+    other = item(new_goods(), 1)
+    shop.adjust(other, 1, reason="RECEIVED")
+    shop.receive(1)
+    older, newer = shop.place(other), shop.on(shop.place(shop.units(1)), "payment")
+    shop.on(shop.edit(older, other, shop.units(1)), "payment")
+    assert shop.lacking(older, newer) == [1, 0]
+    assert shop.on(older, "fulfilment", status=409)["code"] == "STOCK_SHORT"
+    assert shop.on(newer, "fulfilment")["status"] == "FULFILLED"
+
+
+def test_a_decrease_gives_up_the_newest_units_and_a_handover_takes_the_oldest(shop):
+    first, second = shop.order_of(2), shop.order_of(2)
+    shop.edit(first, shop.units(4))
+    shop.edit(first, shop.units(1))
+    shop.edit(first, shop.units(3))
+    assert shares_in(shop.receive(2)) == [(first["number"], 1, True), (second["number"], 1, True)]
+    shop.on(shop.on(first, "payment"), "fulfilment", items=[shop.units(1)])
+    assert shop.lacking(first, second) == [2, 1]
+    assert shares_in(shop.receive(2)) == [(first["number"], 1, True), (second["number"], 1, False)]
+    assert shares_in(shop.receive(5)) == [(first["number"], 1, False)]
+    assert "put_aside" not in shop.receive(1)
+
+
+def test_a_tills_record_brings_back_when_units_were_promised(shop):
+    order_id = UUID(shop.order_of(1)["order_id"])
+    shop.edit({"order_id": order_id}, shop.units(2))
+    order = order_rows.find(order_id)
+    recorded = Record.unseal(Record(order.head.updated_at, order=order).seal()).order
+    other = order_rows.find(UUID(shop.order_of(1)["order_id"]))
+    later = other.replace(promises=recorded.head.promises, version=other.head.version + 1)
+    assert order_rows.overwrite(other, later)
+    assert order_rows.find(other.head.order_id).head.promises == order.head.promises != None  # noqa: E711
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_beside_older_servers_an_order_stores_no_promise(shop):
+    order = shop.edit(shop.order_of(1), shop.units(2))
+    assert order_rows.find(UUID(order["order_id"])).head.promises is None
+
+
+def test_tracking_is_not_switched_by_any_way_while_an_order_has_the_product(shop, monkeypatch):
+    monkeypatch.setattr(open_orders, "ORDERS_PER_READ", 3)
+    switched_off = shop.batch("products", {"sku": shop.sku, "tracked": False})
+    paid, unpaid = shop.on(shop.order_of(1), "payment"), shop.order_of(1)
+    both, line = [paid["number"], unpaid["number"]], {"sku": shop.sku, "tracked": True}
+    assert numbers_in(shop.call("PATCH", shop.path, tracked=True, status=409)) == both
+    for batch in (
+        shop.batch("products", line, query="?preview=true"),
+        shop.batch("products", line),
+        shop.call("DELETE", f"/batches/{switched_off['batch_id']}", status=207),
+    ):
+        assert numbers_in(batch["lines"][0]["problem"]) == both
+    assert shop.call("PATCH", shop.path, tracked=False, name="Mower")["name"] == "Mower"
+    shop.on(paid, "fulfilment")
+    shop.call("DELETE", f"/orders/{unpaid['order_id']}")
+    shop.call("PATCH", shop.path, tracked=True)
+
+
+def test_a_product_is_not_retired_while_an_order_waits_for_it_anywhere(shop):
+    shop.receive(1, "north")
+    _, waits = shop.order_of(1, location="north"), shop.order_of(1, location="north")
+    assert numbers_in(shop.call("DELETE", shop.path, status=409)) == [waits["number"]]
+    preview = shop.batch("products", {"sku": shop.sku, "retired": True}, query="?preview=true")
+    assert numbers_in(preview["lines"][0]["problem"]) == [waits["number"]]
+    shop.receive(1, "north")
+    assert shop.send("DELETE", shop.path).status_code == 204
+
+
+def test_a_customer_is_not_erased_while_the_shop_holds_their_deposit(shop):
+    user_id = shop.new_customer()
+    shop.order_of(1, user_id=user_id)
+    order = shop.on(shop.order_of(1, user_id=user_id), "payment", method="CARD", amount="0.50")
+    assert numbers_in(shop.call("DELETE", f"/users/{user_id}", status=409)) == [order["number"]]
+    shop.call("DELETE", f"/orders/{order['order_id']}")
+    assert shop.send("DELETE", f"/users/{user_id}").status_code == 204
+
+
+def test_a_special_order_is_reordered_once(shop):
+    order = shop.on(shop.order_of(1), "payment")
+    assert shop.suggested() == 1
+    shop.receive(1)
+    assert shop.suggested() == 0
+    shop.on(order, "fulfilment")
+    assert shop.suggested() == 0
+    shop.receive(1)
+    shop.sell(shop.units(1))
+    assert shop.suggested() > 0, "it has sold off the shelf"
+
+
+def test_every_arrival_says_for_whom_to_put_goods_aside(shop):
+    order = shop.order_of(6, user_id=shop.new_customer())
+    shop.receive(1, "north")
+    bought = purchase(shop, shop.units(2, unit_cost=Decimal(1))).sent()
+    moved = transfer(shop, shop.units(1), source="north", to="main").sent()
+    delivered = {"product_id": shop.product_id, "delta": 1, "reason": "RECEIVED"}
+    assert "put_aside" not in shop.batch("adjustments", delivered, query="?preview=true")
+    arrivals = [
+        shop.receive(1),
+        shop.batch("adjustments", delivered, delivered),
+        bought.post("arrivals", shop.units(1)),
+        shop.batch("arrivals", {"number": bought.read()["number"], "items": [{"sku": shop.sku, "quantity": 1}]}),
+        moved.post("arrivals", shop.units(1)),
+    ]
+    shares = [(1, True), (2, True), (1, True), (1, True), (1, False)]
+    assert [shares_in(one) for one in arrivals] == [[(order["number"], *share)] for share in shares]
+    assert pick(arrivals[-1]["put_aside"][0], "customer_name customer_phone") == ("Karim Haddad", PHONE)
+
+
+def test_an_arrival_succeeds_if_its_orders_can_not_be_read(shop, monkeypatch):
+    def fail(_):
+        raise DatabaseUnavailable("The database did not respond.")
+
+    shop.order_of(1)
+    monkeypatch.setattr(promises, "read_queue", fail)
+    assert pick(shop.receive(1), "delta put_aside") == (1, None)
+
+
+def test_the_mail_goes_only_once_the_order_is_ready_and_says_what_is_due(shop, app):
+    order = shop.order_of(2, user_id=shop.new_customer())
+    with with_settings(app, smtp_host="127.0.0.1", smtp_from=SENDER):  # no job runs, so nothing is sent
+        assert shop.name in shop.on(order, "ready-mails", status=409)["detail"]
+        shop.receive(2)
+        mail = shop.on(order, "ready-mails", status=202, lang="fr")
+        shop.call("DELETE", f"/orders/{order['order_id']}")
+        assert shop.on(order, "ready-mails", status=409)["order_status"] == "CANCELLED"
+    assert pick(mail, "kind to") == ("ORDER_READY", f"{shop.name}@example.ca")
+    assert mail["subject"].startswith(f"Votre commande {order['number']} est prête")
+    text = mail_rows.find(UUID(mail["mail_id"])).text_body
+    assert f"{shop.name} | 2" in text
+    assert f"Il reste {order['total'].replace('.', ',')}" in text
