@@ -52,7 +52,8 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     open_line(page, bike)
     page.click(f"Remove {bike['name']}")
     page.click("Save the order")
-    page.see("The total must stay above the $30.00 already paid.")
+    page.see("New total $11.50", "To refund: $18.50 (Cash)")
+    page.click("Cancel")
     scan(page, bike["barcode"])
     total_is(page, "$126.47")
     page.click("Save the order")
@@ -71,6 +72,34 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     page.click("Stock")
     scan(page, bell["barcode"])
     page.see("Reservation changed")
+
+
+def test_a_deposit_is_partly_refunded_for_fewer_goods_or_kept_as_a_fee(page, site, seller):
+    bike, bell = site.product(price="100.00"), site.product(price="10.00")
+    shrunk, forgotten = (site.post("/orders", {"items": [*items(bike), *items(bell)]}) for _ in range(2))
+    for order in (shrunk, forgotten):
+        site.post(f"/orders/{order['order_id']}/payment", {"method": "CARD", "amount": "30.00"})
+    page.sign_in("manager")
+    open_counter(page)
+    scan(page, shrunk["number"])
+    page.click("Change the items")
+    open_line(page, bike)
+    page.click(f"Remove {bike['name']}")
+    page.click("Save the order")
+    page.fill("Refund by", "Cash")
+    page.check("till-excess-deposit")
+    page.click("Save and refund")
+    page.see("Give back $18.50 in cash.", "Paid by the deposit", "Hand over")
+
+    page.driver.execute_script("location.hash = arguments[0]", f"/orders/{forgotten['order_id']}")
+    page.see(forgotten["number"])
+    page.click("Cancel the order")
+    page.fill("Fee to keep (optional)", "10,32")
+    page.click("Yes, cancel the order")
+    page.see("the nearest fee is $10.31", "To refund: $19.69 (Card)")
+    page.click("Yes, cancel the order")
+    page.see("a fee of $10.31 is kept", "Refund $19.69 (Card).", "Cancellation fee")
+    assert [seller.read(order)["status"] for order in (shrunk, forgotten)] == ["PAID", "FULFILLED"]
 
 
 def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_the_customer(page, site, seller):

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toDecimal } from "../../store_manager/web/static/shared/amounts.js";
-import { refundFor, splitByMethod } from "../../store_manager/web/static/shared/orders/refunds.js";
+import {
+  correctedEntries,
+  excessDepositRefunds,
+  refundFor,
+  splitByMethod,
+} from "../../store_manager/web/static/shared/orders/refunds.js";
 
 test("any sequence of returns ends at exactly what was paid", () => {
   for (const prices_include_tax of [false, true]) {
@@ -52,4 +57,19 @@ test("a refund goes to the newest payment first, by its corrected method", () =>
     CARD: 100n,
     CASH: 800n,
   });
+});
+
+test("the refund of an excess deposit is not paid out again, and its payment of 0 has no method to correct", () => {
+  const entries = [
+    ["PAYMENT", "CARD", "50.00"],
+    ["PAYMENT", "CASH", "50.00"],
+    ["REFUND", "CASH", "40.00", 2],
+    ["PAYMENT", null, "0.00"],
+    ["REFUND", "CASH", "1.00", 2],
+  ].map(([kind, method, amount, payment], index) => ({ number: index + 1, kind, method, amount, payment }));
+  const order = { entries, flags: [], received_at: null };
+  const numbers = (some) => some.map(({ number }) => number);
+  assert.deepEqual(numbers(excessDepositRefunds(order)), [3]);
+  assert.deepEqual(numbers(correctedEntries(order)), [1, 2, 3, 5]);
+  assert.deepEqual(Object.fromEntries(splitByMethod(order, 5900n, 2)), { CASH: 900n, CARD: 5000n });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { add, EMPTY, priceBasket, requestOf, setQuantity } from "../../store_manager/web/static/till/basket/basket.js";
+import { priceFee } from "../../store_manager/web/static/till/basket/fee-price.js";
 
 const NOW = new Date("2026-03-01T03:00:00Z");
 const SHOP = {
@@ -59,4 +60,20 @@ test("the units of an order keep their price when they get or lose a note", () =
     itemsOf(grown).map(({ note }) => note),
     ["A1", null, "C3"],
   );
+});
+
+test("a fee gets the highest price whose total is not more than the shop keeps", () => {
+  const taxed = (percent, amount = "1.00", more = {}) => ({
+    taxes: [{ code: "TAX", percent, amount }],
+    prices_include_tax: false,
+    tax_exemption: null,
+    ...more,
+  });
+  const today = taxed("25");
+  // The order keeps its rate of 10 %, with which 0.95 costs 1.05, and 0.94 costs 1.03.
+  assert.deepEqual(priceFee(105n, taxed("10"), today), { unitPrice: 95n, total: 105n });
+  assert.deepEqual(priceFee(104n, taxed("10"), today), { unitPrice: 94n, total: 103n });
+  assert.deepEqual(priceFee(100n, { taxes: [] }, today), { unitPrice: 80n, total: 100n });
+  const exempt = taxed("10", "0.00", { prices_include_tax: true, tax_exemption: "School" });
+  assert.deepEqual(priceFee(100n, exempt, today), { unitPrice: 110n, total: 100n });
 });

@@ -235,61 +235,73 @@ export function keepForPickUp(till, location = till.namedLocation, address = und
 /**
  * Give the order the basket's items, unless somebody else has changed it.
  * @param {Till} till @param {import("./basket/basket.js").ChangedOrder} order
+ * @param {(total: string) => void} onCovered Takes over if the deposit covers the new total.
  * @returns {Promise<void>}
  */
-export async function saveOrder(till, order, expected_total = till.cart.total) {
-  const { cart } = till;
-  if (order.paid && Number(order.paid) > 0 && Number(expected_total) <= Number(order.paid)) {
-    throw new Mistake(t("total_below_paid", { paid: till.money(order.paid) }));
+export async function saveOrder(till, order, onCovered, expected_total = till.cart.total) {
+  if (Number(order.paid) > 0 && Number(expected_total) <= Number(order.paid)) {
+    return onCovered(expected_total);
   }
   try {
-    const body = { ...cart.request(), expected_total };
-    const slip = slipOf(cart.basket, cart.priced, [], till.places);
-    const goods = cart.basket.lines.map((line) =>
-      nameUnits({ name: nameOf(line.product), unit: line.product.unit ?? null }, line.quantity),
-    );
-    const summary = [goods.join(", "), ...summaryOf(till, slip)];
-    await sendAllowingShort({ till, cart, action: "order" }, (flag) =>
-      putItems(till, order, { ...body, ...flag }, summary),
+    await sendItems(till, order, ({ body, ...options }) =>
+      call("PUT", "/orders/{order_id}/items", { ...options, body: { ...body, expected_total } }),
     );
     till.endSale();
     till.say(t("order_changed", { number: order.number, total: till.money(expected_total) }));
     go("orders", order.number);
   } catch (error) {
-    if (!(error instanceof Refused)) {
+    if (!(error instanceof Refused && error.code === "TOTAL_CHANGED")) {
       throw error;
     }
-    if (error.code === "TOTAL_CHANGED") {
-      const total = String(error.problem.total);
-      const isAccepted = await confirm({
-        title: t("other_total", { total: till.money(total) }),
-        action: t("save_order"),
-      });
-      return isAccepted ? saveOrder(till, order, total) : undefined;
-    }
-    throw error.code === "ORDER_STATE_CONFLICT" && error.problem.order_status !== "CONFIRMED"
-      ? new Mistake(t("order_not_open"))
-      : error;
+    const total = String(error.problem.total);
+    const isAccepted = await confirm({
+      title: t("other_total", { total: till.money(total) }),
+      action: t("save_order"),
+    });
+    return isAccepted ? saveOrder(till, order, onCovered, total) : undefined;
   }
 }
 
+/** @typedef {{ path: { order_id: string }, version: string | undefined }} Target */
+
 /**
+ * Let `send` give the order the basket's items. It is called again for short goods, or for a newer version.
+ * @template T
  * @param {Till} till @param {import("./basket/basket.js").ChangedOrder} order
- * @param {ReturnType<Till["cart"]["request"]>} body @param {string[]} summary
- * @returns {Promise<unknown>}
+ * @param {(options: Target & { body: ReturnType<Till["cart"]["request"]>, summary: string[] }) => Promise<T>} send
  */
-async function putItems(till, order, body, summary) {
-  const { order_id, version } = order;
+export function sendItems(till, order, send) {
+  const { cart } = till;
+  const slip = slipOf(cart.basket, cart.priced, [], till.places);
+  const goods = cart.basket.lines.map((line) =>
+    nameUnits({ name: nameOf(line.product), unit: line.product.unit ?? null }, line.quantity),
+  );
+  const summary = [goods.join(", "), ...summaryOf(till, slip)];
+  const body = cart.request();
+  return sendAllowingShort({ till, cart, action: "order" }, (flag) =>
+    sendToOrder(till, order, (target) => send({ ...target, body: { ...body, ...flag }, summary })),
+  );
+}
+
+/**
+ * @template T
+ * @param {Till} till @param {import("./basket/basket.js").ChangedOrder} order @param {(target: Target) => Promise<T>} send
+ * @returns {Promise<T>}
+ */
+async function sendToOrder(till, order, send) {
   try {
-    return await call("PUT", "/orders/{order_id}/items", { path: { order_id }, body, version, summary });
+    return await send({ path: { order_id: order.order_id }, version: order.version });
   } catch (error) {
+    if (error instanceof Refused && error.problem.order_status && error.problem.order_status !== "CONFIRMED") {
+      throw new Mistake(t("order_not_open"));
+    }
     if (!(error instanceof Refused && error.code === "VERSION_STALE")) {
       throw error;
     }
-    const present = await readBasketOfOrder(order_id, till);
+    const present = await readBasketOfOrder(order.order_id, till);
     // A new note or a refused change moves the version on, too.
     if (present.order && contentOf(present.order) === contentOf(order)) {
-      return putItems(till, present.order, body, summary);
+      return sendToOrder(till, present.order, send);
     }
     till.cart.set(present);
     throw new Mistake(t("order_stale"));
@@ -297,5 +309,5 @@ async function putItems(till, order, body, summary) {
 }
 
 /** @param {import("./basket/basket.js").ChangedOrder} order */
-const contentOf = ({ lines }) =>
-  lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note]).join();
+const contentOf = ({ paid, lines }) =>
+  [paid, ...lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note])].join();

@@ -1,5 +1,6 @@
 // The view of a sale: the basket grows with each scan, is paid, and becomes a slip.
 
+import { toDecimal, toUnits } from "../shared/amounts.js";
 import { usesInvoices } from "../shared/invoices.js";
 import { confirm, Dialog } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
@@ -17,6 +18,7 @@ import { icon, iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
 import { slipOf } from "./offline/slips.js";
+import { ExcessDepositDialog } from "./orders/excess-deposit.js";
 import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
@@ -26,7 +28,7 @@ import { useScanField } from "./scan/scan-field.js";
 
 /**
  * @import {Till} from "./till.js"
- * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card" | "other-shops" | "quote" | "code" | "more", location?: string, line?: import("./basket/basket.js").Line}} OpenDialog
+ * @typedef {{name: "customer" | "pickup" | "discount" | "gift-card" | "other-shops" | "quote" | "code" | "more" | "excess", total?: string, location?: string, line?: import("./basket/basket.js").Line}} OpenDialog
  */
 
 const t = texts("counter");
@@ -91,7 +93,7 @@ export function SaleView({ till }) {
           : h(Basket, { till, open: setDialog, onFold: () => setSheetOpen(false) }),
       ),
       h(Parked, { till }),
-      !last && h(PayBar, { till, onUnfold: () => setSheetOpen(true) }),
+      !last && h(PayBar, { till, open: setDialog, onUnfold: () => setSheetOpen(true) }),
     ),
     h(Picks, { till }),
     dialog?.name === "more" &&
@@ -112,6 +114,9 @@ export function SaleView({ till }) {
       h(OtherShopsDialog, { till, onClose, onChoose: (location) => setDialog({ name: "pickup", location }) }),
     dialog?.name === "discount" && h(DiscountDialog, { till, line: dialog.line, onClose }),
     dialog?.name === "quote" && h(QuoteDialog, { till, onClose }),
+    dialog?.name === "excess" &&
+      order &&
+      h(ExcessDepositDialog, { till, changed: order, total: dialog.total ?? cart.total, onClose }),
     dialog?.name === "gift-card" && h(SellGiftCard, { till, onClose }),
   );
 }
@@ -122,6 +127,7 @@ function Basket({ till, open, onFold }) {
   const { basket } = cart;
   const { order } = basket;
   const slip = slipOf(basket, cart.priced, [], till.places);
+  const excess = order?.paid ? toUnits(order.paid, till.places) - cart.priced.total : 0n;
   const mayDiscount = !order && !cart.isPaying && till.mayAsk("batch_prices");
   const discountLine = useCallback(
     (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
@@ -173,6 +179,7 @@ function Basket({ till, open, onFold }) {
       discounts,
       taxFigures(till, slip),
       order && Number(order.paid) > 0 && figure(t("already_paid"), String(order.paid)),
+      excess > 0n && !cart.isEmpty && figure(t("to_refund"), toDecimal(excess, till.places)),
     ),
     !order && h(Options, { till, open }),
   );
@@ -242,8 +249,8 @@ function Parked({ till }) {
   return h("div", { class: "parked buttons" }, buttons);
 }
 
-/** @param {{till: Till, onUnfold: () => void}} props */
-function PayBar({ till, onUnfold }) {
+/** @param {{till: Till, open: (dialog: OpenDialog) => void, onUnfold: () => void}} props */
+function PayBar({ till, open, onUnfold }) {
   const { cart } = till;
   const { order } = cart.basket;
   async function goOn() {
@@ -251,7 +258,8 @@ function PayBar({ till, onUnfold }) {
       till.say(t("choose_till"), "bad");
     } else if (await prepare(till)) {
       till.say("");
-      await (order ? cart.hold(() => saveOrder(till, order)) : cart.setPaying(true));
+      const onCovered = (/** @type {string} */ total) => open({ name: "excess", total });
+      await (order ? cart.hold(() => saveOrder(till, order, onCovered)) : cart.setPaying(true));
     }
   }
   const sum = h("strong", { id: "sum", class: "number" }, money(cart.total));

@@ -14,7 +14,7 @@ import { decimalOf, figures, methodName, moneyOf, nameUnits, places, unitsOf } f
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, Readiness } from "./readiness.js";
-import { excessIn } from "./refunds.js";
+import { excessIn, zeroPayment } from "./refunds.js";
 import { SwapLinks } from "./swap-links.js";
 
 /** @import { Schema } from "../../ui/api.js" */
@@ -110,6 +110,7 @@ function drawTotals(order) {
     ...taxes,
     order.tax_exemption !== null && [t("exemption"), order.tax_exemption],
     [t("total"), money(order.total, order.currency), true],
+    Boolean(zeroPayment(order)) && row(t("deposit_so_far"), order.paid),
     Number(order.paid_back) > 0 && row(t("paid_back"), order.paid_back),
     order.status === "CONFIRMED" && Number(order.paid) > 0 && [t("due"), money(order.due, order.currency), true],
   ]);
@@ -134,9 +135,11 @@ function Entries({ order }) {
     h(
       "div",
       { class: "order-summary" },
-      [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference]
-        .filter(Boolean)
-        .join(" · "),
+      entry === zeroPayment(order)
+        ? t("entry_by_deposit")
+        : [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference]
+            .filter(Boolean)
+            .join(" · "),
       drawExcess(excessIn(order, entry, places())),
       h(
         "span",

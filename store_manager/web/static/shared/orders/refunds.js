@@ -105,12 +105,22 @@ export function excessIn({ entries, flags }, { tendered, method }, places) {
   return Number(tendered) < 0 ? -excess : excess;
 }
 
-/** Return the payments and refunds of an order, each as after its last correction. @param {Order} order */
-export const correctedEntries = ({ entries }) =>
-  entries
-    .filter((entry) => entry.kind !== "CORRECTION")
+/** Return the payment of 0 that made an order paid, once its deposits covered its new total. @param {Order} order */
+export const zeroPayment = ({ entries, received_at }) =>
+  entries.find((one) => one.kind === "PAYMENT" && one.number > 1 && !Number(one.amount) && !received_at);
+
+/** Return the refunds of what the deposits had beyond that total. They are no return. @param {Order} order */
+export const excessDepositRefunds = (order) =>
+  order.entries.slice(0, zeroPayment(order)?.number ?? 0).filter((one) => one.kind === "REFUND");
+
+/** Return the payments and refunds that have moved money, each as after its last correction. @param {Order} order */
+export const correctedEntries = (order) =>
+  order.entries
+    .filter((entry) => entry.kind !== "CORRECTION" && entry !== zeroPayment(order))
     .map((entry) => {
-      const correction = entries.filter((one) => one.kind === "CORRECTION" && one.payment === entry.number).at(-1);
+      const correction = order.entries
+        .filter((one) => one.kind === "CORRECTION" && one.payment === entry.number)
+        .at(-1);
       const { method, reference, changes_card, rounding, tendered } = correction ?? entry;
       const money = entry.kind === "PAYMENT" && { rounding, tendered };
       return { ...entry, method, reference, changes_card, ...money };

@@ -1,12 +1,14 @@
 // One order at the till, with the steps that its status allows.
 
+import { sum } from "../../shared/amounts.js";
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { OrderAddress } from "../../shared/orders/address.js";
 import { phoneLink, ReadyMail, useCustomer } from "../../shared/orders/contact.js";
 import { CORRECTIONS, targetOf } from "../../shared/orders/corrections.js";
 import { OrderDetails, OrderGoods } from "../../shared/orders/details.js";
-import { CustomerName, locationMark, orderTitle, statusMark } from "../../shared/orders/labels.js";
+import { CustomerName, decimalOf, locationMark, orderTitle, statusMark, unitsOf } from "../../shared/orders/labels.js";
 import { isReady } from "../../shared/orders/readiness.js";
+import { excessDepositRefunds } from "../../shared/orders/refunds.js";
 import { call, callOnce, Refused } from "../../ui/api.js";
 import { Dialog } from "../../ui/dialog.js";
 import { explain } from "../../ui/errors.js";
@@ -28,7 +30,7 @@ import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
 import { Exchange } from "./goods.js";
 import { KnownOrderPage } from "./last-known.js";
-import { drawOutcome, outcomeOf } from "./outcome.js";
+import { drawOutcome, outcomeOf, takeOutcome } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
 import { Cancellation, Correction, HandOver, Refund, Return } from "./steps.js";
 import { Swap } from "./swap.js";
@@ -61,7 +63,7 @@ export function OrderPage({ till, id, deposit }) {
   // The address keeps the deposit, and a reload must not ask for it twice.
   const isUnpaid = load.data?.status === "CONFIRMED" && load.data.entries.length === 0;
   const step = chosenStep === "deposit" && !isUnpaid ? null : chosenStep;
-  const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+  const [outcome, setOutcome] = useState(() => takeOutcome(id));
 
   // An exchange takes the scans for its cart. During a payment, they must not lead away.
   const onText = (/** @type {string} */ typed) => (step ? till.say(t("finish_step"), "bad") : go("orders", typed));
@@ -224,7 +226,8 @@ function Customer({ order }) {
 }
 
 /** Draw what is due, or else what the order came to. @param {Order} order */
-function drawBalance({ status, lines, total, due, paid, paid_back, currency }) {
+function drawBalance(order) {
+  const { status, lines, total, due, paid, paid_back, currency } = order;
   const format = (/** @type {string} */ amount) => money(amount, currency);
   if (lines.length === 0) {
     return keyFigure(t("paid_back"), format(paid_back));
@@ -234,9 +237,11 @@ function drawBalance({ status, lines, total, due, paid, paid_back, currency }) {
     const deposit = texts("payment")("paid_of", { paid: format(paid), total: format(total) });
     return [keyFigure(t("due"), format(due)), Number(paid) > 0 && note(deposit)];
   }
+  // The excess of a deposit was never a part of the total.
+  const ofTotal = unitsOf(paid_back) - sum(excessDepositRefunds(order).map(({ amount }) => unitsOf(amount)));
   return [
     keyFigure(t(status === "PAID" ? "became_PAID" : "total"), format(total)),
-    Number(paid_back) > 0 && note(`${t("paid_back")} ${format(paid_back)}`),
+    ofTotal > 0n && note(`${t("paid_back")} ${format(decimalOf(ofTotal))}`),
   ];
 }
 

@@ -65,6 +65,19 @@ export function outcomeOf(sentence, order, entriesBefore) {
   return { kind: "good", sentences: [sentence, ...moneyToGive(order, entries)], receipts };
 }
 
+/** The outcomes of steps in another view, until their orders show them. @type {Map<string, Outcome>} */
+const carried = new Map();
+
+/** @param {string} orderId @param {Outcome} outcome */
+export const carryOutcome = (orderId, outcome) => carried.set(orderId, outcome);
+
+/** Return the outcome that was carried to an order, once. @param {string} orderId */
+export function takeOutcome(orderId) {
+  const outcome = carried.get(orderId) ?? null;
+  carried.delete(orderId);
+  return outcome;
+}
+
 /** @param {Outcome} outcome */
 export const drawOutcome = ({ kind, sentences: [first, ...others], receipts = [] }) =>
   h(

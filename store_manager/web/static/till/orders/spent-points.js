@@ -2,7 +2,7 @@
 // minor units, and a point is worth one.
 
 import { min, sum, toUnits } from "../../shared/amounts.js";
-import { refundable, splitByMethod, unpacked } from "../../shared/orders/refunds.js";
+import { refundable, splitByMethod, unpacked, zeroPayment } from "../../shared/orders/refunds.js";
 import { divide, share } from "../basket/shares.js";
 
 /** @import { Order, Units } from "../../shared/orders/refunds.js" */
@@ -28,12 +28,14 @@ function taxesInMoney(chosen, parts, places) {
  * Return the points that a part of an order takes back, or null if only the store can tell.
  * @param {Order} order @param {Units[]} chosen @param {bigint[]} parts Points, then money. @param {number} places
  */
-function takenBackBy({ points, points_rule: rule, entries, returns }, chosen, parts, places) {
+function takenBackBy(order, chosen, parts, places) {
+  const { points, points_rule: rule, entries, returns } = order;
   if (!rule || chosen.length === 0 || returns.some(({ items }) => items.some((item) => !item.quantity))) {
     return null;
   }
   const inPoints = entries.filter((one) => one.method === POINTS).map((one) => one.number);
   const earlier = entries
+    .slice(zeroPayment(order)?.number ?? 0)
     .filter((one) => one.kind === "REFUND" && !inPoints.includes(one.payment ?? 0))
     .map((one) => toUnits(one.amount, places) - sum(one.taxes.map((tax) => toUnits(tax.amount, places))));
   const net = sum(earlier) + parts[1] - taxesInMoney(chosen, parts, places);

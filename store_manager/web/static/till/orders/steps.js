@@ -30,12 +30,13 @@ import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { money, parseMoney } from "../../ui/formats.js";
+import { decimalInput, money, parseMoney } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { keepFee, planFee } from "./fee.js";
 import { keptForPoints } from "./spent-points.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
 
@@ -227,7 +228,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
   );
 }
 
-/** Cancels what was not handed over. Of a paid order, some units may stay. @param {StepProps} props */
+/** Cancels what was not handed over. Of a paid order, some units may stay. Of a deposit, a fee may stay. @param {StepProps} props */
 export function Cancellation({ order, till, finish, onCancel }) {
   const form = useForm({ ...typedUnits(order, unitsToHandOver), method: "" });
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
@@ -235,12 +236,28 @@ export function Cancellation({ order, till, finish, onCancel }) {
     (line) => (chosen.find((one) => one.line === line)?.quantity ?? 0) === unitsToHandOver(line),
   );
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
-  const refund = isWhole ? unitsOf(order.paid) - unitsOf(order.paid_back) : refundFor(order, chosen, places());
+  const hasDeposit = order.status === "CONFIRMED" && Number(order.paid) > 0;
+  const fee = unitsOf(parseMoney(form.values.fee ?? "") ?? "0");
+  const held = unitsOf(order.paid) - unitsOf(order.paid_back);
+  const refund = isWhole ? held - fee : refundFor(order, chosen, places());
   const payback = usePayback(order, { refund, chosen }, form.values.method);
+  /** @param {string | undefined} method */
+  async function cancelWithFee(method) {
+    const planned = await planFee(order, fee);
+    if (planned.total !== fee) {
+      form.set({ fee: decimalInput(decimalOf(planned.total)) });
+      throw new Mistake(t("fee_lowered", { fee: moneyOf(planned.total) }));
+    }
+    const summary = summaryOf(order, chosen, [t("fee_of", { fee: moneyOf(fee) }), ...payback.sentences]);
+    return finish(keepFee(order, planned, { till, method }, summary), t("fee_kept", { fee: moneyOf(fee) }));
+  }
   /** @param {Values} values */
   function onSubmit({ method }) {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
+    }
+    if (fee > 0n) {
+      return cancelWithFee(method || undefined);
     }
     const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
     const summary = summaryOf(order, chosen, payback.sentences);
@@ -263,6 +280,14 @@ export function Cancellation({ order, till, finish, onCancel }) {
     },
     h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("cancel_warning")),
     order.status === "PAID" && h(UnitFields, { order, form, available: unitsToHandOver }),
+    hasDeposit &&
+      h(Field, {
+        name: "fee",
+        label: t("fee"),
+        kind: "money",
+        max: order.paid,
+        hint: t("fee_hint", { paid: money(order.paid) }),
+      }),
     Number(order.paid) > 0 && refundMethodField(),
     h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onCancel }, t("keep_order"))),
   );

@@ -1,0 +1,96 @@
+// Asks before a change of the items that the deposit pays in full, and refunds what is left of the deposit.
+
+import { openDrawerFor } from "../../shared/equipment/drawer.js";
+import { decimalOf, figures, unitsOf } from "../../shared/orders/labels.js";
+import { excessDepositRefunds } from "../../shared/orders/refunds.js";
+import { call, callOnce, Refused } from "../../ui/api.js";
+import { Dialog } from "../../ui/dialog.js";
+import { explain, Mistake } from "../../ui/errors.js";
+import { Form, useForm } from "../../ui/form.js";
+import { money } from "../../ui/formats.js";
+import { loaded, useLoad } from "../../ui/loading.js";
+import { h, useState } from "../../ui/preact.js";
+import { go } from "../../ui/routes.js";
+import { texts } from "../../ui/texts.js";
+import { sendItems } from "../checkout.js";
+import { carryOutcome, outcomeOf } from "./outcome.js";
+import { refundMethodField, usePayback } from "./steps.js";
+
+/** @import { Order } from "../../shared/orders/refunds.js" */
+/** @typedef {{ till: import("../till.js").Till, changed: import("../basket/basket.js").ChangedOrder, total: string, onClose: () => void }} Props */
+
+const t = texts("orders");
+
+/** @param {Props} props */
+export function ExcessDepositDialog(props) {
+  const { order_id, number } = props.changed;
+  const load = useLoad(() => call("GET", "/orders/{order_id}", { path: { order_id } }), [order_id]);
+  return h(
+    Dialog,
+    { title: t("title_excess", { number }), onClose: props.onClose },
+    loaded(load, (order) => h(ExcessForm, { ...props, order })),
+  );
+}
+
+/** @param {Props & { order: Order }} props */
+function ExcessForm({ till, changed, order, onClose, ...first }) {
+  const form = useForm({ method: "" });
+  const [total, setTotal] = useState(first.total);
+  const excess = unitsOf(order.paid) - unitsOf(total);
+  const refund = excess > 0n ? excess : 0n;
+  const payback = usePayback(order, { refund }, form.values.method);
+
+  /** @param {import("../../ui/form.js").Values} values */
+  async function onSubmit({ method }) {
+    const payout = { expected_total: total, refund: decimalOf(refund), method: method || undefined, till: till.code };
+    try {
+      const saving = () =>
+        sendItems(till, changed, ({ body, summary, ...target }) =>
+          callOnce("POST", "/orders/{order_id}/changes", {
+            ...target,
+            body: { ...body, ...payout },
+            summary: [...summary, ...payback.sentences],
+          }),
+        );
+      showSaved(await till.cart.hold(saving));
+    } catch (error) {
+      if (till.cart.basket.order?.version !== changed.version) {
+        onClose(); // the basket now shows what somebody else has made of the order
+        return till.say(explain(error), "bad");
+      }
+      if (!(error instanceof Refused && error.code === "TOTAL_CHANGED")) {
+        throw error;
+      }
+      setTotal(String(error.problem.total));
+      throw new Mistake(t("excess_other_total"));
+    }
+  }
+
+  /** @param {Order} saved */
+  function showSaved(saved) {
+    const isPaid = saved.status !== "CONFIRMED";
+    const entriesBefore = saved.entries.length - (isPaid ? excessDepositRefunds(saved).length + 1 : 0);
+    openDrawerFor(saved.entries.slice(entriesBefore));
+    carryOutcome(saved.order_id, outcomeOf(t(isPaid ? "paid_by_deposit" : "saved"), saved, entriesBefore));
+    till.endSale();
+    go("orders", saved.order_id);
+  }
+
+  // The focus starts on the text, so that a scanner's Enter refunds nothing.
+  return h(
+    Form,
+    {
+      form,
+      submit: t(refund ? "save_and_refund" : "save_as_paid"),
+      onSubmit,
+      onCancel: onClose,
+      summary: payback.notice,
+    },
+    h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("excess_text")),
+    figures([
+      [t("deposit_so_far"), money(order.paid)],
+      [t("new_total"), money(total), true],
+    ]),
+    refund > 0n && refundMethodField(),
+  );
+}
