@@ -156,11 +156,11 @@ def _require_nothing_personal(order: Order, successor: User | None) -> None:
 
 
 def _has_special_prices(order: Order) -> bool:
-    """Tell whether an order has a discount, or a price below its product's, both of the order's time and of now.
+    """Tell whether an order has a discount, a quote, or a price below its product's both at that time and now.
 
     A line does not store whether its price was chosen. So a price that has risen since then counts as a special one.
     """
-    if order.terms.discounts:
+    if order.terms.discounts or order.head.quote_id:
         return True
     lines = [line for line in order.lines_as_sold if not line.pricing.open_price and not line.pricing.card_id]
     found = packs.find_for_sale(line.row.product_id for line in lines)

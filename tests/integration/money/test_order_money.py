@@ -236,7 +236,7 @@ def test_a_return_without_an_order_also_of_retired_goods_gives_credit_that_is_sp
 
 def test_a_note_can_be_cleared_in_any_status(api):
     sale = api.sell(new_item(), note="Jane, 514-555-0177")
-    api.on(sale, verb="PATCH", note="Other", status=409)
+    api.on(sale, verb="PATCH", pickup_at=None, status=409)
     api.on(sale, verb="PATCH", note=None)
     assert api.on(sale, verb="GET")["note"] is None
 

@@ -125,6 +125,21 @@ def test_a_former_customer_who_has_spent_the_points_misses_them(counter):
     assert points_of(counter, bob) == [0]
 
 
+def test_an_offline_sale_takes_its_held_points_and_its_amount_to_the_new_customer(counter):
+    def spenders():
+        report = counter.get("/orders/reports/highest-spenders?limit=100")["highest_spenders"]
+        return {one["user_id"] for one in report} & {ann, bob}
+
+    ann, bob = new_customer(counter), new_customer(counter)
+    own = counter.sell(new_item("5.00"), user_id=ann)
+    made_up = counter.sell(new_item() | {"unit_price": "90.00"}, user_id=ann, sold_at=own["created_at"])
+    assert spenders() == {ann}
+    replace(counter, made_up, ann, bob)
+    balances = [counter.get(f"/users/{user_id}/points") for user_id in (ann, bob)]
+    assert [(one["points"], one["held"]) for one in balances] == [(10, 0), (0, 180)]
+    assert spenders() == {ann, bob}
+
+
 def test_an_unpaid_order_earns_points_only_for_the_customer_whom_it_has_at_last(counter):
     ann, bob, item = new_customer(counter), new_customer(counter), new_item("10.37")
     replaced, removed = (counter.place(item, user_id=ann) for _ in range(2))
@@ -170,14 +185,16 @@ def test_a_clerk_needs_an_approval_for_prices_points_and_a_serial_number_that_ha
     sale = counter.sell(item, user_id=ann, payments=[CARD])
     cheaper = counter.place(item | {"unit_price": "9.00"}, user_id=ann)
     discounted = counter.place(item, user_id=ann, discounts=[{"percent": 10, "reason": "Regular"}])
+    quote_id = counter.post("/quotes", {"user_id": ann, "items": [item]})["quote_id"]
+    quoted = counter.place(item, user_id=ann, quote_id=quote_id)
     try:
         team = Team(app)
         ada = team.till_of(team.add("Ada"))
-        changes = ((plain, bob), (sale, bob), (cheaper, bob), (discounted, None))
+        changes = ((plain, bob), (sale, bob), (cheaper, bob), (discounted, None), (quoted, bob))
         assert [
             needs_approval("PUT", f"/orders/{order['order_id']}/customer", {"user_id": user_id, "replaces": ann})
             for order, user_id in changes
-        ] == [False, True, True, True]
+        ] == [False, True, True, True, True]
         assert [needs_one_for_note(plain, note) for note in ("A1", "A2")] == [False, False]
         assert [needs_one_for_note(sale, note) for note in ("A1", "A1", "A2")] == [False, False, True]
         assert not needs_approval("PATCH", f"/orders/{sale['order_id']}", {"clear_line_notes": True})

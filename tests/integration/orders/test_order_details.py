@@ -74,7 +74,7 @@ def test_a_note_and_a_pickup_time_change_while_the_order_is_open(client: Any) ->
     client.post(f"{address}/payment", headers={"If-Match": changed.headers["ETag"]})
     assert client.patch(address, json={"note": "At the back door"}).json["status"] == "PAID"
     assert client.post(f"{address}/fulfilment").json["note"] == "At the back door"
-    refused = client.patch(address, json={"note": "Too late"})
+    refused = client.patch(address, json={"pickup_at": "2030-01-01T12:00:00Z"})
     assert (refused.status_code, refused.json["code"]) == (409, "ORDER_STATE_CONFLICT")
     assert client.patch(f"/orders/{uuid4()}", json={"note": "x"}).status_code == 404
 
