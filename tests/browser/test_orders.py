@@ -210,8 +210,9 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     cheese = site.product(1200, price="10.00", unit="g", price_per=1000)
     user_id = site.post("/users", {"name": "Zoé Roy"})["user_id"]
     details = {"user_id": user_id, "note": "In one piece", "reference": "WEB-7", "pickup_at": "2031-05-06T14:00:00Z"}
+    address = {"name": "Zoé Roy", "street": "8, rue Neuve", "city": "Laval"}
     kilo = {"product_id": cheese["product_id"], "quantity": 1000, "unit": "g"}
-    old = seller.place(cheese, 1000, {"method": "CARD"}, items=[kilo], **details)
+    old = seller.place(cheese, 1000, {"method": "CARD"}, items=[kilo], address=address, **details)
     open_order(page, old)
     page.click("Swap")
     page.field("Scan the new items")
@@ -232,6 +233,7 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     new, _ = site.get(f"/orders?user_id={user_id}")["orders"]
     assert {name: new[name] for name in details} == {name: old[name] for name in details}
     assert (new["paid"], site.get(f"/stocks/{cheese['product_id']}")["reserved"]) == ("11.50", 1050)
+    assert site.get(f"/orders/{new['order_id']}/address").items() >= address.items()
     page.see_no("was interrupted")
     page.click(f"Replaces items of order {old['number']}")
     page.see(f"Swapped for order {new['number']}")

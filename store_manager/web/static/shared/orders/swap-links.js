@@ -15,7 +15,7 @@ export function SwapLinks({ order, view }) {
   const links = Object.entries(listSwapped(order)).flatMap(([side, numbers]) =>
     numbers.map((number) => h(SwapLink, { key: side + number, label: t(`swapped_${side}`, { number }), number, view })),
   );
-  return links.length > 0 && h("div", { class: "card swap-links" }, links);
+  return links.length > 0 && h("div", { class: "swap-links" }, links);
 }
 
 /** It is plain text until the other order is found. @param {{ label: string, number: string, view: string }} props */

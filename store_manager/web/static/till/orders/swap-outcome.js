@@ -5,7 +5,6 @@ import { openDrawerFor } from "../../shared/equipment/drawer.js";
 import { collected } from "../../shared/orders/details.js";
 import { methodName, moneyOf } from "../../shared/orders/labels.js";
 import { explain } from "../../ui/errors.js";
-import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
 import { h } from "../../ui/preact.js";
 import { go } from "../../ui/routes.js";
@@ -23,11 +22,9 @@ const t = texts("orders");
 function describeSwapped({ oldOrder, newOrder, refunds, unspent, creditNote }, headline) {
   const toGive = moneyToGive(oldOrder, refunds);
   const methods = [...new Set(unspent.map(({ method }) => methodName(method)))].join(", ");
-  const sentences = [
+  const news = [
     t(headline),
-    ...toGive,
     unspent.length > 0 && t("swap_unspent", { amount: moneyOf(-sum(unspent.map(collected))), methods }),
-    newOrder.status === "CONFIRMED" && t("to_pay", { amount: money(newOrder.due) }),
     creditNote === "missing" ? t("swap_lacks_note") : creditNote && t("swap_note", { number: creditNote.number }),
   ];
   const receipts = [
@@ -39,14 +36,20 @@ function describeSwapped({ oldOrder, newOrder, refunds, unspent, creditNote }, h
       : []),
   ];
   const kind = unspent.length > 0 || creditNote === "missing" ? "warn" : "good";
-  return { kind, sentences: sentences.filter((one) => typeof one === "string"), receipts };
+  return { kind, sentences: [news.filter(Boolean).join(" "), ...toGive], receipts };
 }
 
 /** @param {Undone} result @returns {Outcome} */
 function describeUndone({ cause, leftOver }) {
   const reason = typeof cause === "string" ? t(`swap_${cause}`) : `${t("swap_dropped")} ${explain(cause)}`;
-  const sentences = [reason, ...(leftOver ? [t("swap_left_over", { number: leftOver.number })] : [])];
+  const sentences = [leftOver ? `${reason} ${t("swap_left_over", { number: leftOver.number })}` : reason];
   return { kind: cause === "dropped" ? "warn" : "bad", sentences };
+}
+
+/** Clear the message of the last scan, and bring the notices and the outcome into sight. @param {Till} till */
+export function showTop(till) {
+  till.say("");
+  document.getElementById("main")?.scrollTo(0, 0);
 }
 
 /** Open the order that the customer now has, with the outcome. @param {Till} till @param {Swap} swap @param {Swapped | Undone} result */
@@ -60,7 +63,7 @@ export function showEnd(till, swap, result, headline = "swapped") {
     outcome: result.isSwapped ? describeSwapped(result, headline) : describeUndone(result),
   };
   go("orders", orderId);
-  till.changed();
+  showTop(till);
 }
 
 /** @param {{ till: Till, swap: Swap }} props */

@@ -3,8 +3,8 @@
 import { sum } from "../../shared/amounts.js";
 import { figures, moneyOf, places, unitsOf } from "../../shared/orders/labels.js";
 import { refundFor, splitByMethod, unitsToHandOver, unpacked } from "../../shared/orders/refunds.js";
-import { Refused } from "../../ui/api.js";
-import { explain, Mistake } from "../../ui/errors.js";
+import { Refused, Unanswered } from "../../ui/api.js";
+import { Mistake } from "../../ui/errors.js";
 import { Form, useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Notice } from "../../ui/notice.js";
@@ -18,7 +18,7 @@ import { sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { contentsOfCart, drawCart, nameGoods, nameTotal, requireGoods, useCustomerOf, withTiles } from "./goods.js";
 import { refundMethodField, summaryOf, usePayback } from "./steps.js";
-import { showEnd } from "./swap-outcome.js";
+import { showEnd, showTop } from "./swap-outcome.js";
 import { planSwap, runSwap } from "./swap-steps.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
 
@@ -90,13 +90,13 @@ export function Swap({ till, order, onLeave }) {
     throw result.cause;
   }
 
-  /** The till's notice offers to finish it. If the disk has refused it, nothing was sent. @param {unknown} error */
+  /** The till's notice offers to finish it. @param {unknown} error */
   function leaveIfUnfinished(error) {
-    if (!till.swaps.involve(order)) {
+    if (!(error instanceof Unanswered || error instanceof Refused)) {
       throw error instanceof DOMException ? new Mistake(texts("counter")("no_storage")) : error;
     }
     onLeave();
-    till.say(explain(error), "bad");
+    showTop(till);
   }
 
   async function onSubmit() {
@@ -124,13 +124,13 @@ export function Swap({ till, order, onLeave }) {
       h(UnitFields, { order, form, available: unitsToHandOver }),
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
-      h(Rewards, { till, cart }),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
+      hasMethod && !cart.isEmpty && refundMethodField(),
       figures([
         [nameTotal(cart, "new_value"), money(cart.total)],
         [t("swap_value"), moneyOf(-credit)],
       ]),
-      hasMethod && !cart.isEmpty && refundMethodField(),
+      h(Rewards, { till, cart }),
     ),
     isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
   ]);
