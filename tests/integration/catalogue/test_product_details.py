@@ -16,7 +16,7 @@ from store_manager.errors import DatabaseUnavailable
 from store_manager.http import access
 from store_manager.maintenance.audit.order_money import find_wrong_money
 from store_manager.services.access.callers import AccessKeys, Caller
-from store_manager.services.catalogue import products
+from store_manager.services.catalogue import ordered_products, products
 from store_manager.services.indexes import sales_totals
 from store_manager.services.orders import lifecycle
 from store_manager.services.unique_values import claims
@@ -105,7 +105,8 @@ def test_a_service_is_sold_and_returned_without_stock(api):
     assert is_low(api, postage)
 
 
-def test_switching_tracking_off_strands_no_reservation(api):
+def test_tracking_that_was_switched_off_during_an_order_strands_no_reservation(api, monkeypatch):
+    monkeypatch.setattr(ordered_products, "require_switchable", lambda _: None)  # as a server of 1.4.0 does
     product = create(api, 5)
     order = api.place(one(product))
     api.call("PATCH", url(product), tracked=False, price=1)

@@ -83,6 +83,8 @@ def with_readable_attributes(model):
     for name, field in model.items():
         if callable(field.attribute):
             field.attribute = attrgetter(name)
+        if callable(getattr(field, "only_with", None)):
+            field.only_with = "has_details"
         nested = getattr(field, "container", field)
         if isinstance(nested, restx.Nested):
             nested.model = with_readable_attributes(nested.model)

@@ -220,7 +220,7 @@ def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(oper
             if not name.endswith(("/spreadsheets", "/photo", "/logo", "/prints")):  # they take a file
                 assert bodies[0]["schema"]["$ref"].startswith("#/definitions/"), name
             is_optional = re.fullmatch(
-                "POST .*/((?<!quote/)mails|invoices|"
+                "POST .*/((?<!quote/)mails|ready-mails|invoices|"
                 "payment|fulfilment|cancellations|review|voids|drawer-openings|.*_id./closing)",
                 name,
             )
