@@ -23,6 +23,7 @@ UNFIXED = ("4.1.10",) * 3
 
 CREATED_WIDE = {
     "invoices": "lines reductions taxes total",  # the table was created with them
+    "orders": "step_keys stock_values transfers",  # every release has the first; the others have a test of their own
     "products": """
         barcode barcodes category change_id copied_json cost created_at currency description details_json family
         low_stock_at name open_price option_names options pack_size pending_barcode photo_id price price_per prices
@@ -48,6 +49,14 @@ def list_late_columns(models):
 
 def test_no_table_gains_a_column_that_needs_stopped_servers():
     assert list_late_columns((*MODELS, *OWN_MODELS)) == [], "choose a name that sorts earlier, or a table of its own"
+
+
+def test_an_upgrade_from_the_first_releases_adds_the_maps_of_orders_before_newer_columns_make_them_late():
+    [table] = (one for one in declared_tables(MODELS) if one.name == "orders")
+    added = list(table.shape)  # `sync_table` adds them in this order
+    present = {name: table.shape[name] for name in added[: added.index("stock_values") + 1]}
+    for name in ("transfers", "stock_values"):
+        assert late_columns.find_position(name, present) <= late_columns.MAX_SAFE_POSITION
 
 
 def test_an_upgrade_from_1_0_adds_the_value_of_movements_before_newer_columns_make_it_late():
