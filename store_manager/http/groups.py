@@ -11,7 +11,7 @@ from typing import Any
 GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "products": ("The products, also in bulk for a till", ("products", "categories", "catalogue")),
     "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
-    "orders": ("Orders, from reservation to hand-over", ("orders",)),
+    "orders": ("Orders, from reservation to hand-over", ("orders", "addresses")),
     "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),
     "invoices": ("Invoices, credit notes and quotes", ("invoices",)),
     "tills": ("Tills, their shifts, printers and cash drawers", ("tills", "printers")),

@@ -23,7 +23,7 @@ UNFIXED = ("4.1.10",) * 3
 
 CREATED_WIDE = {
     "invoices": "lines reductions taxes total",  # the table was created with them
-    "orders": "step_keys stock_values transfers",  # every release has the first; the others have a test of their own
+    "orders": "step_keys reached_by stock_values transfers",  # every release has the first; the others have a test
     "products": """
         barcode barcodes category change_id copied_json cost created_at currency description details_json family
         low_stock_at name open_price option_names options pack_size pending_barcode photo_id price price_per prices
@@ -55,7 +55,7 @@ def test_an_upgrade_from_the_first_releases_adds_the_maps_of_orders_before_newer
     [table] = (one for one in declared_tables(MODELS) if one.name == "orders")
     added = list(table.shape)  # `sync_table` adds them in this order
     present = {name: table.shape[name] for name in added[: added.index("stock_values") + 1]}
-    for name in ("transfers", "stock_values"):
+    for name in ("reached_by", "transfers", "stock_values"):
         assert late_columns.find_position(name, present) <= late_columns.MAX_SAFE_POSITION
 
 
