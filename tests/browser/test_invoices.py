@@ -40,9 +40,14 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.click("Done")
         choose_more(page, "Quote")
         page.check("quote-dialog")
-        for button in ("Print in French", "Resume", "More", "Quote", "E-mail", "Send", "Resume"):
+        for button in ("Save the quote", "E-mail", "Send", "Print"):
             page.click(button)
-        assert page.driver.execute_script(PRINTED).startswith("Devis du")
+        [quote] = site.get(f"/quotes?search={word}")["quotes"]
+        page.wait(lambda: page.driver.execute_script(PRINTED) == f"Devis {quote['number']}", "the quote")
+        page.click("Done")
+        site.call("PATCH", f"/products/{tea['product_id']}", {"price": "15.00"})
+        scan(page, quote["number"].lower())
+        page.see(f"The quote {quote['number']} is in the basket.")
         pay(page)
         page.click("Invoice of this sale")
         page.click("Issue the invoice")
@@ -51,6 +56,7 @@ def test_a_quote_becomes_a_sale_whose_invoice_is_mailed(page, site):
         page.click("Issue the invoice")
         page.see("Language for printing")
         order = booked(site, tea)
+        assert (order["quote_id"], order["total"]) == (quote["quote_id"], quote["total"])
         [invoice] = site.get(f"/invoices?order_id={order['order_id']}")["invoices"]
         number = invoice["number"]
         page.check("invoice-issued")

@@ -58,6 +58,7 @@ const VIEWS = [
   { name: "purchases", group: "stock", needs: "list_purchase_orders", load: () => import("./purchases/view.js") },
   { name: "suppliers", group: "stock", needs: "create_supplier", load: () => import("./suppliers/view.js") },
   { name: "sales", group: "sales", needs: "list_orders", load: () => import("./sales/view.js") },
+  { name: "quotes", group: "sales", needs: "list_quotes", load: () => import("./quotes/view.js") },
   {
     name: "invoices",
     group: "sales",

@@ -88,7 +88,7 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
 }
 
 /** Return what a manager approves of a sale. @param {Till} till @param {Sale["slip"]} slip */
-const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, total }) => [
+export const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, total }) => [
   ...promotions.map(({ name, amount }) => `${name} ${money(`-${amount}`)}`),
   ...discounts.map(({ reason, amount }) => `${t("discount_for", { reason })} ${money(`-${amount}`)}`),
   ...cards.map(({ amount }) => `${t("sell_gift_card")} ${money(amount)}`),
@@ -97,7 +97,7 @@ const summaryOf = ({ money }, { promotions = [], discounts, cards, payments, tot
 ];
 
 /** Read again everything that the total depends on. @param {Till} till */
-async function refresh(till) {
+export async function refresh(till) {
   const { cart, connection, promotions } = till;
   const user_id = cart.basket.customer?.user_id;
   const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;

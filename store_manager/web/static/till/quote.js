@@ -1,41 +1,179 @@
-// A quote: the basket is printed or mailed, and then parked until the customer returns.
+// Saves the basket as a quote, and shows the quote that a basket comes from.
 
+import { toDecimal } from "../shared/amounts.js";
 import { addressOfCustomer, MailButton, mayMail } from "../shared/mail.js";
 import { printQuote } from "../shared/orders/printing.js";
-import { callOnce } from "../ui/api.js";
+import { describeQuote, MailQuote, PrintQuote, quoteTitle } from "../shared/quotes.js";
+import { needsUpgrade } from "../shared/upgrades.js";
+import { callOnce, Refused } from "../ui/api.js";
 import { Dialog } from "../ui/dialog.js";
+import { Field, Form, useForm } from "../ui/form.js";
+import { date, money, today } from "../ui/formats.js";
 import { Action } from "../ui/notice.js";
-import { h } from "../ui/preact.js";
+import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { isQuoted, isWholeQuote } from "./basket/quoted.js";
+import { refresh, summaryOf } from "./checkout.js";
+import { useCustomerChoice } from "./customer-dialogs.js";
+import { iconButton } from "./icons.js";
+import { slipOf } from "./offline/slips.js";
+import { keyFigure } from "./panes.js";
 
-const t = texts("invoices");
+/**
+ * @import {Quote} from "../shared/quotes.js"
+ * @typedef {{till: import("./till.js").Till, onClose: () => void}} Props
+ */
 
-/** @param {{till: import("./till.js").Till, onClose: () => void}} props */
+const t = texts("quotes");
+const invoices = texts("invoices");
+
+/** @param {Props} props */
 export function QuoteDialog({ till, onClose }) {
+  const [saved, setSaved] = useState(/** @type {Quote | null} */ (null));
+  const [canSave, setCanSave] = useState(till.may("save_quote") && Boolean(till.shop.quote_days));
+  const [wasOnline] = useState(till.isOnline);
+  if (saved) {
+    return h(SavedQuote, { quote: saved, onClose });
+  }
+  return wasOnline && canSave
+    ? h(QuoteForm, { till, onClose, onSaved: setSaved, onTooEarly: () => setCanSave(false) })
+    : h(UnnumberedQuote, { till, onClose });
+}
+
+/** @param {Props & {onSaved: (quote: Quote) => void, onTooEarly: () => void}} props */
+function QuoteForm({ till, onClose, onSaved, onTooEarly }) {
+  const { cart } = till;
+  const { customer, lines } = cart.basket;
+  const former = lines.some(isQuoted) ? cart.basket.quote : undefined;
+  const latest = today(till.shop.quote_days);
+  const usual = former && former.valid_until < latest ? former.valid_until : latest;
+  const form = useForm({ valid_until: usual, note: cart.basket.note });
+  const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
+
+  /** @param {import("../ui/form.js").Values} values */
+  async function onSubmit({ valid_until, note }) {
+    choice.requireChoice();
+    if (valid_until < today() || valid_until > latest) {
+      return form.fail("valid_until", t("wrong_day", { day: date(latest) }));
+    }
+    const body = {
+      ...cart.request(),
+      user_id: customer?.user_id,
+      location: till.namedLocation,
+      note: note || undefined,
+      valid_until: valid_until === usual ? undefined : valid_until,
+    };
+    const slip = slipOf(cart.basket, cart.priced, [], till.places);
+    const summary = [t("is_OPEN", { day: date(valid_until) }), ...summaryOf(till, slip)];
+    try {
+      await cart.hold(async () => {
+        onSaved(await callOnce("POST", "/quotes", { body, summary }));
+        till.endSale();
+      });
+    } catch (error) {
+      if (needsUpgrade(error) || (error instanceof Refused && error.code === "ROUTE_NOT_FOUND")) {
+        return onTooEarly();
+      }
+      if (error instanceof Refused && error.code === "TOTAL_CHANGED") {
+        await refresh(till);
+      }
+      throw error;
+    }
+  }
+
+  return (
+    choice.newCustomer ||
+    h(
+      Dialog,
+      { title: `${t("quote")} · ${money(cart.total)}`, onClose },
+      h(
+        Form,
+        { form, submit: t("save"), onSubmit, onCancel: onClose },
+        former && h("p", null, t("replaces", { number: former.number })),
+        choice.chooser,
+        h(Field, {
+          name: "valid_until",
+          label: t("valid_until"),
+          kind: "date",
+          required: true,
+          min: today(),
+          max: latest,
+        }),
+        h(Field, { name: "note", label: t("note"), maxLength: 500 }),
+      ),
+    )
+  );
+}
+
+/** @param {{quote: Quote, onClose: () => void}} props */
+const SavedQuote = ({ quote, onClose }) =>
+  h(
+    Dialog,
+    { title: quoteTitle(quote), onClose },
+    h(
+      "div",
+      { class: "stack" },
+      keyFigure(quote.customer_name ?? texts("orders")("total"), money(quote.total)),
+      h("p", null, `${describeQuote(quote)} ${t("saved_text")}`),
+    ),
+    h(
+      "div",
+      { class: "buttons" },
+      h(PrintQuote, { quote, class: "" }),
+      h(PrintQuote, { quote, isOther: true }),
+      h(MailQuote, { quote }),
+      h("button", { type: "button", class: "quiet", onClick: onClose }, invoices("done")),
+    ),
+  );
+
+/** If no quote can be saved, the basket is parked. Only the server can make its paper. @param {Props} props */
+function UnnumberedQuote({ till, onClose }) {
   const user_id = till.cart.basket.customer?.user_id;
-  const { expected_total: _, ...priced } = till.cart.request();
+  const { expected_total: _, quote_id: _id, quote_lines: _lines, ...priced } = till.cart.request();
   const basket = { ...priced, ...(user_id && { user_id }), location: till.namedLocation };
   async function park() {
     await till.parking.park();
     onClose();
   }
+  const papers = [
+    ["en", "fr"].map((lang) =>
+      h(Action, { class: "quiet", run: () => printQuote({ ...basket, lang }).then(park) }, invoices(`print_${lang}`)),
+    ),
+    mayMail("mail_quote") &&
+      h(MailButton, {
+        label: invoices("mail"),
+        findAddress: () => addressOfCustomer(user_id),
+        send: (request) => callOnce("POST", "/orders/quote/mails", { body: { ...basket, ...request } }).then(park),
+      }),
+  ];
   return h(
     Dialog,
     { title: t("quote"), onClose },
-    h("p", null, t("quote_text")),
+    h("p", null, t(till.isOnline ? "unnumbered_text" : "offline_text")),
     h(
       "div",
       { class: "buttons" },
-      ["en", "fr"].map((lang) =>
-        h(Action, { class: "quiet", run: () => printQuote({ ...basket, lang }).then(park) }, t(`print_${lang}`)),
-      ),
-      mayMail("mail_quote") &&
-        h(MailButton, {
-          label: t("mail"),
-          findAddress: () => addressOfCustomer(user_id),
-          send: (request) => callOnce("POST", "/orders/quote/mails", { body: { ...basket, ...request } }).then(park),
-        }),
+      till.isOnline ? papers : h(Action, { run: park }, texts("counter")("park")),
       h("button", { type: "button", class: "quiet", onClick: onClose }, texts("ui")("cancel")),
     ),
   );
+}
+
+/** The line among a basket's sums that names its quote, with the quote's discounts. @param {Pick<Props, "till">} props */
+export function QuoteFigure({ till: { cart, places } }) {
+  const { quote } = cart.basket;
+  if (!quote) {
+    return null;
+  }
+  const discount = cart.priced.quoted.reduce((total, { amount }) => total + amount, 0n);
+  return [
+    h(
+      "p",
+      { class: "figure" },
+      h("span", null, quoteTitle(quote)),
+      !cart.isPaying && iconButton("close", t("drop"), () => cart.dropQuote()),
+      discount > 0n && h("span", { class: "number" }, money(`-${toDecimal(discount, places)}`)),
+    ),
+    quote.savings.length > 0 && !isWholeQuote(cart.basket) && h("p", { class: "soft small" }, t("partly_taken")),
+  ];
 }

@@ -1,7 +1,6 @@
 // The view of a sale: the basket grows with each scan, is paid, and becomes a slip.
 
 import { toDecimal, toUnits } from "../shared/amounts.js";
-import { usesInvoices } from "../shared/invoices.js";
 import { confirm, Dialog } from "../ui/dialog.js";
 import { money, number, time } from "../ui/formats.js";
 import { useLeaveQuestion } from "../ui/leaving.js";
@@ -22,7 +21,7 @@ import { ExcessDepositDialog } from "./orders/excess-deposit.js";
 import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
-import { QuoteDialog } from "./quote.js";
+import { QuoteDialog, QuoteFigure } from "./quote.js";
 import { DiscountDialog, SellGiftCard } from "./sale-dialogs.js";
 import { useScanField } from "./scan/scan-field.js";
 
@@ -176,6 +175,7 @@ function Basket({ till, open, onFold }) {
       "div",
       { class: "sums" },
       h(Rewards, { till }),
+      h(QuoteFigure, { till }),
       discounts,
       taxFigures(till, slip),
       order && Number(order.paid) > 0 && figure(t("already_paid"), String(order.paid)),
@@ -232,7 +232,7 @@ function rareActions(till, open) {
     till.may("place_order") &&
       otherLocations(till).length > 0 &&
       option("shops", t("other_shops"), canReserve && isOnline, prepared("other-shops")),
-    usesInvoices() && till.may("print_quote") && option("sale", t("quote"), canReserve && isOnline, prepared("quote")),
+    (till.may("save_quote") || till.may("print_quote")) && option("sale", t("quote"), canReserve, prepared("quote")),
   ].filter(Boolean);
 }
 

@@ -4,6 +4,7 @@ import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
 import { deviceTill, TILL_KEY, usableTills } from "../shared/device-till.js";
 import { Keystrokes } from "../shared/keystrokes.js";
+import { isQuoteNumber } from "../shared/quotes.js";
 import { ROOT } from "../ui/api.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN } from "../ui/locations.js";
@@ -16,6 +17,7 @@ import { readBasketOfOrder } from "./basket/order-basket.js";
 import { Parking } from "./basket/parking.js";
 import { OwnPartPayment } from "./basket/part-payment.js";
 import { checkCode } from "./basket/promotions.js";
+import { takeScannedQuote } from "./basket/quote-basket.js";
 import { sendWaitingMails } from "./mail.js";
 import { confirmLeavingCard } from "./new-code.js";
 import { Connection } from "./offline/connection.js";
@@ -196,6 +198,10 @@ export class Till {
       cart.dismiss(entryId);
       const problem = this.addCode(code, cart);
       return problem ? this.say(problem, "bad") : undefined;
+    }
+    if (cart === this.cart && isQuoteNumber(code) && (!this.isOnline || may("list_quotes"))) {
+      cart.dismiss(entryId);
+      return this.isOnline ? takeScannedQuote(this, code) : this.say(texts("quotes")("not_offline"), "bad");
     }
     // With a filled basket it is more likely a mistyped SKU, which must stay visible.
     const canOpen = may("get_order") && (this.isOnline || this.lastKnown.hasOrder(code));

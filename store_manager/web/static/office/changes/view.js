@@ -27,6 +27,7 @@ const t = texts("changes");
 
 const KINDS = /** @type {const} */ ([
   "ORDER",
+  "QUOTE",
   "TILL",
   "GIFT_CARD",
   "PRODUCT",
@@ -54,6 +55,7 @@ const MONEY_FIELDS = [
 /** @type {Record<string, import("../icons.js").IconName | undefined>} */
 const ICON_OF_KIND = {
   ORDER: "sales",
+  QUOTE: "file",
   TILL: "payments",
   GIFT_CARD: "payments",
   PRODUCT: "products",
@@ -66,6 +68,7 @@ const ICON_OF_KIND = {
 /** The view that shows each kind of thing. @type {Record<string, string>} */
 const VIEW_OF_KIND = {
   ORDER: "sales",
+  QUOTE: "quotes",
   PRODUCT: "products",
   STOCK: "products",
   USER: "customers",

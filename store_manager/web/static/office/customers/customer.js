@@ -17,6 +17,7 @@ import { href } from "../../ui/routes.js";
 import { may, shop } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { avatar } from "../avatar.js";
+import { CustomerQuotes } from "../quotes/view.js";
 import { columns, DialogButton, factList, figureOf, loadedRecord, mailLink, RecordPage } from "../record.js";
 import { listNamed, nothing, orderRows, showCount, useFirstRows } from "../record-lists.js";
 import { Section } from "../section.js";
@@ -126,6 +127,7 @@ function CustomerPage({ user, reload }) {
     columns(
       [
         may("list_orders") && h(Orders, { orders }),
+        h(CustomerQuotes, { userId: user_id }),
         accountProps && h(AccountHistory, accountProps),
         points.data && may("list_point_changes") && h(PointsHistory, { userId: user_id, balance: points.data }),
       ],

@@ -27,6 +27,7 @@ import { Flags } from "./flags.js";
 
 const t = texts("sales");
 const orders = texts("orders");
+const quotes = texts("quotes");
 const records = texts("records");
 
 /** @param {{ id: string }} props */
@@ -127,7 +128,7 @@ function Buyer({ order }) {
 }
 
 /** The search and the list of invoices lead here, so the sale's invoices come first. @param {{ order: Order }} props */
-function Details({ order: { order_id, location, history, entries, reference, lines, created_at } }) {
+function Details({ order: { order_id, location, history, entries, reference, lines, created_at, quote_id } }) {
   const request = { query: { order_id, limit: 100 }, quiet: true };
   const issued = useLoad(async () => (may("list_invoices") ? call("GET", "/invoices", request) : null), [order_id]);
   const invoices = (issued.data?.invoices ?? []).map((invoice) =>
@@ -147,6 +148,7 @@ function Details({ order: { order_id, location, history, entries, reference, lin
       [texts("accounts")("till"), till && tillName(till)],
       [records("served_by"), signedBy(history[0]?.by)],
       [records("reference"), reference],
+      [quotes("quote"), quote_id && may("get_quote") && h("a", { href: href("quotes", quote_id) }, quotes("open"))],
       [texts("gift-cards")("title"), cards.length > 0 && cards],
     ]),
   );

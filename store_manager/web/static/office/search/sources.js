@@ -4,6 +4,7 @@ import { pricedAt } from "../../shared/at-location.js";
 import { priceText } from "../../shared/measures.js";
 import { orderTitle } from "../../shared/orders/labels.js";
 import { isOpen } from "../../shared/orders/readiness.js";
+import { describeQuote, quoteTitle } from "../../shared/quotes.js";
 import { call, Refused } from "../../ui/api.js";
 import { date, dateTime, money } from "../../ui/formats.js";
 import { currentLocation, MAIN, worksAt } from "../../ui/locations.js";
@@ -176,6 +177,21 @@ async function findInvoices(text) {
 }
 
 /** @type {Source["find"]} */
+async function findQuotes(text) {
+  const isAsked = text.length >= MIN_NAME_LENGTH;
+  // Too many customers may match, and a server of 1.4.0 has no quotes.
+  const page = isAsked ? await unlessRefused(call("GET", "/quotes", searchFor(text)), [400, 404]) : null;
+  const results = (page?.quotes ?? []).map((quote) => ({
+    address: href("quotes", quote.quote_id),
+    title: quoteTitle(quote),
+    note: joined(quote.customer_name, describeQuote(quote)),
+    amount: money(quote.total, quote.currency),
+    isExact: plainNumber(quote.number) === plainNumber(text),
+  }));
+  return { results, hasMore: Boolean(page?.next) };
+}
+
+/** @type {Source["find"]} */
 async function findSuppliers(text) {
   const { suppliers, next } = await call("GET", "/suppliers", searchFor(text));
   const results = suppliers.map(({ supplier_id, name, contact, phone, email }) => ({
@@ -195,6 +211,7 @@ const SOURCES = [
   { name: "products", icon: "products", needs: ["list_products"], find: findProducts },
   { name: "customers", icon: "customers", needs: ["list_users"], find: unlessTooLong(findCustomers) },
   { name: "sales", icon: "sales", needs: ["list_orders"], find: unlessTooLong(findSales) },
+  { name: "quotes", icon: "file", needs: ["list_quotes"], find: unlessTooLong(findQuotes) },
   { name: "invoices", icon: "file", needs: ["get_invoice", "list_orders"], find: findInvoices },
   { name: "suppliers", icon: "stock", needs: ["list_suppliers"], find: unlessTooLong(findSuppliers) },
 ];

@@ -16,6 +16,7 @@ import { Invoicing } from "./invoices.js";
 import { Locations } from "./locations.js";
 import { Logo } from "./logo.js";
 import { PaymentMethods } from "./payment-methods.js";
+import { Quoting } from "./quotes.js";
 import { ReceiptPreview } from "./receipt-preview.js";
 import { Region } from "./region.js";
 import { SetUpDays } from "./set-up.js";
@@ -54,7 +55,7 @@ const PAGES = {
   taxes: (shop, open) => [taxes(shop, open), classes(shop, open), prices(shop, open)],
   payments: (shop, open) => [h(PaymentMethods, { shop, open }), cash(shop, open)],
   tills: (shop, open) => [tills(shop, open), printer(), scales(shop, open)],
-  invoices: (shop, open) => [h(Invoicing, { shop, open }), seller(shop, open)],
+  invoices: (shop, open) => [h(Invoicing, { shop, open }), seller(shop, open), h(Quoting, { shop, open })],
   locations: (shop, open, opened) => [h(Locations, { shop, open }), h(SetUpDays, { opened })],
 };
 

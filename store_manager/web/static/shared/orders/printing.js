@@ -110,6 +110,12 @@ export async function printInvoice(number, lang) {
   await print(`/invoices/${number}.html`, { lang, paper: null });
 }
 
+/** @param {string} quote_id @param {string} [lang] */
+export async function printSavedQuote(quote_id, lang) {
+  await call("GET", "/quotes/{quote_id}", { path: { quote_id } });
+  await print(`/quotes/${quote_id}/quote.html`, { lang, paper: null });
+}
+
 /** @param {object} basket */
 export const printQuote = async (basket) => printFrame({ srcdoc: await makePage("/orders/quote.html", basket) });
 

@@ -5,6 +5,7 @@ import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
 import { checkCode, offersOf } from "./promotions.js";
+import { fillQuote, isQuoted, isWholeQuote, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
 import { isMoney } from "./tenders.js";
 
 /**
@@ -17,6 +18,7 @@ import { isMoney } from "./tenders.js";
  * @property {string} price
  * @property {string} [note]
  * @property {string} [priceBefore] The price that the line showed before it changed.
+ * @property {number} [quoteLine] The line of the basket's quote whose price it has. It never has more units than that line.
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
  *
  * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string}} Discount
@@ -45,6 +47,7 @@ import { isMoney } from "./tenders.js";
  * @property {string} note
  * @property {string} pickupAt
  * @property {ChangedOrder | null} order
+ * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from.
  *
  * @typedef {object} Shop The settings that prices depend on.
  * @property {number} decimal_places
@@ -72,9 +75,9 @@ export const isEmpty = (basket) => basket.lines.length + basket.cards.length ===
  * Tell whether a sale has only goods at catalogue prices, cash and card, and nothing about a person.
  * @param {Basket} basket @param {import("./tenders.js").Tender[]} [tenders]
  */
-export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order }, tenders = []) =>
+export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickupAt, order, quote }, tenders = []) =>
   tenders.every(isMoney) &&
-  !(cards.length || discounts.length || codes?.length || customer || note || pickupAt || order) &&
+  !(cards.length || discounts.length || codes?.length || customer || note || pickupAt || order || quote) &&
   lines.every((line) => !line.product.open_price);
 
 /** @param {Basket} basket */
@@ -83,16 +86,24 @@ const nextId = (basket) =>
 
 /**
  * Add a product. Pieces with the same price and note share a line, unless it has a discount. Each weighing has its own.
- * @param {Basket} basket
+ * Units that the basket's quote still has room for get its price.
+ * @param {Basket} before
  * @param {Picked} pick
  * @param {Date} at
  * @returns {Basket}
  */
-export function add(basket, { product, quantity = 1, price: chosen, note: typed }, at) {
+export function add(before, { product, quantity: picked = 1, price: chosen, note: typed }, at) {
   const note = typed || undefined;
   const unitPrice = (product.open_price && chosen) || priceAt(product, at);
+  const { basket, left: quantity } = before.quote
+    ? fillQuote(before, { id: nextId(before), product, quantity: picked, price: unitPrice, note })
+    : { basket: before, left: picked };
+  if (!quantity) {
+    return basket;
+  }
   const same = basket.lines.find(
     (line) =>
+      !isQuoted(line) &&
       line.product.product_id === product.product_id &&
       line.price === unitPrice &&
       line.note === note &&
@@ -114,6 +125,10 @@ export function add(basket, { product, quantity = 1, price: chosen, note: typed 
  */
 export function setQuantity(basket, id, quantity, at) {
   const changed = basket.lines.find((line) => line.id === id);
+  if (changed && isQuoted(changed) && quantity > changed.quantity) {
+    const { product, price, note } = changed;
+    return add(basket, { product, quantity: quantity - changed.quantity, price, note }, at);
+  }
   const lines = basket.lines
     .map((line) => (line === changed ? { ...line, quantity } : line))
     .filter((line) => line.quantity);
@@ -203,7 +218,7 @@ export function setDiscount(basket, lineId, discount) {
 export function reprice(basket, find, at) {
   const lines = basket.lines.map((line) => {
     const product = find(line.product.product_id) ?? line.product;
-    const now = product.open_price || line.orderTaxes ? line.price : priceAt(product, at);
+    const now = product.open_price || line.orderTaxes || isQuoted(line) ? line.price : priceAt(product, at);
     if (now !== line.price) {
       return { ...line, product, price: now, priceBefore: line.price };
     }
@@ -263,13 +278,17 @@ function exemptionsOf(shop, customer) {
  * @param {Shop} shop
  * @param {Date} at
  */
-export function priceBasket({ lines, cards, discounts, codes: typed = [], customer, order }, shop, at) {
+export function priceBasket(basket, shop, at) {
+  const { lines, cards, discounts, codes: typed = [], customer, order } = basket;
+  const hasFixedSavings = isWholeQuote(basket);
   const places = shop.decimal_places;
   const rates = { ...ratesAt(shop, at), ...order?.rates };
-  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }) => {
+  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes, quoteLine }) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(code)));
-    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer: product.price_per ?? 1, taxes, product };
+    const promoted = hasFixedSavings && quoteLine !== undefined ? undefined : product;
+    const pricePer = product.price_per ?? 1;
+    return { quantity, unitPrice: toUnits(unitPrice, places), pricePer, taxes, product: promoted };
   });
   const loads = cards.map(({ amount }) => ({
     quantity: 1,
@@ -286,8 +305,13 @@ export function priceBasket({ lines, cards, discounts, codes: typed = [], custom
   const { campaign } = order ?? shop;
   const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
   const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, places }) : [];
+  const quoted = basket.quote ? quotedDiscounts(basket, places) : [];
+  const kept = keptSavings(basket, places);
+  const priced = price([...goods, ...loads], [...quoted, ...given], { ...terms, offers, kept });
   return {
-    ...price([...goods, ...loads], given, { ...terms, offers }),
+    ...priced,
+    discounts: priced.discounts.slice(quoted.length),
+    quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),
     rates,
     pricesIncludeTax: terms.pricesIncludeTax,
     // A server of version 1.0.0 refuses these fields, and its shop has no promotions.
@@ -301,12 +325,14 @@ export function priceBasket({ lines, cards, discounts, codes: typed = [], custom
 
 /**
  * Return the fields that every request for a basket has. Only open prices are named, unless `withPrices`.
+ * Then the discounts of its quote are named too.
  * @param {Basket} basket
  * @param {ReturnType<typeof priceBasket>} priced
  * @param {number} places
  * @param {boolean} [withPrices]
  */
-export function requestOf({ lines, discounts, order }, priced, places, withPrices = false) {
+export function requestOf(basket, priced, places, withPrices = false) {
+  const { lines, discounts, order, quote } = basket;
   // Without the field, the units of an order would keep a note that was removed. A server of 1.3.0 refuses the field.
   const hadNotes = order?.lines.some((line) => line.note);
   const items = lines.map(({ product, quantity, price: unitPrice, note }) => ({
@@ -324,9 +350,14 @@ export function requestOf({ lines, discounts, order }, priced, places, withPrice
       ? [{ ...(percent ? { percent: Number(percent) } : { amount: toDecimal(applied, places) }), ...line, reason }]
       : [];
   });
+  const ofQuote = (withPrices ? priced.quoted : []).flatMap(({ amount, line }) =>
+    amount ? [{ amount: toDecimal(amount, places), line, reason: quote?.discount_reason ?? "" }] : [],
+  );
+  const named = [...ofQuote, ...given];
   return {
     items,
-    ...(given.length && !order ? { discounts: given } : {}),
+    ...(named.length && !order ? { discounts: named } : {}),
+    ...quoteFields(basket),
     ...priced.asked,
     expected_total: toDecimal(priced.total, places),
   };

@@ -16,13 +16,14 @@ import { OpenScan } from "../scan/open-scans.js";
 import { takeText } from "../scan/scan-field.js";
 import { MAX_QUANTITY, setQuantity } from "./basket.js";
 import { Cart } from "./cart.js";
+import { isQuoted } from "./quoted.js";
 
 /**
  * @import {Line} from "./basket.js"
  * @import {Till} from "../till.js"
  * @typedef {{till: Till, cart: Cart, onDiscount?: ((line: Line) => void) | undefined}} Props
  * @typedef {Props & {line: Line, total: string, available: number | undefined, isNewest: boolean, isRetired: boolean,
- *   isOpen: boolean, onOpen: (lineId: number | undefined) => void}} LineProps
+ *   isBeyondQuote: boolean, isOpen: boolean, onOpen: (lineId: number | undefined) => void}} LineProps
  */
 
 const t = texts("counter");
@@ -66,6 +67,7 @@ export function CartLines({ till, cart, onDiscount }) {
         available: available.get(stockIdOf(line.product)),
         isNewest: line.id === cart.newestLineId,
         isRetired: !line.orderTaxes && till.copy.retired.has(line.product.product_id),
+        isBeyondQuote: Boolean(basket.quote) && !isQuoted(line),
         isOpen: line.id === openId,
         onOpen,
       }),
@@ -93,7 +95,19 @@ function describeStock({ pack_units, unit }, available) {
 }
 
 /** One row, which a tap opens. @param {LineProps} props */
-function CartLine({ till, cart, line, total, available, isNewest, isRetired, isOpen, onOpen, onDiscount }) {
+function CartLine({
+  till,
+  cart,
+  line,
+  total,
+  available,
+  isNewest,
+  isRetired,
+  isBeyondQuote,
+  isOpen,
+  onOpen,
+  onDiscount,
+}) {
   const { product, quantity } = line;
   const notes = [
     line.priceBefore && t("price_changed", { before: money(line.priceBefore) }),
@@ -110,6 +124,7 @@ function CartLine({ till, cart, line, total, available, isNewest, isRetired, isO
       h("span", { class: "name" }, nameOf(product)),
       h("span", { class: "number total" }, money(total)),
     ),
+    isBeyondQuote && h("span", { class: "item-note" }, texts("quotes")("not_quoted")),
     line.note && !isOpen && h("span", { class: "item-note" }, line.note),
     notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),
     isOpen && h(LineControls, { till, cart, line, onDiscount }),
@@ -202,7 +217,7 @@ function LineControls({ till, cart, line, onDiscount }) {
   /** @param {import("../icons.js").IconName} picture @param {string} label @param {string} text @param {() => void} onClick */
   const button = (picture, label, text, onClick) =>
     h("button", { type: "button", class: "quiet", "aria-label": label, onClick }, icon(picture), text);
-  const hasOwnPrice = product.open_price && !cart.basket.order;
+  const hasOwnPrice = product.open_price && !cart.basket.order && !isQuoted(line);
   const price = priceText(line.price, unit, product.price_per);
   return h(
     "div",

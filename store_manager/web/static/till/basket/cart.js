@@ -8,6 +8,7 @@ import { nameOf, stockIdOf, unitsByStock } from "../catalogue.js";
 import { now } from "../offline/connection.js";
 import { interpret, lacksNumber, meaningOfPick, ScanQueue } from "../scan/scans.js";
 import { add, EMPTY, isEmpty, priceBasket, reprice, requestOf } from "./basket.js";
+import { withoutQuote } from "./quoted.js";
 
 /**
  * @import {Basket, Customer} from "./basket.js"
@@ -99,6 +100,18 @@ export class Cart {
       this.tenders = this.tenders.filter(({ method }) => method !== "STORE_POINTS" && method !== "STORE_ACCOUNT");
     }
     this.set({ ...this.basket, customer });
+    const { quote } = this.basket;
+    if (quote?.user_id && quote.user_id !== customer?.user_id) {
+      this.dropQuote();
+      this.#till.say(texts("quotes")("other_customer", { number: quote.number }), "ask");
+    }
+  }
+
+  /** Give the goods of a quote today's prices. The quote stays open. */
+  dropQuote() {
+    this.#till.totalNotice = "";
+    this.set(withoutQuote(this.basket));
+    this.reprice();
   }
 
   /** Correct the price of a line whose product has an open price. @param {number} lineId @param {string} price */

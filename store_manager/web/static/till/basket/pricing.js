@@ -42,15 +42,25 @@ function shareTax(code, rows, isIncluded) {
 
 /**
  * Price a sale. The `offers` come first, and each discount applies to what is left. A tax in `exemptFrom` is zero, and
- * is taken off a price that includes it.
+ * is taken off a price that includes it. The `kept` savings are fixed, and lie on lines that no offer applies to.
  * @param {Line[]} lines
  * @param {Discount[]} discounts
- * @param {{pricesIncludeTax: boolean, exemptFrom: string[], offers?: import("./promotions.js").Offer[]}} terms
+ * @param {{pricesIncludeTax: boolean, exemptFrom: string[], offers?: import("./promotions.js").Offer[], kept?: Priced["savings"]}} terms
  * @returns {Priced}
  */
 export function price(lines, discounts, terms) {
   const savings = savingsOf(lines, terms.offers ?? [], (tried) => priceWith(tried, lines, discounts, terms).total);
-  return priceWith(savings, lines, discounts, terms);
+  return priceWith((terms.kept ?? []).reduce(addSaving, savings), lines, discounts, terms);
+}
+
+/** Return the savings with another one. Each promotion has one entry. @param {Priced["savings"]} savings @param {Priced["savings"][number]} added */
+function addSaving(savings, added) {
+  const same = savings.find((one) => one.promotionId === added.promotionId);
+  if (!same) {
+    return [...savings, added];
+  }
+  const lines = same.lines.map((amount, line) => amount + (added.lines[line] ?? 0n));
+  return savings.map((one) => (one === same ? { ...same, amount: same.amount + added.amount, lines } : one));
 }
 
 /**

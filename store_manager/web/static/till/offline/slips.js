@@ -37,6 +37,7 @@ import { nameOf } from "../catalogue.js";
  */
 export function slipOf(basket, priced, paid, places) {
   const amount = (/** @type {bigint | undefined} */ units) => toDecimal(units ?? 0n, places);
+  const ofQuote = sum(priced.quoted.map((one) => one.amount));
   const rounding = sum(paid.map((one) => one.rounding));
   return {
     lines: basket.lines.map(({ product, quantity, price, note }, index) => ({
@@ -50,7 +51,10 @@ export function slipOf(basket, priced, paid, places) {
     })),
     promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
     points: pointsEarned(basket, priced, paid, places),
-    discounts: basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),
+    discounts: [
+      ...basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),
+      ...(ofQuote ? [{ reason: basket.quote?.discount_reason ?? "", amount: amount(ofQuote) }] : []),
+    ],
     taxes: Object.entries(priced.taxes).map(([code, tax]) => ({
       code,
       percent: priced.rates[code] ?? "0",
@@ -91,7 +95,7 @@ export function saleRequestsOf(basket, priced, { payments, places, at, till, loc
     offline: {
       ...requestOf(basket, priced, places, true),
       ...shared,
-      savings: priced.asked ? savingsToSend(priced.savings, places) : undefined,
+      savings: priced.asked || priced.savings.length > 0 ? savingsToSend(priced.savings, places) : undefined,
       sold_at: at,
       sold_by: seller,
       locked: isLocked || undefined,

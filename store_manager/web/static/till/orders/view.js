@@ -4,6 +4,7 @@ import { OrderList } from "../../shared/orders/list.js";
 import { daysOf, periodNamed, readPeriod } from "../../shared/orders/period.js";
 import { PeriodChip } from "../../shared/orders/period-chip.js";
 import { OrderSearch } from "../../shared/orders/search.js";
+import { isQuoteNumber } from "../../shared/quotes.js";
 import { Empty } from "../../ui/notice.js";
 import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
@@ -13,6 +14,7 @@ import { useScanField } from "../scan/scan-field.js";
 import { UnlistedReturn } from "./goods.js";
 import { KnownOrders } from "./last-known.js";
 import { OrderPage } from "./order.js";
+import { QuotePage, Quotes } from "./quotes.js";
 
 /** @import { Till } from "../till.js" */
 
@@ -24,26 +26,38 @@ const AMOUNT = /^\d+(\.\d+)?$/;
 /** @param {string} orderId */
 const linkTo = (orderId) => href("orders", orderId);
 
-/** Routes: an order's id and perhaps a deposit to take, `past`, `return`, or a text to search for. @param {{ till: Till, path: string[] }} props */
-export function OrdersView({ till, path: [first = "", deposit = ""] }) {
+/**
+ * Routes: an order's id and perhaps a deposit to take, `past`, `return`, or a text to search for.
+ * `quotes` may be followed by a quote's id or a text.
+ * @param {{ till: Till, path: string[] }} props
+ */
+export function OrdersView({ till, path: [first = "", second = ""] }) {
   const [period, setPeriod] = useState("today");
   if (ORDER_ID.test(first)) {
     return h(
       "div",
       { class: "stack" },
-      h(OrderPage, { key: first, till, id: first, deposit: AMOUNT.test(deposit) ? deposit : "" }),
+      h(OrderPage, { key: first, till, id: first, deposit: AMOUNT.test(second) ? second : "" }),
     );
+  }
+  if (first === "quotes" && ORDER_ID.test(second)) {
+    return h("div", { class: "stack" }, h(QuotePage, { key: second, till, id: second }));
   }
   return h(
     "div",
     { class: "stack order-lists" },
-    first === "return" ? h(UnlistedReturn, { till }) : h(Lists, { till, text: first, period, setPeriod }),
+    first === "return"
+      ? h(UnlistedReturn, { till })
+      : h(Lists, { till, text: first, quoteText: second, period, setPeriod }),
   );
 }
 
-/** @param {{ till: Till, text: string, period: string, setPeriod: (period: string) => void }} props */
-function Lists({ till, text, period, setPeriod }) {
-  useScanField(till, { label: t("find"), onText: (typed) => go("orders", typed) });
+/** @param {{ till: Till, text: string, quoteText: string, period: string, setPeriod: (period: string) => void }} props */
+function Lists({ till, text, quoteText, period, setPeriod }) {
+  const showsQuotes = text === "quotes";
+  /** @param {string} typed */
+  const onText = (typed) => (showsQuotes || isQuoteNumber(typed) ? go("orders", "quotes", typed) : go("orders", typed));
+  useScanField(till, { label: showsQuotes ? texts("quotes")("search") : t("find"), onText });
   useEffect(() => void till.copy.refresh(), [text]); // the till may not know yet that the server is away
   /** @param {string} name @param {...string} parts */
   const link = (name, ...parts) =>
@@ -84,10 +98,16 @@ function Lists({ till, text, period, setPeriod }) {
       "div",
       { class: "pane-head lists-head" },
       h("div", { class: "pane-title" }, h("h2", null, t("all_orders"))),
-      h("nav", { class: "pills", "aria-label": t("lists") }, link("open"), link("past", "past")),
+      h(
+        "nav",
+        { class: "pills", "aria-label": t("lists") },
+        link("open"),
+        link("past", "past"),
+        till.may("list_quotes") && link("quotes", "quotes"),
+      ),
       till.mayAsk("return_without_order") &&
         h("a", { class: "button quiet", href: href("orders", "return") }, t("unlisted_return")),
     ),
-    text === "past" ? past() : present(),
+    showsQuotes ? h(Quotes, { text: quoteText }) : text === "past" ? past() : present(),
   ];
 }
