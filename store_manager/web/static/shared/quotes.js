@@ -2,7 +2,7 @@
 
 import { call, callOnce } from "../ui/api.js";
 import { confirm } from "../ui/dialog.js";
-import { date, money } from "../ui/formats.js";
+import { date, dayAndMonth, money } from "../ui/formats.js";
 import { list } from "../ui/list/list.js";
 import { usePages } from "../ui/loading.js";
 import { isChain, locationName } from "../ui/locations.js";
@@ -26,9 +26,6 @@ export const STATUSES = /** @type {const} */ (["OPEN", "USED", "EXPIRED", "WITHD
 
 /** @type {Record<string, string | undefined>} */
 const MARKS = { OPEN: "good", EXPIRED: "warn" };
-
-/** A word of nine letters that begins with Q is no number. @param {string} text */
-export const isQuoteNumber = (text) => /^(?=.*[\d-])Q[ -]?[0-9A-Z]{4}[ -]?[0-9A-Z]{4}$/i.test(text.trim());
 
 /** @param {Quote} quote */
 export const quoteTitle = ({ number }) => t("named", { number });
@@ -68,7 +65,7 @@ export const quoteList = (options, { hasCustomers = true } = {}) =>
         title: t("valid_until"),
         place: "note",
         cell: (quote) => h("span", { class: "number soft" }, date(quote.valid_until)),
-        brief: (quote) => t("until", { day: date(quote.valid_until) }),
+        brief: (quote) => t("until", { day: dayAndMonth(quote.valid_until) }),
       },
       { title: t("status"), place: "mark", cell: quoteMark },
       { title: orders("total"), isNumber: true, place: "figure", cell: (quote) => money(quote.total, quote.currency) },

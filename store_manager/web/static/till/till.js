@@ -4,7 +4,6 @@ import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
 import { deviceTill, TILL_KEY, usableTills } from "../shared/device-till.js";
 import { Keystrokes } from "../shared/keystrokes.js";
-import { isQuoteNumber } from "../shared/quotes.js";
 import { ROOT } from "../ui/api.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN } from "../ui/locations.js";
@@ -32,7 +31,7 @@ import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
 import { Swaps } from "./offline/swaps.js";
-import { isOrderNumber } from "./scan/codes.js";
+import { isOrderNumber, isQuoteNumber } from "./scan/codes.js";
 
 /**
  * @import {Schema} from "../ui/api.js"

@@ -123,5 +123,8 @@ export function readCount(text) {
 /** @param {string} text */
 export const isOrderNumber = (text) => /^([0-9A-Z]{4}-[0-9A-Z]{4}|(?=.*\d)(?=.*[A-Z])[0-9A-Z]{8})$/i.test(text);
 
+/** A word of nine letters that begins with Q is no number. @param {string} text */
+export const isQuoteNumber = (text) => /^(?=.*[\d-])Q[ -]?[0-9A-Z]{4}[ -]?[0-9A-Z]{4}$/i.test(text.trim());
+
 /** @param {string} text */
 export const isGiftCardCode = (text) => /^(?=.*[A-Z])([0-9A-Z]{4}[- ]?){4}$/i.test(text.trim());
