@@ -31,7 +31,7 @@ const orders = texts("orders");
  * Let the clerk find or add a customer. `requireChoice` throws while a name is only typed, as it would be lost.
  * @param {Till} till @param {Customer | null} customer @param {(customer: Customer | null) => void} onChoose
  */
-function useCustomerChoice(till, customer, onChoose) {
+export function useCustomerChoice(till, customer, onChoose) {
   const mayAdd = till.isOnline && till.may("create_user");
   const { search, newCustomer, text } = useCustomerSearch(
     mayAdd,
