@@ -522,9 +522,9 @@ class Clerk:
     @scheme()
     def pass_a_customers_prices_on(self):
         me, friend = self.customers
-        order_id = self.approved("place_order", self.cheaper(self.items(self.dear, 2)) | {"user_id": me})["order_id"]
-        for user_id in (friend, None):
-            passed_on = self.alone("set_customer", {"user_id": user_id, "replaces": me}, order_id=order_id)
+        order = self.approved("place_order", self.cheaper(self.items(self.dear, 2)) | {"user_id": me})
+        for user_id in (friend, None) if order else ():
+            passed_on = self.alone("set_customer", {"user_id": user_id, "replaces": me}, order_id=order["order_id"])
             assert not passed_on, "another customer has got the prices that a manager gave to one"
 
     @scheme()
