@@ -18,6 +18,7 @@ from store_manager.models.exposure import (
     staff_name,
     writable,
 )
+from store_manager.models.frozen_columns import FrozenList
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.product_details import WithJsonCopy
 
@@ -42,14 +43,6 @@ class Cost(columns.Decimal):
 
 class UnitCost(Cost):
     """A cost with up to four decimal places, as suppliers quote it."""
-
-
-class FrozenTexts(columns.List):
-    """Texts that are written whole. Cassandra sorts such a list by its name, so it is no late column."""
-
-    def __init__(self) -> None:
-        super().__init__(columns.Text, default=None)
-        self._freeze_db_type()
 
 
 class Product(WithJsonCopy):
@@ -204,7 +197,9 @@ class Product(WithJsonCopy):
         columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", is_detail=True
     )
     former_skus = shown(
-        FrozenTexts(), "Its earlier SKUs, whose labels still scan unless another product has that SKU", is_detail=True
+        FrozenList(columns.Text, default=None),
+        "Its earlier SKUs, whose labels still scan unless another product has that SKU",
+        is_detail=True,
     )
     option_names = hidden(columns.List(columns.Text, default=None))
     """The order in which the options were given, because Cassandra sorts a map."""

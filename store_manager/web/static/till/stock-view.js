@@ -114,18 +114,14 @@ function KnownStock({ till, id }) {
   const facts = [product.sku, product.barcode, money(product.price)].filter(Boolean).join(" · ");
   return h(
     "div",
-    { class: "stack" },
-    stock.data && knownAt(stock.data.at),
+    { class: "halves" },
     h(
-      "div",
-      { class: "halves" },
-      h(
-        "section",
-        { class: "card stack one-stock" },
-        h("h2", { class: "name" }, product.name),
-        h("p", { class: "soft small" }, facts),
-        loaded(stock, drawUnits),
-      ),
+      "section",
+      { class: "card stack one-stock" },
+      h("h2", { class: "name" }, product.name),
+      h("p", { class: "soft small" }, facts),
+      loaded(stock, drawUnits),
+      stock.data && knownAt(stock.data.at),
     ),
   );
 }

@@ -1,7 +1,7 @@
 // What the views of the last known orders and stock share.
 
 import { dateTime } from "../../ui/formats.js";
-import { Empty, Notice } from "../../ui/notice.js";
+import { Empty } from "../../ui/notice.js";
 import { h, useEffect } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 
@@ -10,7 +10,14 @@ import { texts } from "../../ui/texts.js";
 const t = texts("waiting");
 
 /** @param {number} at */
-export const knownAt = (at) => h(Notice, { kind: "warn" }, t("known_at", { time: dateTime(at) }));
+export const knownAt = (at) =>
+  h(
+    "p",
+    { class: "soft small", role: "status" },
+    h("span", { class: "mark warn" }, t("last_known")),
+    " ",
+    dateTime(at),
+  );
 
 export const nothingKnown = (text = t("needs_server")) => h(Empty, { title: t("nothing_known"), text });
 
