@@ -45,7 +45,7 @@ export const putAside = (arrivals) =>
   arrivals.some(hasNews) &&
   h("div", { class: "put-aside-part" }, h("h2", { class: "put-aside-title" }, t("title")), drawOrders(arrivals));
 
-/** @param {Arrival[]} arrivals */
+/** @param {Arrival[]} arrivals @param {boolean} inDialog */
 function drawOrders(arrivals, inDialog = false) {
   const orders = joinOrders(arrivals).map((order) => h(OneOrder, { key: order.order_id, order }));
   return [
@@ -61,6 +61,7 @@ function OneOrder({ order }) {
   const customer = useCustomer(waiting ? null : order.user_id);
   const mails = useMails(order_id);
   const title = texts("orders")("order_number", { number });
+  const name = customer_name ?? texts("orders")(order.user_id ? "customer" : "no_customer");
   const link = may("make_sale") ? h("a", { href: pageUrl("/counter") + href("orders", order_id) }, title) : title;
   return h(
     "li",
@@ -68,7 +69,7 @@ function OneOrder({ order }) {
     h(
       "div",
       null,
-      h("div", { class: "put-aside-for" }, customer_name ?? title, readinessMark(waiting), locationMark(order)),
+      h("div", { class: "put-aside-for" }, name, readinessMark(waiting), locationMark(order)),
       h("div", null, items.map((item) => nameUnits(item, item.quantity)).join(", ")),
       h("div", { class: "put-aside-links" }, phoneLink(customer_phone), link),
       mails.list,
