@@ -104,7 +104,13 @@ export function OrderAddress({ order, onChanged }) {
       { class: "card-actions" },
       mayChange && button("change_address", edit),
       isOwn && may("remove_address") && button("remove_address", remove),
-      isOpen(order) && may("print_order") && button("print_slip", () => printOrder(order_id, target.version)),
+      isOpen(order) &&
+        may("print_order") &&
+        h(
+          Action,
+          { class: "quiet", "aria-label": t("print_slip"), run: () => printOrder(order_id, target.version) },
+          t("print"),
+        ),
     ),
   ];
   return [
