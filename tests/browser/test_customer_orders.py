@@ -94,7 +94,7 @@ def test_a_deposit_is_partly_refunded_for_fewer_goods_or_kept_as_a_fee(page, sit
     page.driver.execute_script("location.hash = arguments[0]", f"/orders/{forgotten['order_id']}")
     page.see(forgotten["number"])
     page.click("Cancel the order")
-    page.fill("Fee to keep (optional)", "10,32")
+    page.fill("Fee to keep", "10,32")
     page.click("Yes, cancel the order")
     page.see("the nearest fee is $10.31", "To refund: $19.69 (Card)")
     page.click("Yes, cancel the order")

@@ -230,7 +230,7 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         front.move_cash("FLOAT", "100.00")
         early = SimpleNamespace(sale=front.sell_units(2), card=front.sell_card("30.00"))
         early.order = front.post("/orders", {"items": front.items()})
-        early.larger_order = front.post("/orders", {"items": front.items(3)})
+        early.larger_order = TillClient(app).post("/orders", {"items": front.items(3)})
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
         pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}

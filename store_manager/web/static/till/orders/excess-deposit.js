@@ -86,7 +86,7 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
       onCancel: onClose,
       summary: payback.notice,
     },
-    h("p", { tabIndex: -1, autofocus: true, class: "lead irreversible" }, t("excess_text")),
+    h("p", { tabIndex: -1, autofocus: true, class: "lead" }, t("excess_text")),
     figures([
       [t("deposit_so_far"), money(order.paid)],
       [t("new_total"), money(total), true],
