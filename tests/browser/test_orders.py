@@ -43,7 +43,7 @@ def test_a_paid_order_waits_and_is_handed_over_in_two_parts(page, site, seller):
     site.put(f"/orders/{order['order_id']}/customer", {"user_id": wrong})
     page.open(f"/office#/sales/{order['order_id']}")
     page.click("Serial numbers and item notes")
-    page.fill(tea["name"], "WTU-1, WTU-3")
+    page.fill(f"3 \N{MULTIPLICATION SIGN} {tea['name']}", "WTU-1, WTU-3")
     page.click("Save")
     page.see("WTU-1, WTU-3")
     page.click("Change the customer")
