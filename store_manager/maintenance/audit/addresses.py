@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from store_manager.dao.scans import ScanPage
 
 MAX_DELAY = timedelta(days=2)
-"""How long an expired address may wait for the daily pass."""
+"""How long an expired or unused address may wait for the daily pass."""
 
 
 class AddressCheck(Check[OrderAddress, UUID]):
@@ -36,7 +36,8 @@ class AddressCheck(Check[OrderAddress, UUID]):
 
     def select_suspects(self, items: list[OrderAddress]) -> set[UUID]:
         """Return the orders with an address that should have been deleted."""
-        return address_expiry.select_due(items, clocks.now() - MAX_DELAY)
+        due_at = clocks.now() - MAX_DELAY
+        return address_expiry.select_due([address for address in items if address.created_at < due_at], due_at)
 
     def inspect(self, key: UUID) -> list[Finding]:
         """Return a finding if an order still has such an address."""
