@@ -19,6 +19,7 @@ METHODS = {"get", "post", "put", "patch", "delete"}
 PAYOUT_RECEIPT = "GET /gift-cards/{card_id}/payouts/{payout_id}/receipt"
 NOT_JSON = {
     "GET /invoices/{number}.html": "text/html",
+    "GET /quotes/{quote_id}/quote.html": "text/html",
     "GET /users/{user_id}/account/statement.html": "text/html",
     "GET /users/{user_id}/account/payments/{payment_id}/receipt.html": "text/html",
     "GET /invoices/{number}.xml": "application/xml",
@@ -209,7 +210,7 @@ def test_database_endpoints_document_503(
 def test_every_operation_with_a_body_documents_it_and_what_is_refused_of_it(operations: dict[str, Any]) -> None:
     for name, operation in operations.items():
         bodies = [one for one in operation["all_parameters"] if one["in"] == "body"]
-        if name in ("POST /restore/applications", "POST /invoices/{number}/cancellation"):
+        if name.endswith(("POST /restore/applications", "{number}/cancellation", "{quote_id}/withdrawal")):
             continue
         expected = name.split()[0] in ("POST", "PUT", "PATCH") and not name.endswith(
             ("/repeat", "/restoration", "/gift-cards", "/code", "/dispatch", "/test", "/retry", "/resumption")
@@ -334,8 +335,8 @@ def test_every_post_takes_an_idempotency_key_unless_its_answer_has_a_secret_that
             continue
         if name in ("POST /mails/{mail_id}/retry", "POST /mail-sending/resumption"):  # a repeat changes nothing
             continue
-        # They only read; a booking has one invoice, and an invoice one cancellation.
-        if name.endswith(("/availability", "/quote.html", "/invoices", "{number}/cancellation")):
+        # They only read; a booking has one invoice, an invoice one cancellation, and a quote one withdrawal.
+        if name.endswith(("/availability", "/quote.html", "/invoices", "{number}/cancellation", "/withdrawal")):
             continue
         if operation["tags"] == ["printers"]:  # paper and a pulse are never repeated automatically
             continue

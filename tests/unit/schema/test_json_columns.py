@@ -72,7 +72,14 @@ def with_own_names(value_type, **values):
 
 def test_no_json_object_gains_or_loses_a_field():
     found = {one.__name__: set(one.__annotations__) for one in subclasses_of(JsonValue)} | {"Figure": set(Figure)}
-    found["Shop"] -= {*storage._IN_COLUMNS, *FOR_INVOICES, *FOR_PAPERS, "promotions_id", "payment_methods"}
+    found["Shop"] -= {
+        *storage._IN_COLUMNS,
+        *FOR_INVOICES,
+        *FOR_PAPERS,
+        "promotions_id",
+        "payment_methods",
+        "quote_days",
+    }
     found["Shop"].remove("sole_set_up_until")  # both are in the column `set_up_until`
     found["Location"].remove("set_up_until")
     assert found == {name.rstrip(":"): set(names) for name, *names in map(str.split, FIELDS.split(";"))}, ADVICE
