@@ -49,6 +49,7 @@ from store_manager.services.orders import (
     money_taken,
     payment_entries,
     promotion_lines,
+    refusals,
     settling,
 )
 from store_manager.services.requests import outcomes
@@ -72,18 +73,6 @@ if TYPE_CHECKING:
 
 MAX_KEYED_CHANGES = 100
 """How many changes with an idempotency key an order can have, because it keeps each key."""
-
-_WAYS_AFTER_CONFIRMED: dict[str, str] = {
-    OrderStatus.PAID: (
-        "Cancel units with POST /orders/{order_id}/cancellations, order others with POST /orders, or refund a part "
-        "of the price with POST /orders/{order_id}/returns."
-    ),
-    OrderStatus.FULFILLED: (
-        "Use POST /orders/{order_id}/exchanges or POST /orders/{order_id}/returns, or order more with POST /orders."
-    ),
-    OrderStatus.CANCELLED: "Order again with POST /orders/{order_id}/repeat.",
-}
-"""How the customer gets other goods once the items can't change."""
 
 
 def change(
@@ -223,11 +212,7 @@ def _describe_change(order: Order, total: Decimal, discount: Decimal, entries: l
 
 def _require_confirmed(order: Order) -> None:
     if order.head.status != OrderStatus.CONFIRMED:
-        present = order.head.status
-        message = f"The order is {present}; its items can only be changed while it is {OrderStatus.CONFIRMED}."
-        if present in _WAYS_AFTER_CONFIRMED:
-            message += f" {_WAYS_AFTER_CONFIRMED[present]}"
-        raise OrderStateConflict(message, order_status=present)
+        raise refusals.step_error(order, refusals.Step.CHANGE_ITEMS)
     if order.paid:
         upgrades.TO_1_4.require_finished("A change of items after a deposit")
 

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 class Step(Enum):
     """What a caller wants to do with an order."""
 
+    CHANGE_ITEMS = auto()
     PAY = auto()
     HAND_OVER = auto()
     CANCEL = auto()
@@ -47,9 +48,17 @@ _BY_STEP: dict[tuple[str, Step], str] = {
         "Only a fully paid order can have a refund. Lower its prices with PUT /orders/{order_id}/items, or refund "
         "its deposit with POST /orders/{order_id}/cancellations."
     ),
+    (OrderStatus.PAID, Step.CHANGE_ITEMS): (
+        "The items of a paid order can't change. Order others with POST /orders, cancel or swap units with "
+        "POST /orders/{order_id}/cancellations, or refund a part of the price with POST /orders/{order_id}/returns."
+    ),
     (OrderStatus.PAID, Step.PAY): _ALREADY_PAID,
     (OrderStatus.PAID, Step.CANCEL): (
         "A part of the order was handed over. Cancel the rest with POST /orders/{order_id}/cancellations."
+    ),
+    (OrderStatus.FULFILLED, Step.CHANGE_ITEMS): (
+        "The items of an order that was handed over can't change. Use POST /orders/{order_id}/exchanges or "
+        "POST /orders/{order_id}/returns, or order more with POST /orders."
     ),
     (OrderStatus.FULFILLED, Step.PAY): _ALREADY_PAID,
     (OrderStatus.FULFILLED, Step.HAND_OVER): f"Nothing is left to hand over. {_ORDER_AGAIN}",

@@ -119,7 +119,7 @@ def test_only_what_is_on_sale_is_added_and_only_while_the_order_is_confirmed() -
     with pytest.raises(VersionStale):
         order_items.change(order_id, [Item(mouse.product_id, 1)], version)
     lifecycle.pay(order_id, Tender())
-    with pytest.raises(OrderStateConflict, match="PAID"):
+    with pytest.raises(OrderStateConflict, match="items of a paid order"):
         order_items.change(order_id, [Item(mouse.product_id, 1)])
 
 

@@ -4,9 +4,12 @@
 judges what that has cost. `books` requires that the reports on stock value agree with each other.
 `shelves` compares what the store offers with a real shelf. `shelf_stories` lets its staff work across a month's end,
 and compares the accountant's page with what `accountant` predicts.
+`order_wishes` plays the cells of `order_table`, and `order_stories` takes random ones. `order_shop` judges by
+`order_model`.
 """
 
 import pytest
 
 _JUDGES = ("machine", "clerk", "oracle", "books", "shelves", "shelf_stories")
+_JUDGES += ("order_shop", "order_stories", "order_wishes")
 pytest.register_assert_rewrite(*(f"{__name__}.{name}" for name in _JUDGES))
