@@ -26,12 +26,12 @@ from store_manager.services.orders import (
 from store_manager.services.purchasing import steps
 from store_manager.services.requests.idempotency_keys import IdempotencyKey
 from tests.support.audits import find_wrong
-from tests.support.database.keyspaces import own_keyspace, used
+from tests.support.database.keyspaces import own_keyspace, reset, used
 from tests.support.planted import planted_goods_bugs as goods
 from tests.support.planted import planted_money_bugs as money
-from tests.support.shop.locations import chain_of_shops
+from tests.support.shop.locations import NORTH, add_location, chain_of_shops
 from tests.support.shop.owners import sign_in
-from tests.support.stateful import books, clerk, machine, shelf_stories
+from tests.support.stateful import books, clerk, machine, order_stories, shelf_stories
 
 
 @pytest.mark.timeout(3600)  # 4,000 actions
@@ -164,3 +164,18 @@ def test_the_books_of_many_products_close_after_every_action(database, settings,
 @pytest.mark.parametrize("seed", range(300))
 def test_many_shelves_and_their_books_agree_with_the_model(database, settings, seed):
     shelf_stories.play(shelf_stories.draw(seed), create_app(settings, database), database)
+
+
+@pytest.fixture
+def new_store(database):
+    """The store is empty before and after the test, and has the location `north`."""
+    reset(database)
+    add_location(NORTH)
+    yield
+    reset(database)
+
+
+@pytest.mark.usefixtures("new_store")
+@pytest.mark.parametrize("seed", range(2, 22))
+def test_orders_stay_right_in_many_stories(database, settings, tmp_path, seed):
+    order_stories.play(create_app(settings, database), database, settings, tmp_path, seed=seed, steps=50)
