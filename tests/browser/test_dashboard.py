@@ -87,7 +87,7 @@ def test_an_owner_sees_today_beside_last_week_and_what_to_act_on(page, site, bra
     page.click("1 offline sale to check")
     assert "The till “gone” is unknown" in page.row(f"{flagged['number']} · $50.00")
     page.click("1 open order 1 late")
-    page.see(f"{order['number']} Pick-up · Harbour Late")
+    page.see(f"{order['number']} Ready · Harbour Late")
     assert page.find("a", buyer["name"]).get_attribute("href").endswith(f"/counter?lang=en#/orders/{order['order_id']}")
     page.check("dashboard")
     follow_a_week_into_the_reports(page, buyer)

@@ -13,7 +13,6 @@ from store_manager.dao import product_lookups as product_lookup_rows
 from store_manager.dao import products as product_rows
 from store_manager.errors import Contended
 from store_manager.models.claims import ResourceState
-from store_manager.services.requests import outcomes
 from store_manager.services.system import upgrades
 from store_manager.services.text.normalization import normalize_code
 
@@ -68,10 +67,9 @@ def _without(skus: list[str], code: str) -> list[str]:
 
 def _make_others_forget(code: str, update: Callable[[Product, dict[str, Any]], bool]) -> None:
     for _ in conditional.attempts():
-        with outcomes.preparing():
-            if all(update(other, {"former_skus": _without(other.former_skus, code) or None}) for other in find(code)):
-                return
-    raise Contended("Other requests keep changing the product that had this SKU before; nothing was changed.")
+        if all(update(other, {"former_skus": _without(other.former_skus, code) or None}) for other in find(code)):
+            return
+    raise Contended("Other requests keep changing the product that had this SKU before.")
 
 
 def _was_used_by_another(retired: Product, sku: str) -> bool:
