@@ -220,7 +220,7 @@ def test_an_order_is_delivered_to_its_customers_address_until_that_is_changed(pa
     page.click("Orders")
     page.see("To deliver")
     page.click(booked(site, lamp)["number"])
-    page.click("Change")
+    page.click("Change the address")
     page.fill("City", "Longueuil")
     page.check("order-address")
     page.click("Save")

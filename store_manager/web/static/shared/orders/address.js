@@ -102,7 +102,7 @@ export function OrderAddress({ order, onChanged }) {
     h(
       "div",
       { class: "card-actions" },
-      mayChange && button("change_address", edit),
+      mayChange && h(Action, { class: "quiet", "aria-label": t("change_the_address"), run: edit }, t("change_address")),
       isOwn && may("remove_address") && button("remove_address", remove),
       isOpen(order) &&
         may("print_order") &&
