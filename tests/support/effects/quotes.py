@@ -68,11 +68,6 @@ def list_quotes(shop):
     ]
 
 
-@case("withdraw_quote")
-def withdraw_quote(shop):
-    return Call(f"{url_of(save(shop))}/withdrawal")
-
-
 @case("print_saved_quote")
 def print_saved_quote(shop):
     page = f"{url_of(save(shop))}/quote.html?lang=en"

@@ -500,6 +500,7 @@ def use_quote(url, body, shop):
     return Call(url, body | {"items": items, "quote_id": quotes.save(shop, items)["quote_id"]})
 
 
+case("withdraw_quote")(lambda shop: Call(f"{quotes.url_of(quotes.save(shop))}/withdrawal"))
 case("make_sale-quote")(partial(use_quote, "/sales", {"payments": [CARD]}))
 case("place_order-quote")(partial(use_quote, "/orders", {}))
 case("save_quote-replacement")(partial(use_quote, "/quotes", {}))
