@@ -210,6 +210,7 @@ def test_an_order_is_delivered_to_its_customers_address_until_that_is_changed(pa
     scan(page, lamp["barcode"])
     page.click("More")
     page.click("Customer order")
+    page.see("Add a delivery address")
     page.type(zoe["name"])
     page.click(zoe["name"])
     page.click("Add a delivery address")
