@@ -179,3 +179,12 @@ def new_store(database):
 @pytest.mark.parametrize("seed", range(2, 22))
 def test_orders_stay_right_in_many_stories(database, settings, tmp_path, seed):
     order_stories.play(create_app(settings, database), database, settings, tmp_path, seed=seed, steps=50)
+
+
+@pytest.mark.usefixtures("new_store")
+@pytest.mark.parametrize("plant", [money.leave_refunds_out_of_the_journal, goods.never_restock])
+def test_a_story_of_orders_reveals_a_planted_bug(plant, database, settings, tmp_path, monkeypatch):
+    plant(monkeypatch)
+    with pytest.raises(AssertionError) as failure:
+        order_stories.play(create_app(settings, database), database, settings, tmp_path, seed=1, steps=16)
+    assert failure.traceback[-1].name.startswith("judge_")
