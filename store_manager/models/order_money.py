@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 
 ZERO = Decimal(0)
 
+SWAP_TO = "Swap to "
+"""How the reference of a refund begins that is meant to pay for another order. That order's number follows."""
+
 
 class EntryKind(TextEnum):
     """What an entry does with an order's money."""

@@ -116,9 +116,9 @@ class SavedQuote(VersionedModel):
         return NUMBER_PREFIX + number_of(self.quote_id)
 
     @property
-    def discount(self) -> Decimal:
-        """What its discounts take off."""
-        return sum((line.discount for line in self.lines), ZERO)
+    def reduction(self) -> Decimal:
+        """What its discounts and promotions take off."""
+        return sum((line.discount for line in self.lines), ZERO) + sum(saving.amount for saving in self.savings)
 
     @property
     def updated_at(self) -> datetime:

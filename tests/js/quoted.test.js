@@ -46,3 +46,37 @@ test("the quote's promotion holds only while the basket has all of the quote", (
   assert.equal(request(add(whole, { product: LAMP }, NOW)).expected_total, "34.74");
   assert.equal(request(setQuantity(whole, 0, 1, NOW)).expected_total, "10.04");
 });
+
+const GOODS = { products: ["lamp", "oil"], categories: [], families: [], locations: [] };
+const HALF = { promotion_id: "half", name: "Half", kind: "each", percent: 50, ...GOODS };
+const campaign = { promotions: [HALF], at: NOW.getTime(), location: "main" };
+const totalWithHalfOff = (basket) => priceBasket(basket, { ...SHOP, campaign }, NOW).total;
+
+/** Two lamps on these terms of a quote. */
+function quoteOf(unit_price, discount, savings = []) {
+  return { quote_id: "q", lines: [{ product_id: "lamp", quantity: 2, unit_price, discount }], savings };
+}
+
+test("today's promotion never adds to the discount or the lower price of a quote", () => {
+  const totalOfOne = (price, discount) => {
+    const lines = [{ id: 0, quoteLine: 0, product: LAMP, quantity: 1, price }];
+    return totalWithHalfOff({ ...EMPTY, quote: quoteOf(price, discount), lines });
+  };
+  assert.deepEqual(
+    [totalOfOne("15.00", "2.00"), totalOfOne("9.00", "0"), totalOfOne("15.00", "0")],
+    [1400n, 900n, 750n],
+  );
+});
+
+test("an order keeps the promotion of its quote while it has all of the quote", () => {
+  const quote = quoteOf("15.00", "1.00", [{ promotion_id: "p", name: "Ended", code: null, line: 0, amount: "20.01" }]);
+  const lines = [{ id: 0, product: LAMP, quantity: 2, price: "15.00", orderTaxes: [] }];
+  const order = { lines, rates: {}, pricesIncludeTax: false, exemptFrom: [], campaign, quote };
+  const basket = { ...EMPTY, lines, order };
+  assert.equal(totalWithHalfOff(add(basket, { product: { product_id: "oil", price: "4.00" } }, NOW)), 999n + 200n);
+  const split = ["Red", "Blue"].map((note, id) => ({ ...lines[0], id, quantity: 1, note }));
+  assert.equal(totalWithHalfOff({ ...basket, lines: split }), 999n);
+  const part = setQuantity(basket, 0, 1, NOW);
+  assert.equal(totalWithHalfOff(part), 750n);
+  assert.equal(totalWithHalfOff({ ...part, discounts: [{ amount: "1.00", lineId: 0, reason: "Dent" }] }), 1400n);
+});

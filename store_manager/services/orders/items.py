@@ -49,6 +49,7 @@ from store_manager.services.orders import (
     money_taken,
     payment_entries,
     promotion_lines,
+    quoted_baskets,
     refusals,
     settling,
 )
@@ -331,8 +332,10 @@ def _choose_discounts(
 def _renew_promotions(
     order: Order, asked: promotion_lines.Asked | None, lines: list[OrderRow], terms: Terms
 ) -> tuple[list[OrderRow], Terms]:
-    """Return the lines and terms with the savings that the promotions of the order's time give them now."""
+    """Return the lines and terms with the savings that the order's quote and the promotions of its time give now."""
     sold = product_rows.find_many({line.as_sold.product_id for line in lines if line.quantity}) if asked else {}
+    if asked:
+        asked = quoted_baskets.keep_savings_in_change(order, asked, lines, terms, sold)
     settings = promotion_lines.settings_of(order)
     return promotion_lines.apply(asked, settings, order.head, lines, terms, found=sold, price=baskets.price)
 

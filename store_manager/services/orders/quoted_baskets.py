@@ -2,10 +2,12 @@
 
     the customer takes  unit prices  discounts         promotions
     all of the quote    the quote's  the quote's       the quote's
-    a part of it        the quote's  the units' share  today's
+    a part of it        the quote's  the units' share  today's, unless the quote reduces the line
     further goods       today's      none              today's
 
 A promotion may depend on goods that the customer leaves behind, as three for two does. So a part keeps none of them.
+The quote reduces a line by a discount, or by a price below today's. A promotion would take the same off a second time.
+These rules also hold when the items of the quote's order change. "Today" is then the day of the order.
 Taxes are always those of the sale. The till's `basket/quoted.js` has the same rules.
 """
 
@@ -27,11 +29,14 @@ from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
     from datetime import datetime
     from decimal import Decimal
     from uuid import UUID
 
+    from store_manager.models.order_money import Terms
+    from store_manager.models.orders import Order, OrderRow
+    from store_manager.models.products import Product
     from store_manager.models.quotes import QuotedLine, SavedQuote
     from store_manager.services.orders.baskets import Basket, Item, QuoteUse
 
@@ -73,17 +78,63 @@ def apply(basket: Basket, use: QuoteUse, at: datetime, *, replaced_by: UUID | No
     if quote.prices_include_tax != shop.current().prices_include_tax:
         raise field_error("quote_id", "must be left out: the shop has changed whether its prices include taxes")
     shares = _allot(quote, basket.items, use.lines)
-    _check_products(quote, shares, basket.location, use)
+    found = product_rows.find_many({share.line.product_id for share in shares})
+    _check_products(quote, shares, found, basket.location, use)
     items = list(basket.items)
     for share in shares:
         items[share.item_number] = replace(items[share.item_number], price=share.line.unit_price, is_quoted=True)
-    is_whole = sum(share.units for share in shares) == sum(line.quantity for line in quote.lines)
+    reduced = [
+        share.item_number
+        for share in shares
+        if share.line.discount
+        or _is_below_price(share.line.unit_price, found.get(share.line.product_id), basket.location, at)
+    ]
     return replace(
         basket,
         items=items,
         quoted_discounts=_list_discounts(quote, shares),
-        promotions=_keep_savings(quote, shares, basket.promotions) if is_whole else basket.promotions,
+        promotions=_keep_savings(quote, shares, reduced, basket.promotions),
     )
+
+
+def keep_savings_in_change(
+    order: Order, asked: Asked, lines: Sequence[OrderRow], terms: Terms, found: Mapping[UUID, Product]
+) -> Asked | None:
+    """Return the request for promotions by which an order's new lines and terms keep to its quote, if it has one."""
+    quote = quote_rows.find(order.head.quote_id) if order.head.quote_id else None
+    if quote is None:  # a restore may have lost it
+        return asked
+    quoted = {(line.product_id, line.unit_price) for line in quote.lines}
+    rows = [row for row in (line.as_sold for line in lines) if (row.product_id, row.unit_price) in quoted]
+    discounted_in_quote = {(line.product_id, line.unit_price) for line in quote.lines if line.discount}
+    discounted = {discount.line for discount in terms.discounts if discount.amount}
+    reduced = [
+        row.line
+        for row in rows
+        if (row.line in discounted and (row.product_id, row.unit_price) in discounted_in_quote)
+        or _is_below_price(row.unit_price, found.get(row.product_id), order.location, order.head.created_at)
+    ]
+    return _keep_savings(quote, _allot_to_rows(quote, rows), reduced, asked)
+
+
+def _is_below_price(price: Decimal, product: Product | None, location: str, at: datetime) -> bool:
+    return product is not None and not product.open_price and price < product.at(location).price_at(at)
+
+
+def _allot_to_rows(quote: SavedQuote, rows: Sequence[OrderRow]) -> list[_Share]:
+    """Return what the lines of an order have of the quote. A line with exactly the quoted units comes first."""
+    spare = {row.line: row.quantity for row in rows}
+    shares = []
+    for number, line in enumerate(quote.lines):
+        fitting = [row.line for row in rows if (row.product_id, row.unit_price) == (line.product_id, line.unit_price)]
+        exact = [row_number for row_number in fitting if spare[row_number] == line.quantity]
+        taken = 0
+        for row_number in exact + fitting:
+            if units := min(spare[row_number], line.quantity - taken):
+                shares.append(_Share(row_number, number, line, taken, units))
+                spare[row_number] -= units
+                taken += units
+    return shares
 
 
 def _allot(quote: SavedQuote, items: Sequence[Item], chosen: Sequence[int | None] | None) -> list[_Share]:
@@ -121,9 +172,10 @@ def _choose_line(left: dict[int, int], units: int, item_number: int) -> int:
     return min(sufficient, key=lambda number: left[number] != units)
 
 
-def _check_products(quote: SavedQuote, shares: Sequence[_Share], location: str, use: QuoteUse) -> None:
+def _check_products(
+    quote: SavedQuote, shares: Sequence[_Share], found: Mapping[UUID, Product], location: str, use: QuoteUse
+) -> None:
     """Refuse a price that has lost its meaning, and ask for the right to bring a lower one from another location."""
-    found = product_rows.find_many({share.line.product_id for share in shares})
     for share in shares:
         product = found.get(share.line.product_id)
         if product and (product.unit, product.price_per or 1) != (share.line.unit, share.line.price_per):
@@ -144,18 +196,20 @@ def _list_discounts(quote: SavedQuote, shares: Sequence[_Share]) -> list[Discoun
     ]
 
 
-def _keep_savings(quote: SavedQuote, shares: Sequence[_Share], asked: Asked | None) -> Asked | None:
-    """Return the request for promotions in which the quoted items have the quote's savings, and no others."""
-    if asked is None and not quote.savings:
+def _keep_savings(
+    quote: SavedQuote, shares: Sequence[_Share], reduced: Sequence[int], asked: Asked | None
+) -> Asked | None:
+    """Return the request for promotions in which all of a quote has its savings. `reduced` items get no others."""
+    is_whole = sum(share.units for share in shares) == sum(line.quantity for line in quote.lines)
+    if asked is None and not (is_whole and quote.savings):
         return None
-    kept: dict[int, list[GivenSaving]] = {
-        share.item_number: [
+    kept: dict[int, list[GivenSaving]] = {item_number: [] for item_number in reduced}
+    for share in shares if is_whole else ():
+        kept.setdefault(share.item_number, []).extend(
             GivenSaving(one.promotion_id, share.item_number, share.part_of(one.amount, quote.currency), one.name)
             for one in quote.savings
             if one.line == share.line_number
-        ]
-        for share in shares
-    }
+        )
     if asked is None:  # further goods get no promotion either
         return Asked(given=[saving for savings in kept.values() for saving in savings], kept=kept)
     return replace(asked, kept=kept)

@@ -84,7 +84,7 @@ def save(wanted: NewQuote, key: IdempotencyKey | None = None) -> SavedQuote:
     if basket.quote:  # before the new one exists, so that the customer never has both
         withdraw(basket.quote.quote_id, replaced_by=quote_id)
     outcomes.locate(f"/quotes/{quote_id}")
-    listed = _describe_change(quote, now, changes.CREATED).replace(amount=quote.total, discount=quote.discount or None)
+    listed = _describe_change(quote, now, changes.CREATED).replace(amount=quote.total, discount=quote.reduction or None)
     if change_plans.make(listed, partial(quote_rows.insert, quote)) or key is None:
         return quote
     return _replay(_require(quote_rows.find(quote_id, serial=True)), key)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from store_manager.dao import orders as order_rows
 from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, field_error
+from store_manager.models.order_money import SWAP_TO
 from store_manager.models.orders import OrderStatus
 from store_manager.services.orders import exchanges, fulfilments, refunds
 from store_manager.services.shop import locations
@@ -40,7 +41,7 @@ def _plan_refunds(new_order_id: UUID, order: Order, chosen: Sequence[refunds.Uni
     if new_order.head.user_id is None:  # neither points nor an account can pay for it
         personal = {}
     amount = min(new_order.due, sum(personal.values(), in_money))
-    return exchanges.plan_refunds_for_goods(amount, personal, f"Swap to {new_order.number}")
+    return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number)
 
 
 def _get_payable(new_order_id: UUID, old_order: Order) -> Order:

@@ -90,6 +90,57 @@ def test_an_ended_promotion_holds_only_for_the_whole_quote(api, request):
     assert prices_of(api.sell(item(lamp, 1), quote_id=part, apply_promotions=True)) == [("10.37", Decimal("1.04"))]
 
 
+def promote(percent, *products):
+    return {"name": f"{percent} off", "starts_at": None, "kind": "each", "percent": percent, "products": products}
+
+
+def test_a_later_promotion_never_adds_to_the_discount_or_the_lower_price_of_a_quote(api, request):
+    request.addfinalizer(remove_promotions)
+    dented, cheap, plain = (product("100.00") for _ in range(3))
+    half = {"percent": 50, "line": 0, "reason": "Dent"}
+    quoted = item(dented, 2), item(cheap, 2, unit_price="60.00"), item(plain, 2)
+    for_sale, for_order = (save(api, *quoted, discounts=[half])["quote_id"] for _ in range(2))
+    api.post("/promotions", promote(50, dented, cheap, plain))
+    part = [item(dented, 1), item(cheap, 1), item(plain, 1)]
+    sale = api.sell(*part, quote_id=for_sale, apply_promotions=True)
+    assert prices_of(sale) == [("100.00", 50), ("60.00", 0), ("100.00", 50)]
+    whole = [item(dented, 2), item(cheap, 2), item(plain, 2)]
+    path = f"/orders/{api.place(*whole, quote_id=for_order)['order_id']}/items"
+    order = api.call("PUT", path, items=whole, apply_promotions=True)
+    assert prices_of(order) == [("100.00", 100), ("60.00", 0), ("100.00", 0)]
+    order = api.call("PUT", path, items=[*whole[:2], item(plain, 1)])
+    assert prices_of(order) == [("100.00", 100), ("60.00", 0), ("100.00", 50)]
+
+
+def test_an_order_keeps_the_ended_promotion_of_its_quote_while_it_has_all_of_the_quote(api, request):
+    request.addfinalizer(remove_promotions)
+    mower, oil = product("1000.00"), product()
+    api.post("/promotions", promote(20, mower))
+    quote = save(api, item(mower, 2), apply_promotions=True)
+    listed = api.get("/changes?only=discounts&kind=QUOTE")["changes"][0]
+    assert pick(listed, "label discount") == [quote["number"], "400.00"]
+    remove_promotions()
+    api.post("/promotions", promote(10, mower, oil))
+    path = f"/orders/{api.place(item(mower, 2), quote_id=quote['quote_id'], apply_promotions=True)['order_id']}/items"
+    order = api.call("PUT", path, items=[item(mower, 2), item(oil, 1)])
+    assert prices_of(order) == [("1000.00", 400), ("10.37", Decimal("1.04"))]
+    assert {one["name"] for one in order["promotions"]} == {"20 off", "10 off"}
+    order = api.call("PUT", path, items=[item(mower, 1, note="Red"), item(mower, 1, note="Blue")])
+    assert [discount for _, discount in prices_of(order) if discount] == [200, 200]
+    order = api.call("PUT", path, items=[item(mower, 1, note="Red")])
+    assert prices_of(order)[0] == ("1000.00", 100)
+
+
+def test_a_swap_leaves_the_quote_used_and_a_refund_frees_it(api):
+    red, blue = product(), product()
+    used = {"quote_id": (quote := save(api, item(red, 1), discounts=[TRADE]))["quote_id"]}
+    api.on(api.on(api.place(item(red, 1), **used), "payment", **CARD), verb="DELETE")
+    old = api.on(api.place(item(red, 1), **used), "payment", **CARD)
+    assert api.on(old, "cancellations", swap_to=api.place(item(blue, 1))["order_id"])["status"] == "CANCELLED"
+    assert pick(read(api, quote), "status order_id") == ["USED", old["order_id"]]
+    assert api.sell(item(red, 1), **used, status=409)["quote_status"] == "USED"
+
+
 def test_a_rejection_a_crash_and_a_cancellation_free_the_quote(api):
     lamp = product(quantity=2)
     quote = save(api, item(lamp, 3))

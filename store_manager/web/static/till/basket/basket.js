@@ -5,7 +5,7 @@ import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
 import { checkCode, offersOf } from "./promotions.js";
-import { fillQuote, isQuoted, isWholeQuote, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
+import { fillQuote, isQuoted, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
 import { isMoney } from "./tenders.js";
 
 /**
@@ -36,6 +36,7 @@ import { isMoney } from "./tenders.js";
  * @property {string[]} exemptFrom
  * @property {Shop | null} [shop] Tells the taxes of additional units.
  * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
+ * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from, if it has promotions.
  *
  * @typedef {object} Basket
  * @property {string} [id] A cart gives it with the first line. The sale that the basket becomes names it.
@@ -280,13 +281,13 @@ function exemptionsOf(shop, customer) {
  */
 export function priceBasket(basket, shop, at) {
   const { lines, cards, discounts, codes: typed = [], customer, order } = basket;
-  const hasFixedSavings = isWholeQuote(basket);
   const places = shop.decimal_places;
+  const { kept, fixed } = keptSavings(basket, places, order?.campaign ? new Date(order.campaign.at) : at);
   const rates = { ...ratesAt(shop, at), ...order?.rates };
-  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes, quoteLine }) => {
+  const goods = lines.map(({ product, quantity, price: unitPrice, orderTaxes }, index) => {
     const codes = orderTaxes ?? taxCodesOf(shop, product);
     const taxes = Object.fromEntries(Object.entries(rates).filter(([code]) => codes.includes(code)));
-    const promoted = hasFixedSavings && quoteLine !== undefined ? undefined : product;
+    const promoted = fixed.has(index) ? undefined : product;
     const pricePer = product.price_per ?? 1;
     return { quantity, unitPrice: toUnits(unitPrice, places), pricePer, taxes, product: promoted };
   });
@@ -306,7 +307,6 @@ export function priceBasket(basket, shop, at) {
   const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
   const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, places }) : [];
   const quoted = basket.quote ? quotedDiscounts(basket, places) : [];
-  const kept = keptSavings(basket, places);
   const priced = price([...goods, ...loads], [...quoted, ...given], { ...terms, offers, kept });
   return {
     ...priced,

@@ -1,12 +1,24 @@
 // An open order as a basket, to change its items.
 
-import { call, versionOf } from "../../ui/api.js";
+import { call, Refused, versionOf } from "../../ui/api.js";
 import { EMPTY } from "./basket.js";
 
 /**
  * @typedef {import("../../ui/api.js").Schema<"OrderLine">
  *   & {product_id: string, sku: string, name: string, quantity: number, unit_price: string}} OrderLine
  */
+
+/** Return a quote, unless a restore has lost it. @param {string} quote_id */
+async function readQuote(quote_id) {
+  try {
+    return await call("GET", "/quotes/{quote_id}", { path: { quote_id } });
+  } catch (error) {
+    if (error instanceof Refused && error.code === "QUOTE_NOT_FOUND") {
+      return undefined;
+    }
+    throw error;
+  }
+}
 
 /**
  * @param {string} order_id
@@ -57,6 +69,7 @@ export async function readBasketOfOrder(order_id, till) {
       exemptFrom: order.tax_exemption ? untaxed : [],
       shop: till.shopAt(order.location),
       campaign: order.apply_promotions ? { promotions: till.promotions.all, at, location: order.location } : undefined,
+      quote: order.apply_promotions && order.quote_id ? await readQuote(order.quote_id) : undefined,
     },
   };
 }
