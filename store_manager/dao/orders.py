@@ -321,6 +321,15 @@ def begin_increase(
     return _advance(Order((*order.lines, *empty_lines)), {"updated_at": at}, {}, others=others)
 
 
+def set_promises(order: Order, promises: Sequence[tuple[UUID, datetime, int]], *, at: datetime) -> Order | None:
+    """Replace an order's promises; return the new, unsettled order, or None if the order has changed.
+
+    Consistency: LWT, one batch on `version`. Safe to send again. Partition: (order_id).
+    """
+    order = order.replace(promises=[tuple(one) for one in promises])
+    return _advance(order, {"updated_at": at}, {}, others=[_SET_PROMISES.part(order.head)])
+
+
 def overwrite(stored: Order, later: Order) -> bool:
     """Replace an order by a later state of it, if it still has the version that was read. Return whether it had.
 

@@ -71,7 +71,7 @@ class Store {
       case "POST /orders": {
         assert.equal(this.new, undefined);
         const head = { order_id: "new", number: numberOfSlip("/orders", key), status: "CONFIRMED", version: 2 };
-        this.new = { ...body, ...head, total: this.total, entries: [] };
+        this.new = { ...body, ...head, total: this.total, due: this.total, entries: [] };
         return undefined;
       }
       case "POST /orders/old/cancellations": {
@@ -81,7 +81,7 @@ class Store {
       }
       case "POST /orders/new/payment": {
         const paid = this.new.entries.reduce((sum, one) => sum + Number(one.amount), Number(body.amount ?? 0));
-        const payment = { kind: "PAYMENT", method: "STORE_CREDIT", ...body };
+        const payment = { kind: "PAYMENT", method: "STORE_CREDIT", amount: "0.00", ...body };
         return this.#ifUnpaid(() => this.change(this.new, paid < Number(this.total) ? "CONFIRMED" : "PAID", [payment]));
       }
       case "DELETE /orders/new":
@@ -99,7 +99,8 @@ class Store {
     for (const entry of entries) {
       order.entries.push({ number: order.entries.length + 1, rounding: "0.00", at: `${order.version}`, ...entry });
     }
-    Object.assign(order, { status, version: order.version + 1 });
+    const due = order.entries.reduce((left, { amount }) => left - Number(amount ?? 0), Number(order.total));
+    Object.assign(order, { status, due: due.toFixed(2), version: order.version + 1 });
   }
 
   /** Let something happen before each such request. */
@@ -131,12 +132,12 @@ async function interruptAfter(store, wanted) {
   return swap;
 }
 
-test("the new order takes over the details and the address, and the till's disk has none of them", async () => {
+test("the new order takes over the details and the address, and the till's disk has neither", async () => {
   const store = new Store();
   const swap = await plan();
   const { newOrder, oldOrder, unspent, creditNote } = await runSwap(swap);
   assert.deepEqual(newOrder, { ...newOrder, ...DETAILS, address: ADDRESS, status: "PAID" });
-  assert.deepEqual([unspent, creditNote], [[], null]);
+  assert.deepEqual([unspent, creditNote, newOrder.entries[0].store_credit], [[], null, "zoe"]);
   assert.deepEqual([listSwapped(oldOrder).to, listSwapped(newOrder).from], [[store.new.number], [store.old.number]]);
   assert.doesNotMatch(JSON.stringify(swap), /zoe|Ring|Neuve/);
 });
@@ -212,10 +213,28 @@ test("the credit stays if a colleague cancels the new order before its payment",
   const store = new Store();
   store.on("POST /orders/new/payment", () => store.change(store.new, "CANCELLED"));
   const { unspent } = await runSwap(await plan());
-  assert.deepEqual(
-    unspent.map(({ amount }) => amount),
-    ["11.50"],
-  );
+  assert.deepEqual(unspent, [{ method: "STORE_CREDIT", units: 1150n }]);
+});
+
+test("the credit pays what a colleague's deposit has left due, once, and the rest stays", async () => {
+  const store = new Store();
+  const swap = await interruptAfter(store, "POST /orders/old/cancellations");
+  store.change(store.new, "CONFIRMED", [{ kind: "PAYMENT", method: "CASH", amount: "5.00" }]);
+  await runSwap(swap);
+  assert.deepEqual((await runSwap(swap)).unspent, [{ method: "STORE_CREDIT", units: 500n }]);
+  assert.deepEqual([store.new.status, store.payments.slice(1)], ["PAID", [["STORE_CREDIT", "6.50"]]]);
+});
+
+test("a repeat spends no second credit on an order that costs more", async () => {
+  const store = new Store({ total: "15.00" });
+  await runSwap(await interruptAfter(store, "POST /orders/new/payment"));
+  assert.deepEqual(store.payments, [["STORE_CREDIT", "11.50"]]);
+});
+
+test("a delivery whose address was lost is not swapped for a pick-up", async () => {
+  const store = new Store();
+  store.on("GET /orders/old/address", () => problem(404, "NOT_FOUND"));
+  assert.deepEqual([(await runSwap(await plan())).cause, store.statuses], ["lacks_address", ["PAID", undefined]]);
 });
 
 test("an ended session leaves the swap unfinished", async () => {

@@ -57,7 +57,7 @@ ORDERS = (
         OLD_ORDER,
         name="Swap, step 2: cancel the old units",
         note="The new order costs less. Its total becomes store credit, and the rest goes back to the card.",
-        body={"items": teas(2), "swap_to": NEW_ORDER_ID},
+        body={"items": teas(2), "swap_to": NEW_ORDER_ID, "expected_due": "{{swap_credit}}"},
     ),
     Example(
         "pay_order",

@@ -2,6 +2,7 @@
 
 The units with which an order was placed date from its `created_at`. Those that a change adds date from that change.
 A handover takes an order's oldest units, and a decrease or a cancellation takes its newest ones.
+A swap passes the times of the cancelled units on to the new order.
 
 Order A is placed with 1 unit on Monday, order B with 2 on Tuesday, and A gets 2 more on Wednesday:
 
@@ -24,7 +25,7 @@ from store_manager.models.orders import OrderStatus
 from store_manager.models.stocks import HEAD, OperationState
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator
+    from collections.abc import Collection, Iterator, Mapping
     from uuid import UUID
 
     from store_manager.models.orders import Order
@@ -84,6 +85,24 @@ def add(order: Order, product_ids: Collection[UUID], at: datetime) -> list[Promi
     return kept + [Promise(product_id, at, demand.get(product_id, 0)) for product_id in product_ids]
 
 
+def take_over(order: Order, old_order: Order, freed: Mapping[UUID, int]) -> list[Promise]:
+    """Return the promises of an order whose first units get the times of those that another order is about to free.
+
+    Its further units keep their times.
+    """
+    renewed = [promise for promise in _list_stored(order) if promise.product_id not in freed]
+    for product_id, units in freed.items():
+        times: dict[int, datetime] = {}  # by the number of units before
+        taken = 0
+        for turn in _list_newest_turns(old_order, product_id, units):
+            times[taken] = min(turn.promised_at, order.head.created_at)
+            taken += turn.units
+        for promise in _list_promises(order, product_id):
+            times[max(promise.units_before, taken)] = promise.at
+        renewed += [Promise(product_id, at, units_before) for units_before, at in sorted(times.items())]
+    return renewed
+
+
 def read_queue(place: StockPlace) -> Queue:
     """Return the queue of a stock. It reads every order that holds some of its units."""
     rows = [row for page in scanned_rows.scan_stock(place.stock_id) for row in page.entries]
@@ -96,6 +115,22 @@ def read_queue(place: StockPlace) -> Queue:
 
 def _list_stored(order: Order) -> list[Promise]:
     return [Promise(*stored) for stored in order.head.promises or ()]
+
+
+def _list_promises(order: Order, product_id: UUID) -> list[Promise]:
+    """Return all promises of a product, beginning with that of the order's placing."""
+    added = [one for one in _list_stored(order) if one.product_id == product_id]
+    return [Promise(product_id, order.head.created_at, 0), *added]
+
+
+def _list_newest_turns(order: Order, product_id: UUID, units: int) -> list[_Turn]:
+    """Return the turns of an open order's newest units, oldest first."""
+    newest: list[_Turn] = []
+    for turn in _list_turns(order, product_id, order.remaining[product_id]):
+        if share := min(turn.units, units):
+            newest.insert(0, turn._replace(units=share))
+            units -= share
+    return newest
 
 
 def _list_turns(order: Order, product_id: UUID, held: int) -> Iterator[_Turn]:
@@ -112,8 +147,7 @@ def _list_turns(order: Order, product_id: UUID, held: int) -> Iterator[_Turn]:
         yield _Turn(_LEAVING, head.order_id, min(held - remaining, handed_over))
     # Count the order's units from its first one. Those from `handed_over` to `end` are still promised.
     end = handed_over + min(held, remaining)
-    added = [one for one in _list_stored(order) if one.product_id == product_id]
-    for promise in reversed([Promise(product_id, head.created_at, 0), *added]):
+    for promise in reversed(_list_promises(order, product_id)):
         start = max(promise.units_before, handed_over)
         if start < end:
             yield _Turn(promise.at, head.order_id, end - start)

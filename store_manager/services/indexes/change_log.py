@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
+    from store_manager.models.order_money import Entry
     from store_manager.models.orders import Order
 
 LISTED_STATUSES = (OrderStatus.CONFIRMED, OrderStatus.PAID, OrderStatus.FULFILLED, OrderStatus.CANCELLED)
@@ -218,10 +219,18 @@ def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]
     """Yield the time, the caller and a description of each change of money that made no status and no handover."""
     corrections = [entry for entry in order.entries if entry.kind == EntryKind.CORRECTION]
     for wrong, right in zip(corrections[::2], corrections[1::2], strict=True):
-        name = "refund_method" if right.of_refund else "payment_method"
-        yield right.at, right.by, f"{name}: {wrong.method or 'none'} → {right.method}"
+        yield right.at, right.by, _describe_correction(wrong, right)
     for entry in order.entries:
         if entry.kind == EntryKind.PAYMENT and not entry.completes and not order.terms.is_sale:
             yield entry.at, entry.by, f"paid: {entry.amount}"
     if review := order.terms.review:
         yield review.at, review.by, "flags"
+
+
+def _describe_correction(wrong: Entry, right: Entry) -> str:
+    """Return what the two entries of a correction have changed."""
+    name = "refund_method" if right.of_refund else "payment_method"
+    of_method = f"{name}: {wrong.method or 'none'} → {right.method}"
+    if not right.reference:
+        return of_method
+    return "payment_reference" if wrong.method == right.method else f"{of_method}; payment_reference"

@@ -53,7 +53,7 @@ def correct_method(
         if methods.key(wrong.method) == methods.key(method) and reference in (None, wrong.reference):
             return order
         _require_possible(order, wrong, method)
-        shown: dict[str, Any] = {"payment_method": method} if _is_shown_payment(order, wrong) else {}
+        shown: dict[str, Any] = {"payment_method": method} if money_taken.is_shown_payment(order, wrong) else {}
         if shown and reference:
             shown["payment_reference"] = reference
         planned = _plan_corrections(order, [wrong], method)
@@ -66,13 +66,6 @@ def correct_method(
             return changed and settling.ensure_settled(changed)
 
     return lifecycle.advance(order_id, version, None, step)
-
-
-def _is_shown_payment(order: Order, entry: Entry) -> bool:
-    """Tell whether an entry is the payment whose method the order shows as its `payment_method`."""
-    if order.zero_payment:
-        return entry.number == money_taken.find_last_kept_deposit(order, order.excess_deposit_refunds).number
-    return entry.completes
 
 
 def _require_possible(order: Order, wrong: Entry, method: str) -> None:

@@ -46,8 +46,8 @@ if TYPE_CHECKING:
     from store_manager.services.orders.payment_entries import Stamp, Tender
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
-RefundPlanner: TypeAlias = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
-"""Returns ways with amounts for the refund of some units of an order."""
+SwapPreparer: TypeAlias = "Callable[[Order, Sequence[refunds.Units], Stamp], list[Tender]]"
+"""Prepares the order that replaces some units, and returns the ways by which their refund pays for it. Idempotent."""
 
 MAX_HANDOVERS = 100
 """How many partial fulfilments, cancellations and returns one order can have, because each reader gets them all."""
@@ -122,7 +122,7 @@ def give_up(
     items: Sequence[ReturnedItem],
     *,
     refund_methods: Sequence[Tender] = (),
-    plan_first_refunds: RefundPlanner | None = None,
+    prepare_swap: SwapPreparer | None = None,
     till: str | None = None,
     version: int | None = None,
     key: IdempotencyKey | None = None,
@@ -130,7 +130,7 @@ def give_up(
     """Release and refund units that were not handed over; without `items`, all of them. Raises as `return_items`.
 
     If no unit is left, the order is FULFILLED, or CANCELLED if none was handed over.
-    `refund_methods` get what the ways of `plan_first_refunds` leave.
+    `refund_methods` get what the ways of `prepare_swap` leave.
     """
 
     def step(order: Order) -> Order | None:
@@ -147,7 +147,7 @@ def give_up(
         chosen = refunds.choose(order, [replace(item, restock=False) for item in wanted], HandoverKind.GIVEN_UP)
         is_last = _leaves_nothing(order, chosen)
         stamp = make_stamp(till, key)
-        ways = [*(plan_first_refunds(order, chosen, stamp) if plan_first_refunds else ()), *refund_methods]
+        ways = [*(prepare_swap(order, chosen, stamp) if prepare_swap else ()), *refund_methods]
         if is_last and not is_begun:
             return lifecycle.end(order, OrderStatus.CANCELLED, stamp, ways)
         moved = refunds.for_units(order, chosen)

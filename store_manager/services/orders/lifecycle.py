@@ -137,7 +137,7 @@ def change(
             if line_notes.overwrites_after_handover(order, notes):
                 require_right()
         at = clocks.now()
-        fields = "; ".join(_list_changed_fields(order, wanted.details, notes))
+        fields = "; ".join(_list_changed_fields(order, wanted, notes))
         listed = (
             change_log.describe_order(order, at, CHANGED, callers.caller_name(), details=fields) if fields else None
         )
@@ -151,10 +151,11 @@ def change(
     raise Contended("Other requests keep changing this order; nothing was changed.")
 
 
-def _list_changed_fields(order: Order, details: Details, notes: Mapping[int, str | None]) -> list[str]:
-    """Return the fields that get another value. The notes of the lines count as `note`."""
-    fields = [name for name, value in details.items() if value != getattr(order.head, name)]
-    return [*fields, "note"] if notes and "note" not in fields else fields
+def _list_changed_fields(order: Order, wanted: DetailsChange, notes: Mapping[int, str | None]) -> list[str]:
+    """Return the fields that get another value. The notes of the lines count as `note`, unless they are cleared."""
+    fields = [name for name, value in wanted.details.items() if value != getattr(order.head, name)]
+    of_lines = "clear_line_notes" if wanted.clear_line_notes else "note"
+    return [*fields, of_lines] if notes and of_lines not in fields else fields
 
 
 def _require_open_for(order: Order, wanted: DetailsChange) -> None:

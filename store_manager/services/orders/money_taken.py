@@ -55,6 +55,13 @@ def find_last_kept_deposit(order: Order, refunds: Sequence[Entry]) -> Entry:
     return (kept or deposits)[-1]
 
 
+def is_shown_payment(order: Order, entry: Entry) -> bool:
+    """Tell whether an entry is the payment whose method the order shows as its `payment_method`."""
+    if order.zero_payment:
+        return entry.number == find_last_kept_deposit(order, order.excess_deposit_refunds).number
+    return entry.completes
+
+
 def present_refunds(order: Order) -> dict[int, Entry]:
     """Return the refunds by their numbers, each with the method and the rounding of its last correction."""
     return _as_corrected(order, EntryKind.REFUND)

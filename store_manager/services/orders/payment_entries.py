@@ -146,8 +146,9 @@ def plan_payment(order: Order, earlier: Sequence[Entry], tender: Tender, stamp: 
 
 
 def has_excess(tender: Tender, due: Decimal) -> bool:
-    """Tell whether a tender is worth more than is due, and its method keeps the excess."""
-    return 0 < due < (tender.amount or ZERO) and shop.current().keeps_excess(tender.method)
+    """Tell whether a tender is worth more than is due, and its method keeps the excess. A web shop's never does."""
+    exceeds_due = 0 < due < (tender.amount or ZERO)
+    return exceeds_due and not callers.web_shop() and shop.current().keeps_excess(tender.method)
 
 
 def _check_amount(amount: Decimal | None, due: Decimal, prefix: str) -> None:

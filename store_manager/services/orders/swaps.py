@@ -6,42 +6,73 @@ points or account. So wherever the caller stops, the customer has the old goods,
 
 from __future__ import annotations
 
+from collections import Counter
 from functools import partial
 from typing import TYPE_CHECKING
 
+from store_manager.dao import conditional
 from store_manager.dao import orders as order_rows
-from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, field_error
+from store_manager.errors import Contended, FieldError, OrderStateConflict, ReferenceInvalid, TotalChanged, field_error
 from store_manager.models.order_money import SWAP_TO
 from store_manager.models.orders import OrderStatus
-from store_manager.services.orders import exchanges, fulfilments, refunds
+from store_manager.services.documents import promises
+from store_manager.services.orders import exchanges, fulfilments, lifecycle, refunds, settling
 from store_manager.services.shop import locations
+from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+    from datetime import datetime
+    from decimal import Decimal
     from uuid import UUID
 
     from store_manager.models.orders import Order
     from store_manager.services.orders.payment_entries import Stamp, Tender
 
 
-def refund_towards(new_order_id: UUID) -> fulfilments.RefundPlanner:
-    """Return the planner by which a cancellation first refunds what a new order has due, in ways that can pay it.
+def towards(new_order_id: UUID, expected_due: Decimal | None = None) -> fulfilments.SwapPreparer:
+    """Return the step by which a cancellation first refunds what a new order has due, in ways that can pay it.
 
-    The planner raises `OrderStateConflict`, `ReferenceInvalid`, `RequestInvalid` and `OperationNotAllowed`.
+    It raises `OrderStateConflict`, `ReferenceInvalid`, `RequestInvalid`, `TotalChanged` and `OperationNotAllowed`.
     """
-    return partial(_plan_refunds, new_order_id)
+    return partial(_prepare, new_order_id, expected_due)
 
 
-def _plan_refunds(new_order_id: UUID, order: Order, chosen: Sequence[refunds.Units], stamp: Stamp) -> list[Tender]:
+def _prepare(
+    new_order_id: UUID, expected_due: Decimal | None, order: Order, chosen: Sequence[refunds.Units], stamp: Stamp
+) -> list[Tender]:
     if order.head.status != OrderStatus.PAID:
         message = "Only a PAID order has goods to swap. Change this one with PUT /orders/{order_id}/items."
         raise OrderStateConflict(message, order_status=order.head.status)
     new_order = _get_payable(new_order_id, order)
+    if expected_due not in (None, new_order.due):
+        message = f"The new order has {new_order.due} due, not {expected_due}; nothing was cancelled."
+        raise TotalChanged(message, total=str(new_order.head.order_total))
     personal, in_money = exchanges.find_spendable(order, refunds.for_units(order, chosen), stamp)
     if new_order.head.user_id is None:  # neither points nor an account can pay for it
         personal = {}
     amount = min(new_order.due, sum(personal.values(), in_money))
+    if upgrades.TO_1_5.is_finished():
+        _pass_on_promises(order, chosen, new_order, stamp.at)
     return exchanges.plan_refunds_for_goods(amount, personal, SWAP_TO + new_order.number)
+
+
+def _pass_on_promises(old_order: Order, chosen: Sequence[refunds.Units], new_order: Order, at: datetime) -> None:
+    """Give the new order the cancelled units' place in the queue. It must have that before they are freed."""
+    freed = Counter["UUID"]()
+    for _, line, quantity in chosen:
+        if line.row.product_id in new_order.stock_demand:
+            freed[line.row.product_id] += quantity
+    if not freed or new_order.location != old_order.location:
+        return
+    for _ in conditional.attempts():
+        new_order = settling.ensure_settled(new_order)
+        with lifecycle.changing(new_order, at):
+            if changed := order_rows.set_promises(new_order, promises.take_over(new_order, old_order, freed), at=at):
+                settling.ensure_settled(changed)
+                return
+        new_order = _get_payable(new_order.head.order_id, old_order)
+    raise Contended("Other requests keep changing the new order; nothing was cancelled.")
 
 
 def _get_payable(new_order_id: UUID, old_order: Order) -> Order:

@@ -15,6 +15,7 @@ from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import OperationNotAllowed
 from store_manager.models.events import CUSTOMER, ORDER
+from store_manager.models.order_money import SWAP_TO, EntryKind
 from store_manager.models.orders import Order, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.money import methods
@@ -134,11 +135,15 @@ def hide_staff_additions(order: OrderT) -> OrderT:
     if order.customer_changed_at is not None:  # a web shop names its customer when it places the order
         head = head.replace(user_id=None)
         terms = replace(terms, points_rule=None)
-    entries = [
-        one if one.number in head.booked_by_web_shop else replace(one, reference=None, till=None)
-        for one in order.entries
-    ]
+    entries = [one if one.number in head.booked_by_web_shop else _hide_staff_entry(one) for one in order.entries]
     if OrderStatus.PAID in head.reached:
-        head = head.replace(payment_reference=next((one.reference for one in entries if one.completes), None))
+        references = (entry.reference for entry in entries if money_taken.is_shown_payment(order, entry))
+        head = head.replace(payment_reference=next(references, None))
     head = head.replace(terms=terms.encode(), entries={entry.number: entry.encode() for entry in entries})
     return replace(order, lines=(head, *order.lines[1:]))
+
+
+def _hide_staff_entry(entry: Entry) -> Entry:
+    """Return an entry without its till and its reference. The refund of a swap says so, but names no other order."""
+    is_for_swap = entry.kind == EntryKind.REFUND and (entry.reference or "").startswith(SWAP_TO)
+    return replace(entry, reference="Swap" if is_for_swap else None, till=None)

@@ -164,6 +164,25 @@ def test_its_payment_books_what_it_has_charged_after_the_staff_have_changed_the_
     assert (paid["status"], paid["paid"]) == ("CONFIRMED", "11.92")
 
 
+def test_it_learns_of_a_swap_but_not_of_the_new_order(owner, web):
+    order, new = pay(web, web.place(*owner.items())), owner.place(*owner.items())
+    owner.on(order, "cancellations", swap_to=new["order_id"])
+    refund = web.on(order, verb="GET")["entries"][-1]
+    assert (refund["method"], refund["reference"]) == ("STORE_CREDIT", "Swap")
+
+
+def test_it_sees_the_reference_of_its_deposit_after_the_order_has_shrunk(owner, web):
+    order = pay(web, web.place(*owner.items(2)), amount="11.92", reference="ch_1")
+    owner.on(order, "changes", items=owner.items())
+    assert web.on(order, verb="GET")["payment_reference"] == "ch_1"
+
+
+def test_its_voucher_has_no_excess(owner, web):
+    owner.call("PATCH", "/shop", payment_methods=[{"method": "VOUCHER", "name": "Voucher", "keeps_excess": True}])
+    refusal = pay(web, web.place(*owner.items()), "VOUCHER", amount="50.00", status=400)
+    assert refusal["errors"][0]["param"] == "amount"
+
+
 def test_it_charges_shipping_as_an_untracked_product_and_writes_off_a_return(owner, web):
     owner.post("/products", {"sku": "SHIPPING", "name": "Shipping", "price": "8.00", "tracked": False})
     order = pay(web, web.place(*owner.items(), {"sku": "SHIPPING", "quantity": 1}))

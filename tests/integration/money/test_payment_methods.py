@@ -119,6 +119,17 @@ def test_a_deposit_has_no_excess_and_a_correction_moves_that_of_the_last_payment
     assert journal_of(counter, order) == [("0.00", "3.00"), ("3.00", "0.00"), ("0.00", "3.00")]
 
 
+def test_a_mistyped_face_value_is_undone_as_the_manual_says(counter):
+    offer(counter, KEEPING)
+    counter.items()
+    sale = counter.sell_units(1, BY_VOUCHER | {"amount": "1150"})
+    counter.on(sale, "payment", "PATCH", method="CARD")
+    counter.take_back(sale)
+    counter.sell_units(1, BY_VOUCHER)
+    totals, excess, _ = closing_of(counter)
+    assert (totals["VOUCHER"], totals.get("CARD", "0.00"), excess) == ("11.50", "0.00", "1.50")
+
+
 def test_another_method_pays_at_most_what_is_due(counter):
     offer(counter, VOUCHER)
     refusal = counter.sell(*counter.items(), payments=[BY_VOUCHER], status=400)
@@ -133,6 +144,8 @@ def test_a_corrected_payment_is_found_by_its_reference(counter):
     assert corrected["payment_reference"] == f"CH-{number}"
     assert [one["number"] for one in counter.get(f"/orders?search=ch {number}")["orders"]] == [sale["number"]]
     assert closing_of(counter)[0] == {"CHEQUE": "10.00"}
+    last, first, *_ = counter.get(f"/changes?id={sale['order_id']}")["changes"]
+    assert (last["details"], first["details"].split(" → ")[1]) == ("payment_reference", "CHEQUE; payment_reference")
 
 
 def owing(counter):

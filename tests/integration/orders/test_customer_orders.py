@@ -61,6 +61,7 @@ def test_the_notes_of_a_sales_lines_are_cleared_with_their_search_rows(api):
     assert api.on(sale, verb="PATCH", note=None)["lines"] == sale["lines"]
     rows = OrderSearchTerm.objects.count()
     cleared = api.on(sale, verb="PATCH", clear_line_notes=True)
+    assert api.get(f"/changes?id={sale['order_id']}")["changes"][0]["details"] == "clear_line_notes"
     assert cleared["lines"] == api.on(sale, verb="GET")["lines"] == [line | {"note": None} for line in sale["lines"]]
     assert OrderSearchTerm.objects.count() == rows - 2
     assert (numbers(api, "search=Ludivine"), numbers(api, "search=KEPT1")) == ([], [sale["number"]])

@@ -45,7 +45,9 @@ def swap(api, old, new, **body):
     old = api.on(old, "cancellations", swap_to=new["order_id"], **body)
     for method, amount, is_for_new in list_refunds(old):
         if is_for_new:
-            source = {"store_credit": old["order_id"]} if method == "STORE_CREDIT" else {"method": method}
+            source = (
+                {"store_credit": old["user_id"] or old["order_id"]} if method == "STORE_CREDIT" else {"method": method}
+            )
             new = api.on(new, "payment", amount=amount, **source)
     return old, new
 
@@ -59,6 +61,7 @@ def follow_manual(api, old, call_count=3):
         path, key, body = (Template(part).substitute(known) for part in call)
         order = api.post(path, json.loads(body), Idempotency_Key=key)
         known.setdefault("new_id", order["order_id"])
+        known.setdefault("due", order["total"])
         known["credit"] = sum(Decimal(amount) for _, amount, is_for_new in list_refunds(order) if is_for_new)
     return order
 
@@ -109,6 +112,44 @@ def test_the_last_pack_of_a_half_collected_order_is_swapped_for_goods_that_must_
     old, new = swap(api, old, api.place(new_item("10.00", on_hand=0), allow_short=True), items=[one(pack)])
     assert (old["status"], *pick(new, "status paid waiting")) == ("FULFILLED", "PAID", "11.50", True)
     assert stock_of(can) == (44, 0)
+
+
+def list_lacking(api, *orders):
+    return [sum(item["quantity"] for item in api.get(f"/orders/{one['order_id']}/waiting")["items"]) for one in orders]
+
+
+@pytest.mark.usefixtures("till")
+@pytest.mark.parametrize(("wanted", "lacking"), [(9, [0, 9]), (12, [2, 10])])
+def test_a_customer_who_was_ready_keeps_the_freed_units_and_no_others(api, wanted, lacking):
+    cheese = new_item("1.00", 10, on_hand=10)
+    old = paid_order(api, cheese)
+    later = api.place(cheese, allow_short=True)
+    _, new = swap(api, old, api.place(cheese | {"quantity": wanted}, allow_short=True))
+    assert list_lacking(api, new, later) == lacking
+    api.post(f"/stocks/{cheese['product_id']}/adjustments", {"delta": 9, "reason": "RECEIVED"})
+    assert list_lacking(api, new) == lacking[:1]
+
+
+@pytest.mark.usefixtures("till")
+def test_units_that_were_added_late_stay_late_in_a_swap(api):
+    tile = new_item("1.00", 2, on_hand=3)
+    old = api.place(tile)
+    between = api.place(tile, allow_short=True)
+    api.on(old, "items", "PUT", items=[tile | {"quantity": 4}], allow_short=True)
+    old = api.on(old, "payment", **CARD)
+    three = tile | {"quantity": 3}
+    old, new = swap(api, old, api.place(three, allow_short=True), items=[three])
+    assert list_lacking(api, old, new, between) == [0, 2, 1]
+
+
+@pytest.mark.usefixtures("till")
+def test_nothing_is_paid_out_for_a_new_order_that_has_shrunk_since_the_approval(api):
+    old, new = paid_order(api, new_item("100.00")), api.place(new_item("100.00"))
+    api.on(new, "items", "PUT", items=[new_item("10.00")])
+    refusal = api.on(old, "cancellations", swap_to=new["order_id"], expected_due=new["due"], status=409)
+    assert pick(refusal, "code total") == ("TOTAL_CHANGED", "11.50")
+    assert api.on(old, "cancellations", expected_due="11.50", status=400)["errors"][0]["param"] == "expected_due"
+    assert pick(api.on(old, verb="GET"), "status paid_back") == ("PAID", "0.00")
 
 
 @pytest.mark.usefixtures("till")

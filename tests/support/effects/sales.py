@@ -113,6 +113,12 @@ def swap_to(shop):
     return Call(url, body, {"swap_to": new_order["order_id"]})
 
 
+@case("give_up_items")
+def expected_due(shop):
+    call = swap_to(shop)
+    return Call(call.url, call.body | call.vary, {"expected_due": Refused(999, "TOTAL_CHANGED")})
+
+
 @case("return_without_order")
 def return_without_order(shop):
     body, card = one_unit(shop.product(9)), gift_card(shop)

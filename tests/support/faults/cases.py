@@ -259,6 +259,14 @@ def give_up_for_a_cheaper_order(shop):
     return Call(call.url, call.body | {"swap_to": new_order["order_id"]})
 
 
+@case("give_up_items-swap-same")
+def give_up_for_an_order_of_the_same_product(shop):
+    call = give_up(shop)
+    product_id = shop.send("GET", call.url.removesuffix("/cancellations"))["lines"][0]["product_id"]
+    new_order = shop.send("POST", "/orders", units(product_id, quantity=1))
+    return Call(call.url, call.body | {"swap_to": new_order["order_id"]})
+
+
 @case("return_items")
 def return_items(shop):
     products = two_products(shop)

@@ -319,7 +319,9 @@ export function Correction({ order, finish, onCancel }) {
     if (methodKey(body.method) === methodKey(entry.method) && (!reference || reference === entry.reference)) {
       throw new Mistake(t("same_method"));
     }
-    const summary = summaryOf(order, [], [`${describe(entry)} → ${methodName(body.method)}`]);
+    const ofReference = `${texts("payment")("reference")} · ${entry.reference ?? "–"} → ${reference}`;
+    const changes = [`${describe(entry)} → ${methodName(body.method)}`, ...(reference ? [ofReference] : [])];
+    const summary = summaryOf(order, [], changes);
     const request = call("PATCH", "/orders/{order_id}/payment", { ...targetOf(order), body, summary });
     return finish(
       request,

@@ -2,7 +2,6 @@
 
 import { sum } from "../../shared/amounts.js";
 import { openDrawerFor } from "../../shared/equipment/drawer.js";
-import { collected } from "../../shared/orders/details.js";
 import { methodName, moneyOf } from "../../shared/orders/labels.js";
 import { explain } from "../../ui/errors.js";
 import { Action, Notice } from "../../ui/notice.js";
@@ -24,7 +23,7 @@ function describeSwapped({ oldOrder, newOrder, refunds, unspent, creditNote }, h
   const methods = [...new Set(unspent.map(({ method }) => methodName(method)))].join(", ");
   const news = [
     t(headline),
-    unspent.length > 0 && t("swap_unspent", { amount: moneyOf(-sum(unspent.map(collected))), methods }),
+    unspent.length > 0 && t("swap_unspent", { amount: moneyOf(sum(unspent.map(({ units }) => units))), methods }),
     creditNote === "missing" ? t("swap_lacks_note") : creditNote && t("swap_note", { number: creditNote.number }),
   ];
   const receipts = [

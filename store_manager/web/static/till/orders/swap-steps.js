@@ -5,7 +5,7 @@
 //
 // A swap never changes once it is planned. Each run reads from the store how far it has come, so any tab may repeat it.
 
-import { toDecimal, toUnits } from "../../shared/amounts.js";
+import { min, toDecimal, toUnits } from "../../shared/amounts.js";
 import { SWAP_FROM, SWAP_TO } from "../../shared/orders/swaps.js";
 import { call, newKey, Refused, Unanswered, versionOf } from "../../ui/api.js";
 import { numberOfSlip } from "../offline/slip-numbers.js";
@@ -16,7 +16,7 @@ import { numberOfSlip } from "../offline/slip-numbers.js";
  *
  * @typedef {object} Wish What the clerk has chosen.
  * @property {Schema<"OrderNew">} goods The new order, without what it takes over.
- * @property {Pick<Schema<"OrderCancellation">, "items" | "method">} cancellation
+ * @property {Pick<Schema<"OrderCancellation">, "items" | "method" | "expected_due">} cancellation
  * @property {string | undefined} till
  * @property {number} places
  * @property {string[]} summary What a manager approves.
@@ -29,19 +29,21 @@ import { numberOfSlip } from "../offline/slip-numbers.js";
  * @property {number} entryCount The entries of that version.
  * @property {string} newNumber
  *
- * @typedef {Wish & Plan} Swap It holds nothing about the customer, because it is kept on disk.
+ * @typedef {Wish & Plan} Swap It is kept on disk, so of the customer it holds only the id.
+ *
+ * @typedef {{ method: string, units: bigint }} Credit What the cancellation has refunded by one method, for the new order.
  *
  * @typedef {object} Swapped
  * @property {true} isSwapped
  * @property {Order} oldOrder
  * @property {Order} newOrder
  * @property {Order["entries"]} refunds The entries of the cancellation.
- * @property {Order["entries"]} unspent Those that were meant for the new order, and could not pay it.
+ * @property {Credit[]} unspent What could not pay the new order.
  * @property {Schema<"Invoice"> | "missing" | null} creditNote It is null if the old order has no invoice.
  *
  * @typedef {object} Undone
  * @property {false} isSwapped
- * @property {Refused | "changed" | "dropped"} cause
+ * @property {Refused | "changed" | "dropped" | "lacks_address"} cause
  * @property {Order | null} leftOver The new order, if it could not be cancelled.
  */
 
@@ -76,12 +78,12 @@ export async function runSwap(swap) {
   let cancelled;
   try {
     newOrder = isPlaced ? found : await place(swap, oldOrder);
-    cancelled = await cancelUnits(swap, newOrder);
+    cancelled = newOrder && (await cancelUnits(swap, newOrder));
   } catch (error) {
     const refusal = asRefusal(error);
     return dropSwap(swap, refusal.code === "VERSION_STALE" ? "changed" : refusal);
   }
-  return complete(swap, cancelled, newOrder);
+  return newOrder && cancelled ? complete(swap, cancelled, newOrder) : dropSwap(swap, "lacks_address");
 }
 
 /**
@@ -137,12 +139,15 @@ const isDecided = (swap, oldOrder) => listCredits(swap, oldOrder).length > 0;
 /** Return what a call reads, or null if that does not exist. @template T @param {Promise<T>} reading */
 const unlessGone = (reading) => reading.catch((error) => (error.status === 404 ? null : Promise.reject(error)));
 
-/** @param {Swap} swap @param {Order} oldOrder */
+/** Return the new order, or null if a restore has lost the address. @param {Swap} swap @param {Order} oldOrder */
 async function place({ id, goods, summary }, { order_id, user_id, note, pickup_at, reference, has_address }) {
   const [customer, address] = await Promise.all([
     user_id ? unlessGone(call("GET", "/users/{user_id}", { path: { user_id } })) : null,
     has_address ? unlessGone(call("GET", "/orders/{order_id}/address", { path: { order_id } })) : null,
   ]);
+  if (has_address && !address) {
+    return null;
+  }
   const takenOver = Object.entries({ user_id: customer?.user_id, note, pickup_at, reference, address });
   const body = { ...goods, ...Object.fromEntries(takenOver.filter(([, value]) => value)) };
   return call("POST", "/orders", { body, key: `${id}-order`, summary });
@@ -167,14 +172,18 @@ async function cancelIfUnpaid(order) {
 
 /** @param {Swap} swap @param {Order} oldOrder @param {Order} placed @returns {Promise<Swapped>} */
 async function complete(swap, oldOrder, placed) {
-  const credits = listCredits(swap, oldOrder);
-  for (const [name, payment] of planPayments(swap, credits, placed)) {
-    const options = { path: { order_id: placed.order_id }, body: { ...payment, till: swap.till } };
-    await call("POST", "/orders/{order_id}/payment", { ...options, key: `${swap.id}-${name}` }).catch(asRefusal);
+  const credits = sumByMethod(swap, listCredits(swap, oldOrder));
+  if (Number(placed.total) === 0) {
+    await pay(swap, placed, "free", {});
+  }
+  for (const [method, units] of credits) {
+    await spend(swap, oldOrder, await readOrder(placed.order_id), { method, units });
   }
   const newOrder = await readOrder(placed.order_id);
-  const payments = newOrder.entries.filter(({ reference }) => reference === SWAP_FROM + swap.number);
-  const unspent = credits.filter(({ method }) => !payments.some((payment) => payment.method === method));
+  const spent = sumSpent(swap, newOrder);
+  const unspent = [...credits]
+    .map(([method, units]) => ({ method, units: units - (spent.get(method) ?? 0n) }))
+    .filter(({ units }) => units > 0n);
   // A colleague's later entries have another time.
   const added = oldOrder.entries.slice(swap.entryCount);
   const refunds = added.filter(({ kind, at }) => kind === "REFUND" && at === added[0].at);
@@ -182,25 +191,41 @@ async function complete(swap, oldOrder, placed) {
   return { isSwapped: true, oldOrder, newOrder, refunds, unspent, creditNote };
 }
 
-/**
- * Return a payment for each method of the credits, with a name for its key. An order that costs nothing needs one too.
- * @param {Swap} swap @param {Order["entries"]} credits @param {Order} newOrder
- * @returns {[string, Schema<"Payment">][]}
- */
-function planPayments({ orderId, number, places }, credits, newOrder) {
-  const reference = SWAP_FROM + number;
-  if (Number(newOrder.total) === 0) {
-    return [["free", { reference }]];
-  }
+/** @param {Swap} swap @param {Order["entries"]} entries */
+function sumByMethod({ places }, entries) {
   /** @type {Map<string, bigint>} */
   const sums = new Map();
-  for (const { method, amount, rounding } of credits) {
+  for (const { method, amount, rounding } of entries) {
     sums.set(String(method), (sums.get(String(method)) ?? 0n) + toUnits(amount, places) + toUnits(rounding, places));
   }
-  return [...sums].map(([method, units]) => {
-    const source = method === "STORE_CREDIT" ? { store_credit: orderId } : { method };
-    return [method, { ...source, amount: toDecimal(units, places), reference }];
-  });
+  return sums;
+}
+
+/** Return what the swap has paid of the new order, by method. @param {Swap} swap @param {Order} newOrder */
+function sumSpent(swap, { entries }) {
+  const payments = entries.filter(({ kind, reference }) => kind === "PAYMENT" && reference === SWAP_FROM + swap.number);
+  return sumByMethod(swap, payments);
+}
+
+/**
+ * Pay with a credit, once. Less may be due by now, if a colleague has changed the new order or taken a deposit.
+ * @param {Swap} swap @param {Order} oldOrder @param {Order} newOrder @param {Credit} credit
+ */
+async function spend(swap, oldOrder, newOrder, { method, units }) {
+  const payable = min(units, toUnits(newOrder.due, swap.places));
+  if (payable > 0n && !sumSpent(swap, newOrder).has(method)) {
+    // The order may also have a credit of its own, from before it got its customer.
+    const source = method === "STORE_CREDIT" ? { store_credit: oldOrder.user_id ?? oldOrder.order_id } : { method };
+    await pay(swap, newOrder, `${method}-${payable}`, { ...source, amount: toDecimal(payable, swap.places) });
+  }
+}
+
+/** @param {Swap} swap @param {Order} newOrder @param {string} name The end of its key. @param {Schema<"Payment">} payment */
+function pay({ id, number, till }, { order_id }, name, payment) {
+  const body = { ...payment, reference: SWAP_FROM + number, till };
+  return call("POST", "/orders/{order_id}/payment", { path: { order_id }, body, key: `${id}-${name}` }).catch(
+    asRefusal,
+  );
 }
 
 /** The store issues one for each refund, however often it is asked. @param {Order} order @param {number} entry */

@@ -1,7 +1,7 @@
 // The step in which paid goods that have not left are swapped for others. `swap-steps.js` has its calls.
 
 import { sum } from "../../shared/amounts.js";
-import { figures, moneyOf, places, unitsOf } from "../../shared/orders/labels.js";
+import { decimalOf, figures, moneyOf, places, unitsOf } from "../../shared/orders/labels.js";
 import { refundFor, splitByMethod, unitsToHandOver, unpacked } from "../../shared/orders/refunds.js";
 import { Refused, Unanswered } from "../../ui/api.js";
 import { Mistake } from "../../ui/errors.js";
@@ -68,7 +68,7 @@ export function Swap({ till, order, onLeave }) {
       ),
       ...(due > 0n ? [t("to_pay", { amount: moneyOf(due) })] : payback.sentences),
     ]);
-    const cancellation = { items: chosen.map(namedLine), method: method || undefined };
+    const cancellation = { items: chosen.map(namedLine), method: method || undefined, expected_due: decimalOf(total) };
     const swap = planSwap(order, { goods, cancellation, till: till.code, places: places(), summary });
     const result = await cart.hold(() => till.swaps.begin(swap, runSwap)).catch(leaveIfUnfinished);
     if (!result) {
