@@ -47,6 +47,9 @@ ROWS = VersionedRows(
 _OTHER_LINES = prepare(
     OrderRow.objects.filter(order_id=param(), line__gte=param("last")).only([*LINE_COLUMNS, "version"])
 )
+_ADDRESS_IDS = prepare(
+    OrderRow.objects.filter(order_id__in=param("keys")).only(["order_id", "address_id"]).per_partition_limit(1)
+)
 _INSERT_LINE = prepare(OrderRow.objects.insert(*LINE_COLUMNS))
 _CHANGE_STATUS = ROWS.prepare_change(
     *("status", "updated_at", "short_lines", "settled"),
@@ -57,7 +60,8 @@ _CHANGE_MONEY = ROWS.prepare_change(
     "status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"
 )
 _SET_CUSTOMER = ROWS.prepare_change(
-    "user_id", "customer_set_at", "has_late_points", "customer_changes", "terms", "updated_at", "settled", "edit_id"
+    *("user_id", "customer_set_at", "has_late_points", "customer_changes", "address_id"),
+    *("terms", "updated_at", "settled", "edit_id"),
 )
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
@@ -138,6 +142,15 @@ def find_many(order_ids: Iterable[UUID]) -> dict[UUID, Order]:
             rows = tuple(lines)
             found[key] = Order(rows) if len(rows) < FIRST_ROWS else complete(rows)
     return found
+
+
+def select_with_address(order_ids: Iterable[UUID]) -> list[UUID]:
+    """Return those of these orders that name a delivery address. It reads nothing else of them.
+
+    Consistency: the read level. Idempotent. Partitions: each (order_id), `MAX_KEYS` a statement.
+    """
+    heads = (head for ids in chunks.split(order_ids, MAX_KEYS) for head in _ADDRESS_IDS.all(keys=ids))
+    return [head.order_id for head in heads if head.address_id]
 
 
 def change_status(
@@ -230,7 +243,7 @@ def change(order: Order, values: dict[str, Any], edit_id: UUID, *, notes: Mappin
 
 
 def set_customer(order: Order, edit_id: UUID, *, at: datetime) -> Order | None:
-    """Store the customer and the terms of this copy; return the new, unsettled order, or None if the order has changed.
+    """Store this copy's customer, address and terms; return the new, unsettled order, or None if it has changed.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """

@@ -228,3 +228,11 @@ def test_an_order_is_delivered_to_its_customers_address_until_that_is_changed(pa
     page.see("Longueuil")
     page.click("Print the slip")
     assert find_missing(["8, rue Neuve Longueuil 514 555-0142"], printed(page)) == []
+
+    order = booked(site, lamp)
+    page.open(f"/office#/sales/{order['order_id']}")
+    page.click("Change the customer")
+    page.see("8, rue Neuve, Longueuil. It will be deleted.")
+    page.check("order-keep-address")
+    page.click("Remove")
+    page.see("Add a delivery address")

@@ -40,7 +40,7 @@ class _Arrival:
 def _customer_field(name: str, description: str, example: str) -> TextField:
     return TextField(
         attribute=lambda one: one.customer and getattr(one.customer, name),
-        description=f"{description}. Null without one, or if your role lacks `{SEES_PEOPLE}`",
+        description=f"{description}, or else the recipient's. Null without one, or if your role lacks `{SEES_PEOPLE}`",
         example=example,
         required=True,
         nullable=True,

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from store_manager.models.users import User
 
-ORDERS_PER_PAGE = 100
+ORDERS_PER_PAGE = 500
 
 
 def delete_all_of(user: User) -> None:
@@ -26,9 +26,8 @@ def delete_all_of(user: User) -> None:
     before: str | None = listing_rows.AFTER_ALL
     while before:
         walk = listing_rows.walk(listing_rows.USER_ORDERS, str(user.user_id), before=before, limit=ORDERS_PER_PAGE)
-        for order_id, order in order_rows.find_many(entry.key for entry in walk.entries).items():
-            if order.has_address:
-                _delete(order_id, user.user_id)
+        for order_id in order_rows.select_with_address(entry.key for entry in walk.entries):
+            _delete(order_id, user.user_id)
         before = walk.next
 
 

@@ -15,7 +15,7 @@ from store_manager.dao import conditional
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
-from store_manager.errors import Contended, NotFound, OrderStateConflict
+from store_manager.errors import Contended, NotFound, OperationNotAllowed, OrderStateConflict
 from store_manager.models.changes import CHANGED
 from store_manager.models.exposure import changeable_columns
 from store_manager.models.order_addresses import OrderAddress
@@ -62,9 +62,11 @@ def store(address: OrderAddress, order_id: UUID, order_version: int) -> UUID:
 
 
 def get(order_id: UUID) -> Delivery:
-    """Return an order with its address. Raises `OrderNotFound`, and `NotFound` if it has no address."""
+    """Return an order with its address. Raises `OrderNotFound`, `OperationNotAllowed`, and `NotFound` without one."""
     order = lifecycle.get(order_id)
     while order.has_address:
+        if callers.web_shop() and order.customer_changed_at:  # it may be that of a customer who is not the web shop's
+            raise OperationNotAllowed("The staff have set this order's customer, so only they can read its address.")
         if address := address_rows.find_of(order):
             return Delivery(order, address)
         present = lifecycle.get(order_id, serial=True)

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
+from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import stocks as stock_rows
 from store_manager.dao import users as user_rows
 from store_manager.models.claims import ResourceState
@@ -16,6 +17,7 @@ from store_manager.models.consignments import StepAction
 from store_manager.models.stocks import StockPlace
 from store_manager.services.documents import promises
 from store_manager.services.orders import waiting
+from store_manager.utils import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -26,12 +28,19 @@ if TYPE_CHECKING:
     from store_manager.models.users import User
 
 
+class Contact(NamedTuple):
+    """Whom to tell that the goods of an order have come."""
+
+    name: str | None
+    phone: str | None
+
+
 @dataclass(frozen=True)
 class PutAside:
     """The arrived units that are for one order. `order.is_waiting` tells whether it still lacks others."""
 
     order: waiting.ListedOrder
-    customer: User | None
+    customer: Contact | None
     items: list[waiting.OrderedUnits]
 
 
@@ -49,9 +58,9 @@ def find_orders(arrived: Mapping[StockPlace, int], *, with_customers: bool) -> l
             orders[order_id] = queue.orders[order_id]
             shares.setdefault(order_id, {})[stock.place.product_id] = units
     oldest_first = waiting.mark(sorted(orders.values(), key=lambda order: order.head.created_at))
-    customers = _find_customers(oldest_first) if with_customers else {}
+    contacts = _find_contacts(oldest_first) if with_customers else {}
     return [
-        PutAside(order, customers.get(order.head.user_id), waiting.name_units(order, shares[order.head.order_id]))
+        PutAside(order, contacts.get(order.head.order_id), waiting.name_units(order, shares[order.head.order_id]))
         for order in oldest_first
     ]
 
@@ -63,6 +72,19 @@ def count_last_arrival(consignment: Consignment) -> Counter[StockPlace]:
     for item in arrivals[-1].moving:
         arrived[StockPlace(item.product_id, arrivals[-1].row.location)] += item.quantity
     return arrived
+
+
+def _find_contacts(orders: list[waiting.ListedOrder]) -> dict[UUID, Contact]:
+    """Return the customer's name and phone for each order. The delivery address gives what is missing."""
+    customers = _find_customers(orders)
+    addresses = parallel.read_each(address_rows.find_of, [order for order in orders if order.has_address])
+    recipients = {order.head.order_id: address for order, address in addresses}
+    contacts = {}
+    for order in orders:
+        known = [one for one in (customers.get(order.head.user_id), recipients.get(order.head.order_id)) if one]
+        if known:
+            contacts[order.head.order_id] = Contact(known[0].name, known[0].phone or known[-1].phone)
+    return contacts
 
 
 def _find_customers(orders: list[waiting.ListedOrder]) -> dict[UUID, User]:

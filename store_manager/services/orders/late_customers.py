@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from store_manager import clocks
 from store_manager.dao import orders as order_rows
 from store_manager.dao import users as user_rows
-from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid
+from store_manager.errors import FieldError, OrderStateConflict, ReferenceInvalid, field_error
 from store_manager.models.changes import CHANGED
 from store_manager.models.claims import ResourceState
 from store_manager.models.gift_cards import CustomerAccount, PointsBalance
@@ -24,7 +24,7 @@ from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.money import gift_cards
-from store_manager.services.orders import invoices, lifecycle, settling
+from store_manager.services.orders import invoices, lifecycle, settling, unused_addresses
 from store_manager.services.shop import shop
 from store_manager.services.system import upgrades
 
@@ -54,11 +54,18 @@ class Rights(NamedTuple):
 
 
 def set_customer(
-    order_id: UUID, user_id: UUID | None, version: int | None, rights: Rights, *, replaces: UUID | None = None
+    order_id: UUID,
+    user_id: UUID | None,
+    version: int | None,
+    rights: Rights,
+    *,
+    replaces: UUID | None = None,
+    keep_address: bool | None = None,
 ) -> Order:
     """Give an order this customer, or none, in the place of the one that it `replaces`. Idempotent.
 
-    Raises `ReferenceInvalid`, `OrderStateConflict`, `UpgradeUnfinished`, and as `lifecycle.advance`.
+    A delivery address that is kept belongs to the new customer from then on.
+    Raises `ReferenceInvalid`, `RequestInvalid`, `OrderStateConflict`, `UpgradeUnfinished`, and as `lifecycle.advance`.
     """
     upgrades.TO_1_4.require_finished("Naming the customer afterwards")
     if replaces:
@@ -79,9 +86,12 @@ def set_customer(
         earlier = [order.head.updated_at, *(entry.at for entry in order.entries)]
         at = max(clocks.now(), max(earlier) + clocks.TICK)
         listed = change_log.describe_order(order, at, CHANGED, callers.caller_name(), details="customer")
+        planned = _plan(order, user, at).replace(address_id=_choose_address(order, keep_address=keep_address))
         with lifecycle.changing(order, at):
-            write = partial(order_rows.set_customer, _plan(order, user, at), at=at)
+            write = partial(order_rows.set_customer, planned, at=at)
             if changed := change_plans.make_edit(listed, order.head.edit_id, write):
+                if order.has_address:
+                    unused_addresses.delete(order_id, changed)
                 settling.apply_last_change(changed, product_ids=())
                 order_rows.mark_settled(changed)
             return changed
@@ -112,6 +122,13 @@ def _plan(order: Order, user: User | None, at: datetime) -> Order:
         change = CustomerChange(at=at, made_by=callers.caller_name(), former_id=head.user_id, moves_points=moves_points)
         planned = planned.replace(customer_changes=[*order.customer_changes, change])
     return planned.replace(terms=terms.encode())
+
+
+def _choose_address(order: Order, *, keep_address: bool | None) -> UUID | None:
+    """Return the id of the address that an order has after the change. Only that of a guest stays unasked."""
+    if order.has_address and order.head.user_id and keep_address is None:
+        raise field_error("keep_address", "is required, because the address may be that of the former customer")
+    return None if keep_address is False else order.head.address_id
 
 
 def _require_possible(order: Order, replaces: UUID | None) -> None:

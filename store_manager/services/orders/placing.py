@@ -9,6 +9,7 @@ from __future__ import annotations
 from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING
+from uuid import uuid4
 
 from store_manager import clocks
 from store_manager.dao import order_addresses as address_rows
@@ -67,7 +68,16 @@ def repeat(order_id: UUID, currency: str, key: IdempotencyKey | None = None, tim
     ]
     asked = None if former.terms.promotions_version is None else promotion_lines.Asked()
     basket = Basket(items, currency, timezone, user_id=former.head.user_id, location=former.location, promotions=asked)
-    return place(basket, key, address_rows.find_of(former))
+    address = address_rows.find_of(former)
+    if former.has_address and address is None:
+        return submit(partial(_draft_with_missing_address, basket), key)
+    return place(basket, key, address)
+
+
+def _draft_with_missing_address(basket: Basket, order_id: UUID, at: datetime) -> Draft:
+    """Return a delivery whose address was lost in a restore. Its page and its slip then ask for the address."""
+    draft = quoted_baskets.draft(basket, order_id, at)
+    return draft._replace(order=draft.order.replace(address_id=uuid4()))
 
 
 def submit(

@@ -215,6 +215,16 @@ def test_its_refund_goes_back_in_full_after_the_customer_has_spent_the_points(ow
     assert list_refunds(web.on(order, verb="DELETE")) == [("CARD", "11.92")]
 
 
+def test_it_reads_no_delivery_address_once_the_staff_have_named_a_customer(owner, web):
+    address = {"name": "Zoé Roy", "street": "8, rue Neuve", "city": "Lyon"}
+    order = web.place(*owner.items(), address=address)
+    owner.on(order, "address", "PUT", **address | {"city": "Bron"})
+    assert web.on(order, "address", "GET")["city"] == "Bron"
+    owner.on(order, "customer", "PUT", user_id=owner.post("/users", {"name": "Ada"})["user_id"])
+    assert "staff" in web.on(order, "address", "GET", status=403)["detail"]
+    assert owner.on(order, "address", "GET")["city"] == "Bron"
+
+
 def test_a_taken_address_gives_it_no_id(owner, web):
     holder = owner.post("/users", {"name": "Ada", "email": "ada@taken.example"})
     own = web.post("/users", {"name": "Bo"})

@@ -14,6 +14,7 @@ from store_manager.maintenance.audit import runs as audit
 from store_manager.maintenance.audit.addresses import AddressCheck
 from store_manager.maintenance.audit.findings import Finding, GracePeriod
 from store_manager.models import OrderAddress, OrderRow
+from store_manager.services.customers import erased_addresses
 from store_manager.services.orders import address_expiry, addresses
 from store_manager.services.recovery import recovery
 from store_manager.services.till_records import lost_orders, seals
@@ -88,7 +89,8 @@ def test_an_order_that_was_refused_or_never_written_leaves_no_address(api, monke
     assert "Unwritten" not in list_all_cities()
 
 
-def test_an_erasure_deletes_the_addresses_that_a_customers_export_has(api):
+def test_an_erasure_deletes_the_addresses_that_a_customers_export_has(api, monkeypatch):
+    monkeypatch.setattr(erased_addresses, "ORDERS_PER_PAGE", 2)
     user_id, other_id = (api.post("/users", {"name": "Zoé"})["user_id"] for _ in range(2))
     placed = [api.place(new_item(), user_id=one_id, address=ADDRESS) for one_id in (user_id, None, other_id)]
     api.on(placed[1], "customer", "PUT", user_id=user_id)
@@ -100,6 +102,18 @@ def test_an_erasure_deletes_the_addresses_that_a_customers_export_has(api):
     api.request("DELETE", f"/users/{user_id}")
     assert [list_cities(order["order_id"]) for order in placed] == [[], [], ["Lyon"]]
     assert [api.on(order, verb="GET")["has_address"] for order in placed] == [False, False, True]
+
+
+@pytest.mark.parametrize("is_kept", [True, False])
+def test_whoever_replaces_the_customer_says_whether_the_address_stays(api, is_kept):
+    former_id, user_id = (api.post("/users", {"name": "Zoé"})["user_id"] for _ in range(2))
+    order = api.place(new_item(), user_id=former_id, address=ADDRESS)
+    change = {"user_id": user_id, "replaces": former_id}
+    assert api.on(order, "customer", "PUT", status=400, **change)["errors"][0]["param"] == "keep_address"
+    api.on(order, "customer", "PUT", keep_address=is_kept, **change)
+    cities = ["Lyon"] if is_kept else []
+    assert (api.on(order, verb="GET")["has_address"], list_cities(order["order_id"])) == (is_kept, cities)
+    assert [one["city"] for one in api.get(f"/users/{user_id}/addresses")["addresses"]] == cities
 
 
 def test_a_guests_address_expires_90_days_after_the_order_has_ended(api, travel):
@@ -144,6 +158,8 @@ def test_a_tills_record_has_no_address_and_brings_back_no_replaced_one(api):
     bring_back(10)
     assert "Enter it again" in api.on(order, "address", "GET", status=404)["detail"]
     assert "The address is missing." in api.request("GET", f"/orders/{order['order_id']}/slip.html?lang=en").text
+    repeated = api.on(order, "repeat")
+    assert "Enter it again" in api.on(repeated, "address", "GET", status=404)["detail"]
     api.on(order, "address", "PUT", **ADDRESS | {"city": "Bron"})
     bring_back(20)
     assert api.on(order, "address", "GET")["city"] == "Bron"

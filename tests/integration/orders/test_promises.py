@@ -184,6 +184,21 @@ def test_every_arrival_says_for_whom_to_put_goods_aside(shop):
     assert pick(arrivals[-1]["put_aside"][0], "customer_name customer_phone") == ("Karim Haddad", PHONE)
 
 
+def test_an_arrival_names_the_recipient_of_an_order_without_a_customer(shop):
+    address = {"name": "Zoé Roy", "street": "8, rue Neuve", "city": "Lyon", "phone": "04 72 00 00 00"}
+    without_phone = shop.call("POST", "/users", name="Ada")["user_id"]
+    for user_id in (shop.new_customer(), without_phone):
+        shop.order_of(1, user_id=user_id, address=address)
+    shop.order_of(1, address=address)
+    shop.order_of(1)
+    assert [pick(one, "customer_name customer_phone") for one in shop.receive(4)["put_aside"]] == [
+        ("Karim Haddad", PHONE),
+        ("Ada", address["phone"]),
+        ("Zoé Roy", address["phone"]),
+        (None, None),
+    ]
+
+
 def test_an_arrival_succeeds_if_its_orders_can_not_be_read(shop, monkeypatch):
     def fail(_):
         raise DatabaseUnavailable("The database did not respond.")

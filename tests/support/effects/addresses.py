@@ -4,8 +4,13 @@ from tests.support.effects import Call, case
 
 ADDRESS = {"name": "Zoé Roy", "street": "8, rue Neuve", "city": "Lyon"}
 OTHER_PARTS = {
-    "name": "Ada Roy", "street": "9, rue Neuve", "postcode": "69002", "city": "Bron",
-    "province": "Rhône", "country": "FR", "phone": "04 72 00 00 00",
+    "name": "Ada Roy",
+    "street": "9, rue Neuve",
+    "postcode": "69002",
+    "city": "Bron",
+    "province": "Rhône",
+    "country": "FR",
+    "phone": "04 72 00 00 00",
 }
 
 
@@ -21,6 +26,13 @@ def order_with_address(shop):
     body = {"user_id": user_id, "items": [{"product_id": shop.product(9), "quantity": 1}], "address": ADDRESS}
     vary = {f"address.{name}": part for name, part in OTHER_PARTS.items()}
     return Call("/orders", body, vary | {"address": None}, read=f"/users/{user_id}/addresses")
+
+
+@case("set_customer")
+def replaced_customer_with_address(shop):
+    url = shop.order(shop.product(9), user_id=(former_id := shop.user()), address=ADDRESS)
+    body = {"user_id": shop.user("bo"), "replaces": former_id, "keep_address": False}
+    return Call(f"{url}/customer", body, {"keep_address": True})
 
 
 @case("list_addresses")

@@ -35,7 +35,7 @@ from tests.support.effects import (
     sales,
     suppliers,
 )
-from tests.support.effects.addresses import ADDRESS, order_with_address
+from tests.support.effects.addresses import ADDRESS, order_with_address, replaced_customer_with_address
 from tests.support.effects.batches import counted_before_a_delivery
 from tests.support.effects.excess_deposits import shrink
 from tests.support.effects.suppliers import supplier
@@ -184,6 +184,7 @@ def correct_a_serial_number(shop):
 
 case("remove_address")(lambda shop: Call(f"{shop.order(shop.product(9), address=ADDRESS)}/address"))
 case("place_order-address")(order_with_address)
+case("set_customer-address")(replaced_customer_with_address)
 
 
 @case("delete_user-address")

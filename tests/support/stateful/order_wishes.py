@@ -337,7 +337,8 @@ class Customer(Elsewhere):
         return {"user_id": next(other for other in self.shop.customers if other != self.deal.details["user_id"])}
 
     def ask(self):
-        self.shop.act(self.deal, "customer", "PUT", replaces=self.deal.details["user_id"], **self.right)
+        former_id = self.deal.details["user_id"]
+        self.shop.act(self.deal, "customer", "PUT", replaces=former_id, keep_address=True, **self.right)
         self.deal.details |= self.right
 
     def cancel_the_invoice(self):

@@ -141,6 +141,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
     const deposit = readDeposit(till, typedDeposit, total);
     cart.agreedShortages = shortages;
     const saleId = await keepForPickUp(till, elsewhere, delivery.address);
+    delivery.forget();
     onClose();
     const order = till.outbox.sales.find(({ id }) => id === saleId)?.order;
     if (deposit && order) {

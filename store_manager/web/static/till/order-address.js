@@ -4,29 +4,30 @@ import { AddressDialog, linesOf, suggestAddress } from "../shared/orders/address
 import { Action } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { enteredAddresses } from "./entered-addresses.js";
 import { iconButton } from "./icons.js";
 
 /** @import { Address } from "../shared/orders/address-lines.js" */
 
 const t = texts("orders");
 
-/** It outlasts the dialog, so that the clerk can go back for another item. @type {{ basketId?: string | undefined, address?: Address | undefined }} */
-let entered = {};
-
 /** Return the address, its line for the order's dialog, and the form that replaces that dialog. @param {import("./basket/basket.js").Basket} basket */
-export function useOrderAddress({ id, customer }) {
-  const [address, setAddress] = useState(entered.basketId === id ? entered.address : undefined);
+export function useOrderAddress(basket) {
+  const { customer } = basket;
+  const address = enteredAddresses.find(basket);
+  const [, redraw] = useState({});
   const [edited, setEdited] = useState(/** @type {Address | null} */ (null));
   /** @param {Address} [chosen] */
   function choose(chosen) {
-    entered = { basketId: id, address: chosen };
-    setAddress(chosen);
+    enteredAddresses.set(basket, chosen);
+    redraw({});
     setEdited(null);
   }
   const edit = async () => setEdited(address ?? (await suggestAddress(customer?.user_id, customer?.name)));
   const label = address ? t("deliver_to", { address: linesOf(address).slice(0, 3).join(", ") }) : t("add_address");
   return {
     address,
+    forget: () => enteredAddresses.set(basket, undefined),
     line: h(
       "div",
       { class: "card-actions address-offer" },

@@ -64,6 +64,23 @@ const readAddress = (order_id) =>
     error instanceof Refused && error.code === "NOT_FOUND" ? null : Promise.reject(error),
   );
 
+/** Asks whether the address stays when an order gets another customer. @param {{ order: Order, isKept: boolean, onChange: (isKept: boolean) => void }} props */
+export function KeepAddress({ order: { order_id }, isKept, onChange }) {
+  const { data } = useLoad(async () => (may("get_address") ? readAddress(order_id) : null), [order_id]);
+  const box = h("input", { type: "checkbox", checked: isKept, onChange: () => onChange(!isKept) });
+  return h(
+    "div",
+    { class: "field" },
+    h("label", { class: "check" }, box, t("keep_address")),
+    h(
+      "p",
+      { class: "soft small" },
+      data && `${linesOf(data).slice(0, 3).join(", ")}. `,
+      t(isKept ? "address_is_kept" : "address_is_deleted"),
+    ),
+  );
+}
+
 /** The card of an order's address. An open order without one offers to add it. @param {{ order: Order, onChanged: () => unknown }} props */
 export function OrderAddress({ order, onChanged }) {
   const { order_id, has_address } = order;

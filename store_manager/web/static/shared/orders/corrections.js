@@ -8,6 +8,7 @@ import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { describeCustomer, useCustomerSearch } from "../customer-search.js";
+import { KeepAddress } from "./address.js";
 import { CustomerName, nameUnits, orderTitle } from "./labels.js";
 import { changedNotes, MAX_ITEM_NOTE_LENGTH, MAX_LINE_NOTE_LENGTH, noteName } from "./line-notes.js";
 import { joinPickup, splitPickup } from "./pickup.js";
@@ -122,11 +123,17 @@ function Customer({ order, finish, onCancel }) {
   const [chosen, setChosen] = useState(/** @type {User | null} */ (null));
   const { search, newCustomer } = useCustomerSearch(may("create_user"), setChosen);
   const { user_id: presentId, customer_name: presentName, points } = order;
+  const asksForAddress = Boolean(presentId) && order.has_address;
+  const [keepsAddress, setKeepsAddress] = useState(false);
 
   /** @param {User | null} user */
   function send(user) {
     const name = user?.name ?? t("no_customer");
-    const body = { user_id: user?.user_id ?? null, replaces: presentId ?? undefined };
+    const body = {
+      user_id: user?.user_id ?? null,
+      replaces: presentId ?? undefined,
+      keep_address: asksForAddress ? keepsAddress : undefined,
+    };
     const summary = [orderTitle(order), presentId ? `${presentName ?? t("erased_customer")} → ${name}` : name];
     const request = call("PUT", "/orders/{order_id}/customer", { ...targetOf(order), body, summary });
     return finish(request, user ? t("customer_set", { name }) : t("customer_removed"));
@@ -157,6 +164,7 @@ function Customer({ order, finish, onCancel }) {
             h("button", { type: "button", class: "bare", onClick: () => setChosen(null) }, t("choose_another")),
           )
         : search,
+      asksForAddress && h(KeepAddress, { order, isKept: keepsAddress, onChange: setKeepsAddress }),
       h("p", { class: "soft small" }, t(points.earned > 0 ? "customer_and_points_text" : "customer_text")),
     ),
     h(
