@@ -75,6 +75,20 @@ test("what a view has read replaces an older answer, even one that is still on i
   assert.deepEqual(known.orders.orders, []);
 });
 
+test("the count of ready orders follows a delivery and a handover, and its listener hears of both", async () => {
+  const { server, open } = shop();
+  server.orders = [true, false, null].map((waiting, id) => ({ ...order(`${id}`, "PAID", "0.00"), waiting }));
+  const known = await open();
+  const counts = [];
+  known.listeners.add(() => counts.push(known.readyCount));
+  await known.refresh();
+  server.orders[0].waiting = false;
+  server.at += 30_000;
+  await known.refresh();
+  await known.noteOrder(order("1", "FULFILLED", "0.00"));
+  assert.deepEqual(counts, [1, 2, 1]);
+});
+
 test("signing out deletes the orders, also during a refresh", async () => {
   const { server, lists, open } = shop();
   const known = await open();

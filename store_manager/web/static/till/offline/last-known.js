@@ -60,6 +60,8 @@ export class LastKnown {
   #lists;
   #units;
   #source;
+  /** Are called when the known orders change. @type {Set<() => void>} */
+  listeners = new Set();
 
   /** @param {Table<any>} lists @param {Table<KnownUnits>} units One entry for each page of the stock. @param {Source} source */
   constructor(lists, units, source) {
@@ -74,6 +76,11 @@ export class LastKnown {
 
   get orders() {
     return this.#ifHere(this.#orders);
+  }
+
+  /** How many of the known orders have all their goods. */
+  get readyCount() {
+    return this.orders?.orders.filter(({ waiting }) => waiting === false).length ?? 0;
   }
 
   /** @param {string} typed A number, with or without its hyphen. */
@@ -178,6 +185,9 @@ export class LastKnown {
   /** @param {KnownOrders | undefined} known */
   async #keepOrders(known) {
     this.#orders = known;
+    for (const listener of this.listeners) {
+      listener();
+    }
     await this.#lists.update("orders", () => known).catch(() => {});
   }
 
