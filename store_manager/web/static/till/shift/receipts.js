@@ -28,6 +28,9 @@ const printButton = ({ order_id, entry, number }) =>
     texts("orders")("print"),
   );
 
+/** Money goes out with a sale only if its deposit was higher than its total. @param {Schema<"TillReceipt">} receipt */
+const explain = ({ kind, amount }) => kind === "SALE" && Number(amount) < 0 && t("rest_of_deposit");
+
 /** @param {{ shift: Schema<"Shift"> }} props */
 export function Receipts({ shift: { till, shift, receipts: count } }) {
   const pages = usePages(
@@ -54,7 +57,8 @@ export function Receipts({ shift: { till, shift, receipts: count } }) {
         {
           title: t("receipt"),
           cell: ({ kind, number }) => t(`receipt_${kind}`, { number }),
-          note: ({ at, made_by }) => [time(at), signedBy(made_by)].filter(Boolean).join(" · "),
+          note: (receipt) =>
+            [time(receipt.at), signedBy(receipt.made_by), explain(receipt)].filter(Boolean).join(" · "),
         },
         { title: t("amount"), isNumber: true, place: "figure", cell: (receipt) => money(receipt.amount) },
         { title: texts("orders")("print"), place: "action", cell: printButton },
