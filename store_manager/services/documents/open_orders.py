@@ -29,17 +29,20 @@ def find_by_product(product_ids: Collection[UUID]) -> dict[UUID, list[Order]]:
     found: dict[UUID, list[Order]] = {}
     if not product_ids:
         return found
-    for status in OPEN_STATUSES:  # an order that is paid between the two walks is in the second
-        for order in _walk(listing_rows.OPEN_ORDERS, status):
-            for product_id, units in order.remaining.items():
-                if units and product_id in product_ids:
-                    found.setdefault(product_id, []).append(order)
+    for order in _read_all():
+        for product_id, units in order.remaining.items():
+            if units and product_id in product_ids:
+                found.setdefault(product_id, []).append(order)
     return found
 
 
 def find_of_customer(user_id: UUID) -> list[Order]:
-    """Return the open orders of a customer. It reads all the customer's orders."""
-    return [order for order in _walk(listing_rows.USER_ORDERS, str(user_id)) if order.head.user_id == user_id]
+    """Return the open orders of a customer. If the customer has had many orders, it reads all open ones instead."""
+    own = listing_rows.walk(
+        listing_rows.USER_ORDERS, str(user_id), before=listing_rows.AFTER_ALL, limit=ORDERS_PER_READ
+    )
+    orders = _read_all() if own.next else _read_open(own)
+    return [order for order in orders if order.head.user_id == user_id]
 
 
 def orders_open_error(reason: str, orders: Iterable[Order]) -> OrdersOpen:
@@ -53,10 +56,15 @@ def orders_open_error(reason: str, orders: Iterable[Order]) -> OrdersOpen:
     return OrdersOpen(f"{reason} First hand over or cancel {numbers}.", orders=named)
 
 
-def _walk(table: listing_rows.ListingTable, scope: str) -> Iterator[Order]:
-    before: str | None = listing_rows.AFTER_ALL
-    while before:
-        walk = listing_rows.walk(table, scope, before=before, limit=ORDERS_PER_READ)
-        found = order_rows.find_many(entry.key for entry in walk.entries)
-        yield from (order for order in found.values() if order.head.status in OPEN_STATUSES)
-        before = walk.next
+def _read_all() -> Iterator[Order]:
+    for status in OPEN_STATUSES:  # an order that is paid between the two walks is in the second
+        before: str | None = listing_rows.AFTER_ALL
+        while before:
+            walk = listing_rows.walk(listing_rows.OPEN_ORDERS, status, before=before, limit=ORDERS_PER_READ)
+            yield from _read_open(walk)
+            before = walk.next
+
+
+def _read_open(walk: listing_rows.Walk) -> list[Order]:
+    found = order_rows.find_many(entry.key for entry in walk.entries)
+    return [order for order in found.values() if order.head.status in OPEN_STATUSES]
