@@ -212,3 +212,19 @@ def test_a_delivery_says_for_whom_to_put_goods_aside_and_the_till_shows_the_read
     page.wait(
         lambda: page.driver.execute_script("return document.querySelector('#tab-orders [title^=Ready]')"), "the badge"
     )
+
+
+def test_archiving_warns_of_an_open_order_and_its_goods_can_still_be_received(page, site):
+    mower = site.product(0)
+    order = site.post("/orders", {"items": items(mower, 1), "allow_short": True})
+    page.open(f"/office#/products/{mower['product_id']}")
+    page.click("More")
+    page.click("Archive")
+    page.see(f"Open orders have these goods: {order['number']}")
+    page.click("Archive")
+    page.see("was archived")
+    page.open(f"/office#/stock/{mower['product_id']}")
+    page.see(mower["name"], "open orders still have it")
+    page.click("Receive")
+    page.type("1" + Keys.ENTER)
+    page.see("Put aside for customers", "Ready")

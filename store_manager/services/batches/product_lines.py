@@ -206,7 +206,7 @@ class ProductKind(ResourceKind[Product]):
         everywhere = [replace(line, location=location.location) for location in shop.read().all_locations]
         has_moved = stock_lines.undo_units(batch, everywhere, must_be_unused=True)
         # Once its units are gone, it is too late to refuse. A restoration brings back what a colleague has just edited.
-        products.retire(product.product_id, None if has_moved else product.version)
+        products.retire_unused(product.product_id, None if has_moved else product.version)
         return LineOutcome.CHANGED
 
 

@@ -12,7 +12,7 @@ from store_manager.errors import ProductNotFound, field_error
 from store_manager.models.batches import LineOutcome
 from store_manager.services.batches.kinds import Kind, find_products
 from store_manager.services.batches.resources import refuse_changed_since_preview
-from store_manager.services.catalogue import ordered_products, products
+from store_manager.services.catalogue import products
 from store_manager.services.shop import locations
 from store_manager.services.system import upgrades
 from store_manager.services.unique_values import lookups
@@ -61,11 +61,6 @@ class RetirementKind(Kind):
                 line.before = {RETIRED_FIELD: False, "version": product.version}
                 line.after = {RETIRED_FIELD: True}
         refuse_changed_since_preview(lines)
-        possible = [line for line in lines if line.problem is None]
-        errors = ordered_products.find_retirement_errors({line.planned_id for line in possible})
-        for line in possible:
-            if line.planned_id in errors:
-                line.note_error(errors[line.planned_id])
 
     def preview(self, lines: list[Line]) -> None:
         """Tell that each line would retire its product."""

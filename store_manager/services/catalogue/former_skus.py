@@ -1,7 +1,7 @@
 """The SKUs that a product had before. Its old labels show them, so they still scan.
 
 Invariant: a SKU means the product that had it last. While a product has the SKU, readers find that product first.
-Before it gives the SKU up, every other product forgets it.
+Before it gives the SKU up, every other product forgets it. The undo of its creation is no such case.
 """
 
 from __future__ import annotations

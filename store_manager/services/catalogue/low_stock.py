@@ -2,7 +2,8 @@
 
 A product is in the list `OWN` while fewer units are available than its own minimum, and in one for each of `STEPS`
 while fewer are than that. Only a change that leads below such a bound, or back, costs a statement.
-It is in the list `SHORT` while its stock is short. That list is filled at the end of the upgrade to 1.4.
+It is in the list `SHORT` while its stock is short, also once it is retired. That list is filled at the end of the
+upgrade to 1.4.
 
 Each branch has lists of its own, but only of the products that were counted there: a new product costs no row for each
 branch. Servers of 1.1.0 do not write these lists, so they are filled at the end of the upgrade, and read from then on.
@@ -104,7 +105,8 @@ def _rows_of(product: Product, location: str, available: int | None, *, unless: 
 
 
 def _short_rows_of(product: Product, locations: Iterable[str]) -> list[IndexRow]:
-    return low_stock_rows.rows_of(product, [scope_of(SHORT, location) for location in locations if _has_stock(product)])
+    is_listed = _has_stock(product) or (product.state == ResourceState.RETIRED and product.tracked)
+    return low_stock_rows.rows_of(product, [scope_of(SHORT, location) for location in locations if is_listed])
 
 
 class _Stocked(NamedTuple):

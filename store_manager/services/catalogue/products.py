@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from uuid import UUID
 
     from store_manager.database.queries import BatchPart
+    from store_manager.models.stocks import Stock
     from store_manager.services.indexes.change_plans import PreparedChange
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
@@ -170,10 +171,21 @@ class _Products(UniqueResource[Product]):
                 )
             if row.estimated_cost is None and upgrades.TO_1_5.is_finished():
                 _intend_first_values(row.product_id)
-        return super().prepare_update(row, values | former_skus.prepare(row, row.replace(**values), self.update))
+        return super().prepare_update(row, values | self._prepare_former_skus(row, row.replace(**values)))
+
+    def _prepare_former_skus(self, before: Product, after: Product, /) -> dict[str, Any]:
+        return former_skus.prepare(before, after, self.update)
+
+
+class _UnusedProducts(_Products):
+    """Products that no goods were labelled for. Their retirement makes no other product forget their SKU."""
+
+    def _prepare_former_skus(self, _before: Product, _after: Product, /) -> dict[str, Any]:
+        return {}
 
 
 PRODUCTS = _Products()
+_UNUSED_PRODUCTS = _UnusedProducts()
 
 
 def _intend_first_values(product_id: UUID) -> None:
@@ -223,6 +235,12 @@ def create(values: dict[str, Any], currency: str, key: IdempotencyKey | None = N
 def get(product_id: UUID) -> Product:
     """Return a product that is on sale. Raises `ProductNotFound`."""
     return lookups.get(PRODUCTS, product_id)
+
+
+def is_awaited(product: Product, stock: Stock | None) -> bool:
+    """Tell whether open orders wait for units of a retired product. It then stays short, and can be received."""
+    is_retired = product.state == ResourceState.RETIRED
+    return is_retired and bool(product.tracked) and stock is not None and stock.reserved > stock.on_hand
 
 
 def is_on_sale(product: Product | None) -> bool:
@@ -353,11 +371,14 @@ def prepare_change(product: Product, changes: dict[str, Any]) -> PreparedChange[
 def retire(product_id: UUID, version: int | None) -> None:
     """Retire a product: it is neither shown nor sold any more, and its SKU and barcode are free again.
 
-    Raises `ProductNotFound`, `VersionStale`, and `OrdersOpen` if orders wait for it.
+    Raises `ProductNotFound`, `VersionStale`.
     """
-    if is_on_sale(product_rows.find(product_id)):
-        ordered_products.require_retirable(product_id)
     row_changes.end(PRODUCTS, product_id, version)
+
+
+def retire_unused(product_id: UUID, version: int | None) -> None:
+    """Retire a product that was created by mistake, so that its SKU scans as it did before. Raises as `retire`."""
+    row_changes.end(_UNUSED_PRODUCTS, product_id, version)
 
 
 def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:

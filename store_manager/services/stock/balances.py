@@ -52,7 +52,7 @@ from store_manager.models.stocks import (
 )
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
-from store_manager.services.catalogue.products import PRODUCTS, is_on_sale
+from store_manager.services.catalogue.products import PRODUCTS, is_awaited, is_on_sale
 from store_manager.services.indexes import change_log, change_plans
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.optimistic_locking import version_stale_error
@@ -309,15 +309,19 @@ class _DoneChange(NamedTuple):
 def _change_on_hand(place: StockPlace, operation: Operation) -> _DoneChange | None:
     """Check and do a count, an adjustment or a revaluation. Return None if the operation was done before.
 
-    The product must be on sale and tracked, unless the operation only clears its leftovers.
+    The product must be on sale and tracked, unless orders wait for it or the operation only clears its leftovers.
     """
     require_valid(operation)
     product = product_rows.find(place.product_id)
-    if product is None or not _clears_leftovers(product, place, operation):
+    if product is None or not (_is_awaited_at(place, product) or _clears_leftovers(product, place, operation)):
         product = _require_on_sale(place.product_id, product)
         require_tracked(product)
     completed = _run_operation(product, place, replace(operation, made_by=callers.caller_name()))
     return None if completed.movement is None else _DoneChange(completed.movement, completed.decision)
+
+
+def _is_awaited_at(place: StockPlace, product: Product) -> bool:
+    return not is_on_sale(product) and is_awaited(product, stock_rows.find(place.stock_id))
 
 
 def _clears_leftovers(product: Product, place: StockPlace, operation: Operation) -> bool:

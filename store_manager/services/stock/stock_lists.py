@@ -73,6 +73,11 @@ class StockLine:
         """The units or packs that can be sold."""
         return (self.in_packs or self.stock).available
 
+    @property
+    def is_on_sale(self) -> bool:
+        """Whether the product can be sold."""
+        return catalogue.is_on_sale(self.product)
+
 
 @dataclass(frozen=True)
 class LocatedStock:
@@ -140,7 +145,7 @@ def find_page(
     if named is not None and named.is_given:
         lines = overview(limit=limit, cursor=cursor, location=location, named=named).items
         return Page([line.in_packs or line.stock for line in lines if line.counted or line.in_packs], None)
-    page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda line: line.counted)
+    page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda line: line.counted and line.is_on_sale)
     return Page([line.stock for line in page.items], page.next)
 
 
@@ -154,7 +159,7 @@ def overview(
         lines = _read_lines(location, keys)
         page = Page([lines[key] for key in keys if key in lines], None)
     else:
-        page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda _: True)
+        page = _find_lines(location, limit=limit, cursor=cursor, keep=lambda line: line.is_on_sale)
     if packs := _count_packs([line.product for line in page.items], location):
         return Page([replace(line, in_packs=packs.get(line.product.product_id)) for line in page.items], page.next)
     return page
@@ -174,6 +179,7 @@ def find_low(
     Without `below`, each product's own minimum counts, or `low_stock.DEFAULT_LOW`. The lists of a branch have only the
     products that were `counted` there, so any other report on a branch reads all products.
     With `short`, the page has the products that are short, whatever their minimum, or only the others.
+    The short ones include the retired products for which orders wait.
     """
     name = low_stock.find_list(below, location) if location == MAIN or counted else None
     if short:
@@ -187,7 +193,8 @@ def find_low(
             outdated.append(line.product)
         is_low = available < below if below else short or available < low_stock.minimum_of(line.product)
         is_wanted = counted in (None, line.counted) and short in (None, bool(line.stock.short))
-        return is_low and is_wanted and bool(line.product.tracked)
+        is_shown = line.is_on_sale or (bool(short) and catalogue.is_awaited(line.product, line.stock))
+        return is_low and is_wanted and is_shown and bool(line.product.tracked)
 
     if name is None:
         return _find_lines(location, limit=limit, cursor=cursor, keep=keep)
@@ -205,13 +212,13 @@ def _find_lines(
     keep: Callable[[StockLine], bool],
     walk: Callable[..., listing_rows.Walk] | None = None,
 ) -> Page[StockLine]:
-    """Return a page of the products on sale that `keep` accepts, which sees those that were retired, too."""
+    """Return a page of the products that `keep` accepts, which sees those that were retired, too."""
     return paging.read_page(
         walk or partial(listing_rows.walk, listing_rows.PRODUCTS, listing_rows.ALL),
         partial(_read_lines, location),
         cursor=cursor,
         limit=limit,
-        keep=lambda line: keep(line) and catalogue.is_on_sale(line.product),
+        keep=keep,
     )
 
 

@@ -76,6 +76,15 @@ def test_a_former_sku_scans_as_the_product_that_had_it_last(api):
     assert [one.get("former_skus") for one in changed if one["sku"] == third] == [None]
 
 
+def test_a_former_sku_scans_again_once_the_import_that_took_it_is_undone(api):
+    sled = create(api)
+    api.call("PATCH", url(sled), sku=code())
+    imported = batch(api, sled, quantity=3)
+    assert scanned(api, sled["sku"]) != sled["product_id"]
+    api.call("DELETE", f"/batches/{imported['batch_id']}", 207)
+    assert scanned(api, sled["sku"]) == sled["product_id"]
+
+
 def test_a_restored_product_has_only_the_former_skus_that_nobody_has_used_since(api):
     sled, skis = create(api), create(api)
     first, second = sled["sku"], code()

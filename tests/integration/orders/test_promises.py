@@ -41,6 +41,16 @@ class Shop(stories.Shop):
         body = {"name": "Karim Haddad", "phone": PHONE, "email": f"{self.name}@example.ca"}
         return self.call("POST", "/users", **body)["user_id"]
 
+    def shortages(self, location):
+        found = self.get(f"/stocks/reports/low-stock?short=true&location={location}")["stocks"]
+        return [one["short"] for one in found if one["product_id"] == self.product_id]
+
+    def takes_a_delivery(self, location):
+        path = f"/stocks/{self.product_id}/adjustments?location={location}"
+        response = self.send("POST", path, delta=1, reason="RECEIVED")
+        assert response.status_code in (201, 404), response.text
+        return response.status_code == 201
+
     def suggested(self):
         found = self.get("/reorder-suggestions?limit=1")["suggestions"]
         return sum(one["quantity"] for one in found if one["product_id"] == self.product_id)
@@ -134,20 +144,36 @@ def test_tracking_is_not_switched_by_any_way_while_an_order_has_the_product(shop
     shop.call("PATCH", shop.path, tracked=True)
 
 
-def test_a_product_is_not_retired_while_an_order_waits_for_it_anywhere(shop):
-    shop.receive(1, "north")
-    _, waits = shop.order_of(1, location="north"), shop.order_of(1, location="north")
-    assert numbers_in(shop.call("DELETE", shop.path, status=409)) == [waits["number"]]
-    preview = shop.batch("products", {"sku": shop.sku, "retired": True}, query="?preview=true")
-    assert numbers_in(preview["lines"][0]["problem"]) == [waits["number"]]
-    shop.receive(1, "north")
+def test_a_retired_product_is_short_and_receivable_while_an_order_waits_for_it(shop):
+    order = shop.on(shop.order_of(2, location="north"), "payment")
     assert shop.send("DELETE", shop.path).status_code == 204
+    assert (shop.shortages("north"), shop.shortages("main")) == ([2], [])
+    assert not shop.takes_a_delivery("main")
+    assert shares_in(shop.receive(2, "north")) == [(order["number"], 2, False)]
+    assert (shop.shortages("north"), shop.takes_a_delivery("north")) == ([], False)
+    assert shop.on(order, "fulfilment")["status"] == "FULFILLED"
 
 
-def test_a_customer_is_not_erased_while_the_shop_holds_their_deposit(shop):
+def test_a_retired_product_becomes_short_when_a_promised_unit_breaks(shop):
+    shop.receive(1, "north")
+    order = shop.order_of(1, location="north")
+    assert shop.batch("products", {"sku": shop.sku, "retired": True})["lines"][0]["outcome"] == "changed"
+    shop.adjust(shop.units(1), -1, "north", reason="DAMAGED", allow_short=True)
+    assert shop.shortages("north") == [1]
+    shop.call("DELETE", f"/orders/{order['order_id']}")
+    assert (shop.shortages("north"), shop.takes_a_delivery("north")) == ([], False)
+
+
+@pytest.mark.parametrize("has_many_orders", [False, True])
+def test_a_customer_is_not_erased_while_the_shop_holds_their_deposit(shop, monkeypatch, has_many_orders):
+    if has_many_orders:
+        monkeypatch.setattr(open_orders, "ORDERS_PER_READ", 2)
     user_id = shop.new_customer()
     shop.order_of(1, user_id=user_id)
+    shop.on(shop.order_of(1, user_id=shop.call("POST", "/users", name="Ann")["user_id"]), "payment")
     order = shop.on(shop.order_of(1, user_id=user_id), "payment", method="CARD", amount="0.50")
+    for _ in range(2):
+        shop.order_of(1, user_id=user_id)
     assert numbers_in(shop.call("DELETE", f"/users/{user_id}", status=409)) == [order["number"]]
     shop.call("DELETE", f"/orders/{order['order_id']}")
     assert shop.send("DELETE", f"/users/{user_id}").status_code == 204

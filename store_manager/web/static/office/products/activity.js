@@ -146,13 +146,17 @@ export async function readSalesFromOrders(productId, location) {
   return { rows: rows.slice(0, MAX_RECENT_SALES), isComplete: !next || rows.length >= MAX_RECENT_SALES };
 }
 
-/** Read the open orders of a product, at all of the caller's locations. @param {string} productId */
-export async function readOpenOrders(productId) {
-  const { rows, isComplete } = await readFirstPages(async (cursor) => {
+/** Read the open orders at all of the caller's locations. */
+export const readAllOpenOrders = () =>
+  readFirstPages(async (cursor) => {
     const query = { statuses: "CONFIRMED,PAID", cursor, limit: PAGE_SIZE };
     const { orders, next } = await call("GET", "/orders", { query });
     return { rows: orders, next };
   });
+
+/** Read the open orders of a product. @param {string} productId */
+export async function readOpenOrders(productId) {
+  const { rows, isComplete } = await readAllOpenOrders();
   return { rows: findPromised(rows, productId), isComplete };
 }
 

@@ -20,6 +20,7 @@ import { showPrice, showUnits } from "../goods/units.js";
 import { sendLines } from "../import/batches.js";
 import { useProgress } from "../import/progress.js";
 import { MAX_LABELS } from "../labels/view.js";
+import { readArchiveWarning } from "./archive-warning.js";
 import { linesOf } from "./edit-lines.js";
 import { REFERENCE, undoEdit } from "./edits.js";
 import { taxClassOptions } from "./fields.js";
@@ -28,7 +29,7 @@ import { lossTestAnywhere, lossTestAt } from "./losses.js";
 /** @import { Product } from "../goods/catalogue.js" */
 /** @import { Outcomes, Row } from "../import/batches.js" */
 /** @import { Edit, Values } from "./edit-lines.js" */
-/** @typedef {{ edit: Edit, title: string, sheet: any, preview: Outcomes }} Plan */
+/** @typedef {{ edit: Edit, title: string, sheet: any, preview: Outcomes, warning: string }} Plan */
 /** @typedef {{ text: string, warning?: string, note?: string }} Result An edit that can be undone has its `note`. */
 
 const t = texts("edits");
@@ -126,7 +127,8 @@ function EditDialog({ selected, field, onClose }) {
     /** @type {any} */
     const sheet = { batch: "products", reference: REFERENCE, note: noteOf(title), key: newKey(), lines, begun: [] };
     const preview = await progress.run("previewing", (onProgress) => sendLines(sheet, { onProgress }));
-    setPlan({ edit, title, sheet, preview });
+    const warning = isRetiring ? await readArchiveWarning([...selected]) : "";
+    setPlan({ edit, title, sheet, preview, warning });
   }
 
   /** @param {Plan} chosen */
@@ -219,7 +221,7 @@ function EditFields({ form }) {
 }
 
 /** @param {{ plan: Plan, selected: number, onApply: () => Promise<void>, onBack: () => void }} props */
-function Preview({ plan: { edit, sheet, preview }, selected, onApply, onBack }) {
+function Preview({ plan: { edit, sheet, preview, warning }, selected, onApply, onBack }) {
   const { changed: count = 0, refused = 0 } = preview.counts;
   const isRetiring = edit.field === "retired";
   const kept = selected - count - refused;
@@ -242,6 +244,7 @@ function Preview({ plan: { edit, sheet, preview }, selected, onApply, onBack }) 
   return h(
     "div",
     { class: "stack edit-preview" },
+    warning && h(Notice, { kind: "warn" }, warning),
     preview.lostPromotions?.map((name) => h(Notice, { kind: "warn" }, label("promotion_lost", { name }))),
     losing.size > 0 &&
       h(Notice, { kind: "warn" }, t("below_cost", { count: losing.size, names: nameSome([...losing]) })),

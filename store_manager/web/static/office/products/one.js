@@ -20,6 +20,7 @@ import { Section } from "../section.js";
 import { availableOf, readStock, stockMark } from "../stock/one.js";
 import { Everywhere } from "../stock/value.js";
 import { hasOwnStock, OnOrder, OpenOrders, RecentSales, useSales, Variants } from "./activity-cards.js";
+import { readArchiveWarning } from "./archive-warning.js";
 import { familyUrl } from "./combinations.js";
 import { EditForm } from "./edit.js";
 import { figuresAt } from "./figures.js";
@@ -117,7 +118,8 @@ function menuOf(product) {
 function retirement(product) {
   const name = nameOf(product);
   async function run() {
-    const question = { title: t("retire_question", { name }), text: t("retire_text"), action: t("retire") };
+    const text = [t("retire_text"), await readArchiveWarning([product.product_id])].join(" ").trim();
+    const question = { title: t("retire_question", { name }), text, action: t("retire") };
     if (await confirm({ ...question, isDanger: true })) {
       await call("DELETE", "/products/{product_id}", { path: { product_id: product.product_id } });
       notify(t("was_retired", { name }));

@@ -18,6 +18,7 @@ import { hasText, texts } from "../../ui/texts.js";
 import { nameOf } from "../goods/catalogue.js";
 import { isMeant } from "../goods/tally-view.js";
 import { parseUnits, showChange, showUnits, unitsField } from "../goods/units.js";
+import { PAGE_SIZE, readFirstPages } from "../products/activity.js";
 import { thumbnail } from "../products/cells.js";
 import { columns, loadedRecord, RecordPage } from "../record.js";
 import { nothing } from "../record-lists.js";
@@ -43,20 +44,41 @@ export const readStock = (product_id, location = currentLocation()) =>
   });
 
 /**
- * Return a product. Of a retired one with units, return what the inventory knows, as if it were not tracked.
+ * Return what the reports know of a retired product that has units or is short.
+ * @param {string} product_id @param {string} location
+ */
+async function findRetired(product_id, location) {
+  if (may("report_inventory")) {
+    const query = { product_id, location: named(location) };
+    const [line] = (await call("GET", "/stocks/reports/inventory", { query })).stocks;
+    if (line) {
+      return line;
+    }
+  }
+  if (!(await readStock(product_id, location))?.short) {
+    return undefined;
+  }
+  const { rows } = await readFirstPages(async (cursor) => {
+    const query = { short: true, cursor, limit: PAGE_SIZE, location: named(location) };
+    const { stocks, next } = await call("GET", "/stocks/reports/low-stock", { query });
+    return { rows: stocks, next };
+  });
+  return rows.find((line) => line.product_id === product_id);
+}
+
+/**
+ * Return a product. A retired one comes as if it were not tracked.
  * @param {string} product_id @param {string} location @param {Product | null} shown Stays once its units are gone.
- * @returns {Promise<Product>}
+ * @returns {Promise<Product & { isRetired?: boolean }>}
  */
 const readProduct = (product_id, location, shown) =>
   call("GET", "/products/{product_id}", { path: { product_id } }).catch(async (error) => {
-    if (error instanceof Refused && error.code === "PRODUCT_NOT_FOUND" && may("report_inventory")) {
-      const query = { product_id, location: named(location) };
-      const [line] = (await call("GET", "/stocks/reports/inventory", { query })).stocks;
-      if (line || shown) {
-        return /** @type {Product} */ (/** @type {unknown} */ ({ ...(line ?? shown), tracked: false }));
-      }
+    const isGone = error instanceof Refused && error.code === "PRODUCT_NOT_FOUND";
+    const known = isGone && ((await findRetired(product_id, location)) ?? shown);
+    if (!known) {
+      throw error;
     }
-    throw error;
+    return /** @type {Product} */ (/** @type {unknown} */ ({ ...known, tracked: false, isRetired: true }));
   });
 
 /** @param {{ productId: string, location: string }} props */
@@ -78,6 +100,8 @@ export function OneStock({ productId, location }) {
   const back = [href("stock"), t("title")];
   return loadedRecord(load, back, ({ product, stock }) => {
     const isTracked = product.tracked !== false;
+    const isAwaited = Boolean(product.isRetired && stock && stock.short > stock.sold_ahead);
+    const isPromised = isAwaited || Boolean(product.isRetired && stock?.reserved);
     const productLink = h("a", { href: href("products", productId) }, t("to_product"));
     const picture = thumbnail({ name: product.name, products: [product] });
     const head = {
@@ -86,7 +110,7 @@ export function OneStock({ productId, location }) {
       title: nameOf(product),
       note: [`${texts("products")("sku")} ${product.sku} · `, productLink],
     };
-    if (!isTracked && !stock?.quantity) {
+    if (!isTracked && !isAwaited && !stock?.quantity) {
       const empty = h(Empty, { title: texts("goods")("untracked") });
       return h(RecordPage, { ...head, actions: h(LocationSelect, null) }, empty);
     }
@@ -98,7 +122,9 @@ export function OneStock({ productId, location }) {
         marks: isTracked && stock && stockMark(product, stock),
         actions: [
           h(LocationSelect, null),
-          isTracked ? may("adjust_stock") && button("receive", "") : mayWriteOff && button("write_off", ""),
+          isTracked || isAwaited
+            ? may("adjust_stock") && button("receive", "")
+            : mayWriteOff && button("write_off", ""),
         ],
         menu: isTracked && [
           may("batch_counts") && button("recount"),
@@ -116,7 +142,9 @@ export function OneStock({ productId, location }) {
           isTracked && stock && valueFigure(product, stock),
         ],
       },
-      isTracked ? shortageNotice(stock, (units) => showUnits(units, product)) : h(Notice, null, t("left_over")),
+      isTracked
+        ? shortageNotice(stock, (units) => showUnits(units, product))
+        : h(Notice, null, t(isPromised ? "promised" : "left_over")),
       columns(
         stock && h(Movements, { product, location, version: Number(stock.version) }),
         isChain() && h(Everywhere, { product, location, version: stock?.version, isDetailed: true }),
