@@ -30,7 +30,7 @@ ORDERS = (
     Example("list_addresses", CUSTOMER),
     Example("list_waiting_items", ORDER),
     Example("pay_order", ORDER, body={"method": "CARD", "reference": "receipt 4711"}),
-    Example("correct_payment", ORDER, body={"method": "TRANSFER"}),
+    Example("correct_payment", ORDER, body={"method": "TRANSFER", "reference": "transfer 0815"}),
     Example("give_up_items", ORDER, body={"items": teas(1)}),
     Example("fulfil_order", ORDER, body={}, checks=("answer.status === 'FULFILLED'",)),
     Example("return_items", ORDER, body={"items": [{"sku": "{{tea_sku}}", "quantity": 1}], "note": "Wrong kind"}),

@@ -29,6 +29,17 @@ PROMOTIONS = (
 SHOP = (
     Example("list_presets"),
     Example("change_shop", body={"phone": "613 555-0199", "receipt_footer": "Returns within 30 days"}),
+    Example(
+        "change_shop",
+        name="Accept vouchers, and keep their excess",
+        body={"payment_methods": [{"method": "VOUCHER", "name": "Voucher", "keeps_excess": True}]},
+    ),
+    Example(
+        "make_sale",
+        name="Sell for a voucher that is worth more",
+        body={"items": teas(1), "payments": [{"method": "VOUCHER", "amount": "20.00"}]},
+        checks=("answer.paid === answer.total", "answer.entries[0].tendered === '20.00'"),
+    ),
     Example("arrange_favourites", body={"favourites": [TEA]}),
     Example("get_shop"),
     Example("set_logo", body="{{picture}}", before=WITH_PICTURE, note=PICTURE_NOTE),

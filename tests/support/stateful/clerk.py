@@ -47,6 +47,7 @@ ON_ORDERS = {
     *("clear_flags", "correct_payment", "return_without_order", "set_customer"),
 }
 POINTS, CARD = {"method": "STORE_POINTS"}, {"method": "CARD"}
+VOUCHER = {"method": "VOUCHER"}
 SCHEMES = []
 
 
@@ -552,6 +553,20 @@ class Clerk:
         assert not self.alone("change_and_refund", change, **ids), "a clerk refunded a deposit alone"
         self.approved("change_and_refund", change, **ids)
         self.approved("give_up_items", self.some_payout(), **ids)
+
+    @scheme()
+    def cash_the_excess_of_a_voucher(self):
+        """She tries to get it as points, on a gift card, by a correction and by a refund."""
+        self.as_owner("PATCH", "/shop", {"payment_methods": [VOUCHER | {"name": "Voucher", "keeps_excess": True}]})
+        paid = {"payments": [VOUCHER | {"amount": "900.00"}], "till": self.till}
+        self.alone("make_sale", self.some_loads() | paid)
+        sale = {"items": self.items(self.dear, 1), "user_id": self.pick(*self.customers)} | paid
+        for correction in (VOUCHER | {"reference": "V-2"}, {"method": "CASH"}):
+            ids = {"order_id": self.alone("make_sale", sale)["order_id"]}
+            assert not self.alone("correct_payment", correction, **ids), "a clerk has corrected a payment alone"
+            self.approved("correct_payment", correction, **ids)
+            self.approved("return_items", {"refund": "900.00", "method": "CASH"}, **ids)
+            self.approved("return_items", {"items": sale["items"]} | self.some_payout(), **ids)
 
     @scheme()
     def make_up_a_card_or_a_customer(self):

@@ -82,6 +82,12 @@ def most_declared(request):
     return sum(inf if amount is None else cents(amount) for amount in named)
 
 
+def count_without_excess(entry):
+    """Return the money of an entry. The shop keeps a voucher's excess, so that pays for nothing."""
+    has_face_value = entry["tendered"] is not None and (entry["method"] or "").upper() != "CASH"
+    return cents(entry["amount"]) + (0 if has_face_value else cents(entry["rounding"]))
+
+
 def can_be_checked(entry):
     return bool(entry["method"]) and not entry["method"].upper().startswith("UNVERIFIED")
 
@@ -191,9 +197,7 @@ class Oracle:
             assert -funds <= rounding, "a balance can be spent that nobody has paid"
             assert to_bearers <= money + rounding, "a customer's credit went onto a gift card"
             if request.operation == "make_sale":
-                checked = sum(
-                    cents(one["amount"]) + cents(one["rounding"]) for one in order["entries"] if can_be_checked(one)
-                )
+                checked = sum(count_without_excess(one) for one in order["entries"] if can_be_checked(one))
                 assert to_bearers <= checked + rounding, "a card was loaded with a payment that nobody can check"
         assert not account.customer or {*spent_credit} <= {account.customer}, "another customer's credit has paid"
 
@@ -256,7 +260,7 @@ class Oracle:
             for entry in order["entries"]:
                 place, method = (order["order_id"], entry["number"]), entry["method"] or ""
                 is_uncovered = order["received_at"] and method.endswith(("GIFT_CARD", "STORE_CREDIT", "STORE_POINTS"))
-                amount = (cents(entry["amount"]) + cents(entry["rounding"])) * (-1 if entry["kind"] == "REFUND" else 1)
+                amount = count_without_excess(entry) * (-1 if entry["kind"] == "REFUND" else 1)
                 if place not in self.seen_entries and entry["changes_card"] and method == "STORE_POINTS":
                     in_points += amount
                 if not (place in self.seen_entries or entry["changes_card"] or is_uncovered):
