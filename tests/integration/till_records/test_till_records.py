@@ -370,7 +370,7 @@ def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
 
 
 def test_a_customer_has_the_same_points_as_before_the_loss(story):
-    (repair,) = story.side.get("/orders?reference=WEB-7&search=frame+7")["orders"]
+    (repair,) = story.side.get("/orders?reference=WEB-7&search=frame+8")["orders"]
     assert (repair["total"], story.side.on(repair, "receipt?entry=1", "GET")["total"]) == ("23.00", "11.50")
     assert len(story.points["changes"]) == 6
     assert story.side.get(f"/users/{story.regular}/points/history") == story.points
