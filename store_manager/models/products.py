@@ -197,7 +197,7 @@ class Product(WithJsonCopy):
         columns.Boolean(), "True if the till asks for the line's `note`, such as a serial number", is_detail=True
     )
     former_skus = shown(
-        FrozenList(columns.Text, default=None),
+        FrozenList(columns.Text(), default=None),
         "Its earlier SKUs, whose labels still scan unless another product has that SKU",
         is_detail=True,
     )

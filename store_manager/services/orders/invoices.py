@@ -77,6 +77,7 @@ def issue(
     order = lifecycle.get(order_id, serial=True)
     was_sold = OrderStatus.PAID in order.head.reached or order.head.status == OrderStatus.FULFILLED
     if entry is None and not was_sold:
+        locations.require_allowed(order.location)
         raise refusals.step_error(order, refusals.Step.INVOICE)
     booking = receipts.choose_booking(order, entry)
     locations.require_allowed(order.location, booking.figures.location)
