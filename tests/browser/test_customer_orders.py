@@ -89,16 +89,17 @@ def test_a_deposit_is_partly_refunded_for_fewer_goods_or_kept_as_a_fee(page, sit
     page.fill("Refund by", "Cash")
     page.check("till-excess-deposit")
     page.click("Save and refund")
-    page.see("Give back $18.50 in cash.", "Paid by the deposit", "Hand over")
+    page.see("Give back $18.50 in cash.", "Final receipt", "Hand over")
 
     page.driver.execute_script("location.hash = arguments[0]", f"/orders/{forgotten['order_id']}")
     page.see(forgotten["number"])
     page.click("Cancel the order")
     page.fill("Fee to keep", "10,32")
-    page.click("Yes, cancel the order")
     page.see("the nearest fee is $10.31", "To refund: $19.69 (Card)")
+    page.check("till-cancellation-fee")
     page.click("Yes, cancel the order")
     page.see("a fee of $10.31 is kept", "Refund $19.69 (Card).", "Cancellation fee")
+    page.see(f"Cancelled: 1 \u00d7 {bike['name']}, 1 \u00d7 {bell['name']}")
     assert [seller.read(order)["status"] for order in (shrunk, forgotten)] == ["PAID", "FULFILLED"]
 
 
@@ -125,18 +126,43 @@ def test_a_deposit_that_cannot_be_taken_is_refused_and_the_offline_slip_names_th
 
 
 @pytest.mark.usefixtures("seller")
-@pytest.mark.parametrize(("method", "due"), [("Card", "6.48"), ("Cash", "6.50")])
-def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, method, due):
+@pytest.mark.parametrize(("method", "typed", "due"), [("Card", "43,65 %", "6.48"), ("Cash", "5.02", "6.50")])
+def test_only_a_deposit_in_cash_is_rounded_to_coins(page, site, method, typed, due):
     cake, zoe = site.product(price="10.00"), new_customer(site)
     open_counter(page)
     scan(page, cake["barcode"])
     choose_more(page, "Customer order")
     page.fill("Customer\u2019s name", zoe["name"])
     page.click(zoe["name"])
-    page.fill("Deposit", "5.02")
-    page.click("Take the deposit")
+    page.fill("Deposit", typed + Keys.ENTER)
     page.click(method)
     page.see(f"The deposit is recorded. Still to pay: ${due}")
+
+
+def test_an_offline_order_is_listed_by_its_note_and_is_late_but_not_ready_without_tracked_stock(page, site):
+    diary, name = (
+        site.post("/products", {"sku": unique_word(), "name": "Diary", "price": "9", "tracked": False}),
+        unique_word(),
+    )
+    open_counter(page)
+    site.line.is_cut = True
+    page.click("Orders")
+    page.see("No connection.")
+    page.click("Sale")
+    scan(page, diary["sku"])
+    choose_more(page, "Customer order")
+    page.see("A deposit needs the connection.")
+    page.fill("Pick-up day", "2020-05-04")
+    page.fill("Note", name)
+    page.click("Save the order")
+    page.click("Orders")
+    page.see("Not sent yet", name)
+    page.check("till-unsent-orders")
+    site.line.mend()
+    page.wait(lambda: "Not sent yet" not in page.text() and name in page.text(), "the sent order")
+    assert find_missing(("To check", "Late"), page.row(name)) == []
+    page.click(booked(site, diary)["number"])
+    page.see("their stock is not tracked: Diary", "Late")
 
 
 def test_the_till_asks_for_serial_numbers_offline_and_the_sale_is_found_by_one(page, site):

@@ -89,6 +89,19 @@ test("the count of ready orders follows a delivery and a handover, and its liste
   assert.deepEqual(counts, [1, 2, 1]);
 });
 
+test("an order is not counted as ready while it has untracked goods to hand over", async () => {
+  const { server, open } = shop();
+  const counts = [];
+  for (const more of [{}, { handed_over: 1 }, { given_up: 1 }, { card_id: "c" }, { tracked: true }]) {
+    const lines = [{ name: "Other item", quantity: 1, handed_over: 0, given_up: 0, tracked: false, ...more }];
+    server.orders = [{ ...order("1", "PAID", "0.00"), waiting: false, lines }];
+    const known = await open();
+    await known.refresh();
+    counts.push(known.readyCount);
+  }
+  assert.deepEqual(counts, [0, 1, 1, 1, 1]);
+});
+
 test("signing out deletes the orders, also during a refresh", async () => {
   const { server, lists, open } = shop();
   const known = await open();

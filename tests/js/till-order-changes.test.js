@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isOverdue } from "../../store_manager/web/static/shared/orders/pickup.js";
 import { add, EMPTY, priceBasket, requestOf, setQuantity } from "../../store_manager/web/static/till/basket/basket.js";
-import { priceFee } from "../../store_manager/web/static/till/basket/fee-price.js";
+import { parseDeposit } from "../../store_manager/web/static/till/basket/deposit.js";
+import { estimateFee, priceFee } from "../../store_manager/web/static/till/basket/fee-price.js";
 
 const NOW = new Date("2026-03-01T03:00:00Z");
 const SHOP = {
@@ -76,4 +78,23 @@ test("a fee gets the highest price whose total is not more than the shop keeps",
   assert.deepEqual(priceFee(100n, { taxes: [] }, today), { unitPrice: 80n, total: 100n });
   const exempt = taxed("10", "0.00", { prices_include_tax: true, tax_exemption: "School" });
   assert.deepEqual(priceFee(100n, exempt, today), { unitPrice: 110n, total: 100n });
+});
+
+test("a fee is estimated by its product's taxes, or by the usual ones", () => {
+  const shop = { ...SHOP, tax_classes: [...SHOP.tax_classes, { name: "free", taxes: [] }] };
+  const totals = [{}, { tax_class: "free" }].map((product) => estimateFee(104n, { taxes: [] }, shop, product).total);
+  assert.deepEqual(totals, [103n, 104n]);
+});
+
+test("a deposit is an amount or a percentage, and at most the total", () => {
+  const read = (...texts) => texts.map((typed) => parseDeposit(typed, "114.98", 2));
+  assert.deepEqual(read("20%", " 12,5 % ", "100%", "30,00", " ").map(Number), [23, 14.37, 114.98, 30, 0]);
+  assert.deepEqual(read("101%", "-5%", "%", "%20", "115", "-1", "x"), Array(7).fill(null));
+});
+
+test("a pick-up is late once its day is over", (context) => {
+  context.mock.method(Date, "now", () => Date.parse("2027-01-02T18:00"));
+  const moments = ["2027-01-01T23:59", "2027-01-02T00:00", "2027-01-02T09:00", null];
+  const late = moments.map((moment) => isOverdue(moment, "main"));
+  assert.deepEqual(late, [true, false, false, false]);
 });

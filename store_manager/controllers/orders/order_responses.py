@@ -218,6 +218,12 @@ ORDER_LINE = Representation(
             required=True,
             example=0,
         ),
+        "tracked": FlagField(
+            attribute=lambda line: (line.in_units or line).pricing.tracked,
+            description="Whether its units come from the stock. If not, `waiting` says nothing about them",
+            required=True,
+            example=True,
+        ),
         "card_id": IdField(attribute="pricing.card_id", description="The gift card that the line loads", **OPTIONAL),
         "unit_cost": CostField(
             attribute="pricing.shown_cost",

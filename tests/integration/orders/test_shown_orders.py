@@ -379,4 +379,4 @@ def test_the_single_units_of_a_pack_are_awaited_and_returned_by_the_sku_of_its_b
 
     api.on(order, "fulfilment", items=[pack], allow_short=True)
     [line] = api.on(order, "returns", items=[{"sku": base["sku"], "quantity": 2}])["lines"]
-    assert line["returned_units"] == 2
+    assert pick(line, "returned_units tracked") == [2, True]

@@ -4,14 +4,15 @@ import { useCustomerSearch } from "../shared/customer-search.js";
 import { joinPickup, splitPickup } from "../shared/orders/pickup.js";
 import { Dialog } from "../ui/dialog.js";
 import { Mistake } from "../ui/errors.js";
-import { incompleteDates, readField } from "../ui/form.js";
-import { money, parseMoney } from "../ui/formats.js";
+import { incompleteDates } from "../ui/form.js";
+import { money } from "../ui/formats.js";
 import { isChain, locationName } from "../ui/locations.js";
 import { Action, Notice } from "../ui/notice.js";
 import { h, useRef, useState } from "../ui/preact.js";
 import { go } from "../ui/routes.js";
 import { texts } from "../ui/texts.js";
 import { AccountLine } from "./account.js";
+import { parseDeposit } from "./basket/deposit.js";
 import { basketAt, keepForPickUp } from "./checkout.js";
 import { iconButton } from "./icons.js";
 import { useOrderAddress } from "./order-address.js";
@@ -97,8 +98,8 @@ export function CustomerDialog({ till, onClose }) {
 
 /** Return the deposit that was typed, or null for none. Throws why it can't be taken. @param {Till} till @param {string} typed @param {string} total */
 function readDeposit(till, typed, total) {
-  const { value, error } = readField({ name: "deposit", label: t("deposit"), kind: "money", max: total }, typed);
-  if (error) {
+  const value = parseDeposit(typed, total, till.places);
+  if (value === null) {
     throw new Mistake(t("wrong_deposit", { total: money(total) }));
   }
   if (!Number(value)) {
@@ -107,7 +108,7 @@ function readDeposit(till, typed, total) {
   if (!till.isOnline || (!till.code && till.choices.length > 0)) {
     throw new Mistake(t(till.isOnline ? "choose_till" : "no_deposit_offline"));
   }
-  return String(value);
+  return value;
 }
 
 /** The order is saved before any money is taken. Its page then takes the deposit. @param {Props & {location?: string}} props */
@@ -118,6 +119,7 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
   const delivery = useOrderAddress(cart.basket);
   const [typedDeposit, setDeposit] = useState("");
   const fields = useRef(/** @type {HTMLDivElement | null} */ (null));
+  const buttons = useRef(/** @type {HTMLDivElement | null} */ (null));
   const location = elsewhere ?? till.location;
   const [pickup, setPickup] = useState(splitPickup(pickupAt, location));
   const { total } = basketAt(till, location);
@@ -152,7 +154,27 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
     }
   }
 
-  const action = t(Number(parseMoney(typedDeposit)) > 0 ? "to_deposit" : "save_order");
+  /** @param {KeyboardEvent} event */
+  function saveOnEnter(event) {
+    if (event.key === "Enter" && !event.isComposing) {
+      event.preventDefault();
+      buttons.current?.querySelector("button")?.click();
+    }
+  }
+
+  const depositField = field(
+    t("deposit"),
+    {
+      value: typedDeposit,
+      placeholder: t("deposit_example"),
+      inputMode: "decimal",
+      autocomplete: "off",
+      onKeyDown: saveOnEnter,
+    },
+    setDeposit,
+  );
+  const isDeposit = /[1-9]/.test(typedDeposit);
+  const action = t(isDeposit ? "to_deposit" : "save_order");
   return (
     choice.newCustomer ||
     delivery.form ||
@@ -178,12 +200,12 @@ export function CustomerOrderDialog({ till, onClose, location: elsewhere }) {
         ),
         noteField(cart),
         till.may("pay_order") &&
-          field(t("deposit"), { value: typedDeposit, inputMode: "decimal", autocomplete: "off" }, setDeposit),
+          (till.isOnline || typedDeposit ? depositField : h("p", { class: "soft small" }, t("no_deposit_offline"))),
         isChain() && h("p", null, h("strong", null, t("pickup_location", { location: locationName(location) }))),
       ),
       h(
         "div",
-        { class: "buttons" },
+        { ref: buttons, class: "buttons" },
         h(Action, { key: `${choice.text} ${pickup.day} ${pickup.time} ${typedDeposit}`, run: save }, action),
         h("button", { type: "button", class: "quiet", onClick: onClose }, t("back")),
       ),

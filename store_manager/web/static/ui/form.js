@@ -105,12 +105,13 @@ export const incompleteDates = (parent) =>
  * @param {string} props.submit
  * @param {(values: Values) => unknown} props.onSubmit
  * @param {() => void} [props.onCancel]
+ * @param {string} [props.cancel] The label of that button.
  * @param {"decimal" | "whole"} [props.keypad] The keypad for its numbers, which replaces the device's keyboard.
  * @param {ComponentChildren} [props.summary] It stays with the buttons, which a dialog keeps on the screen.
  * @param {string} [props.contents] What it would send. A failure disappears when this changes, or somebody types.
  * @param {ComponentChildren} [props.children]
  */
-export function Form({ form, submit, onSubmit, onCancel, keypad, summary, contents, children }) {
+export function Form({ form, submit, onSubmit, onCancel, cancel, keypad, summary, contents, children }) {
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
   const isRunning = useRef(false);
   const [state, setState] = useState({ isBusy: false, failure: "" });
@@ -169,7 +170,7 @@ export function Form({ form, submit, onSubmit, onCancel, keypad, summary, conten
       summary,
       state.failure && !isEdited && h(Notice, { kind: "bad" }, state.failure),
       h("button", { type: "submit", "data-once": "", "aria-disabled": state.isBusy }, submit),
-      onCancel && h("button", { type: "button", class: "quiet", onClick: onCancel }, t("cancel")),
+      onCancel && h("button", { type: "button", class: "quiet", onClick: onCancel }, cancel ?? t("cancel")),
     ),
   );
 }

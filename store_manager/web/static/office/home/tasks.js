@@ -2,6 +2,7 @@
 
 import { CustomerName } from "../../shared/orders/labels.js";
 import { splitPickup } from "../../shared/orders/pickup.js";
+import { listUntracked } from "../../shared/orders/untracked.js";
 import { needsUpgrade } from "../../shared/upgrades.js";
 import { call, Refused } from "../../ui/api.js";
 import { dayAndMonth, money, timeOfDay } from "../../ui/formats.js";
@@ -185,7 +186,10 @@ async function readOpenOrders({ location, today }) {
         h("span", { class: "number" }, number),
       ],
       address: `${pageUrl("/counter")}${href("orders", order_id)}`,
-      note: [texts("orders")(waiting ? "waiting" : "ready"), isChain() && locationName(order.location)]
+      note: [
+        texts("orders")(waiting ? "waiting" : listUntracked(order).length > 0 ? "to_check" : "ready"),
+        isChain() && locationName(order.location),
+      ]
         .filter(Boolean)
         .join(" · "),
       when: pickup_at && Object.values(splitPickup(pickup_at, order.location)).join("T"),

@@ -13,7 +13,7 @@ import { priceText } from "../measures.js";
 import { decimalOf, figures, methodName, moneyOf, nameUnits, places, unitsOf } from "./labels.js";
 import { showPickup } from "./pickup.js";
 import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
-import { isOpen, Readiness } from "./readiness.js";
+import { isOpen, lateMark, Readiness } from "./readiness.js";
 import { excessIn, zeroPayment } from "./refunds.js";
 import { SwapLinks } from "./swap-links.js";
 
@@ -55,6 +55,7 @@ export function OrderGoods({ order }) {
       { class: "order-notes" },
       h("h2", null, t("items")),
       isOpen(order) && h(Readiness, { order }),
+      lateMark(order),
       (pickup || order.note) && h("p", null, [pickup, order.note].filter(Boolean).join(" · ")),
     ),
     drawLines(order),
@@ -136,17 +137,22 @@ function Entries({ order }) {
       "div",
       { class: "order-summary" },
       entry === zeroPayment(order)
-        ? t("entry_by_deposit")
+        ? t("final_receipt")
         : [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference]
             .filter(Boolean)
             .join(" · "),
       drawExcess(excessIn(order, entry, places())),
+      entry.kind === "REFUND" &&
+        Number(entry.rounding) !== 0 &&
+        h("span", { class: "small" }, t("rounded_from", { amount: money(entry.amount, currency) })),
       h(
         "span",
         { class: "soft small" },
         [dateTime(entry.at), signedBy(entry.by), entry.till && tillName(entry.till)].filter(Boolean).join(" · "),
       ),
     );
+  /** @param {Schema<"OrderEntry">} entry */
+  const amountOf = (entry) => entry !== zeroPayment(order) && money(decimalOf(collected(entry)), currency);
   /** @param {Schema<"OrderEntry">} entry */
   const printButton = ({ number, till }) =>
     h(
@@ -167,7 +173,7 @@ function Entries({ order }) {
       rows: entries,
       columns: [
         { title: t("entry"), cell: describe },
-        { title: t("amount"), isNumber: true, cell: (entry) => money(decimalOf(collected(entry)), currency) },
+        { title: t("amount"), isNumber: true, cell: amountOf },
         may("print_receipt") && { title: t("receipt"), isNumber: true, cell: printButton },
         mayMail("mail_receipt") && {
           title: texts("mails")("mail"),

@@ -75,6 +75,18 @@ export const locationMark = ({ location }) => isChain() && h("span", { class: "m
 /** @param {Pick<Schema<"OrderLineSummary">, "name" | "unit">} line @param {number} units */
 export const nameUnits = (line, units) => `${quantity(units, line.unit)}${line.unit ? "" : " ×"} ${line.name}`;
 
+/** Return the goods that are not cancelled, with their notes. @param {{ lines: Schema<"OrderLineSummary">[] }} order */
+export const nameLines = ({ lines }) =>
+  lines
+    .filter((line) => !line.given_up || line.given_up < line.quantity)
+    .map((line) => nameUnits(line, line.quantity - (line.given_up ?? 0)) + (line.note ? ` (${line.note})` : ""));
+
+/** Return at most this many characters, of which the last says that more follow. @param {string} text @param {number} length */
+export function shorten(text, length) {
+  const characters = [...text];
+  return characters.length > length ? `${characters.slice(0, length - 1).join("")}…` : text;
+}
+
 /** Rows of one customer share a request. It is dropped once it is answered. @type {Map<string, Promise<string>>} */
 const loadingNames = new Map();
 

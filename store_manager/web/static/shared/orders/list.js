@@ -7,9 +7,9 @@ import { usePages } from "../../ui/loading.js";
 import { isChain, locationName } from "../../ui/locations.js";
 import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
-import { CustomerName, isSale, nameUnits, statusMark } from "./labels.js";
+import { CustomerName, isSale, nameLines, shorten, statusMark } from "./labels.js";
 import { showPickup } from "./pickup.js";
-import { isOpen, readinessMark } from "./readiness.js";
+import { goodsMark, isOpen, lateMark } from "./readiness.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Pages } from "../../ui/loading.js" */
@@ -21,6 +21,7 @@ import { isOpen, readinessMark } from "./readiness.js";
 const t = texts("orders");
 
 const MAX_NAMED_LINES = 3;
+const MAX_NOTE_LENGTH = 40;
 const PAGE_SIZE = 25;
 
 /** @param {OrderQuery | null} query Without one, nothing is read. */
@@ -49,9 +50,7 @@ export function OrderList({ query, isByPickup, ...options }) {
  */
 export function orderList({ query, linkTo, ...options }) {
   /** @param {Order} order */
-  const customerOf = (order) =>
-    !query.user_id &&
-    h("span", { class: "order-customer" }, h(CustomerName, { id: order.user_id, name: order.customer_name }));
+  const customerOf = (order) => !query.user_id && h("span", { class: "order-customer" }, whoseOf(order));
   return list({
     ...options,
     keyOf: (order) => order.order_id,
@@ -89,6 +88,12 @@ export function orderList({ query, linkTo, ...options }) {
   });
 }
 
+/** An open order without a customer often has their name in its note. @param {Order} order */
+const whoseOf = (order) =>
+  !order.user_id && isOpen(order) && order.note
+    ? shorten(order.note, MAX_NOTE_LENGTH)
+    : h(CustomerName, { id: order.user_id, name: order.customer_name });
+
 /** @param {Order} one @param {Order} other */
 export const byPickup = (one, other) => (one.pickup_at ?? "9").localeCompare(other.pickup_at ?? "9");
 
@@ -109,7 +114,9 @@ export const marksOf = (order) =>
     markOf(order),
     " ",
     isOpen(order) && [
-      readinessMark(order.waiting),
+      goodsMark(order),
+      " ",
+      lateMark(order),
       order.has_address && [" ", h("span", { class: "mark" }, t("to_deliver"))],
     ],
   );
@@ -132,12 +139,6 @@ export const pickupOf = ({ status, pickup_at, location, has_address }) =>
   isOpen({ status }) &&
   pickup_at &&
   t(has_address ? "delivery_at" : "pickup_at", { time: showPickup(pickup_at, location) });
-
-/** @param {Order} order */
-const nameLines = ({ lines }) =>
-  lines
-    .filter((line) => !line.given_up || line.given_up < line.quantity)
-    .map((line) => nameUnits(line, line.quantity - (line.given_up ?? 0)) + (line.note ? ` (${line.note})` : ""));
 
 /** @param {Order} order */
 function goodsOf(order) {

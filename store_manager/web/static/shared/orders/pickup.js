@@ -19,3 +19,9 @@ export function showPickup(moment, location) {
   const { day, time } = splitPickup(moment, location);
   return time ? dateTimeAt(moment, location) : date(day);
 }
+
+/** Tell whether the day of a pick-up is over at its location. @param {string | null | undefined} moment @param {string} location */
+export function isOverdue(moment, location) {
+  const today = shopClock(Date.now(), timezoneOf(location)).slice(0, 10);
+  return Boolean(moment) && splitPickup(moment, location).day < today;
+}

@@ -1,5 +1,6 @@
 // The price of a fee. A clerk names what the shop keeps with taxes, and prices may exclude them.
 
+import { EMPTY, priceBasket } from "./basket.js";
 import { price } from "./pricing.js";
 
 /** @typedef {Pick<import("../../shared/orders/refunds.js").Order, "taxes" | "prices_include_tax" | "tax_exemption">} Taxed */
@@ -30,4 +31,16 @@ export function priceFee(most, order, quote) {
     }
   }
   return { unitPrice: fitting, total: totalAt(fitting) };
+}
+
+/**
+ * Return what `priceFee` gives on the terms that the till knows. It asks nobody, and so creates no product.
+ * @param {bigint} most @param {Taxed} order @param {import("./basket.js").Shop} shop
+ * @param {import("../catalogue.js").Product} product
+ */
+export function estimateFee(most, order, shop, product) {
+  const lines = [{ id: "fee", product, quantity: 1, price: "1" }];
+  const { taxes, rates } = priceBasket({ ...EMPTY, lines }, shop, new Date());
+  const quoted = Object.keys(taxes).map((code) => ({ code, percent: Number(rates[code]), amount: "0" }));
+  return priceFee(most, order, { taxes: quoted, prices_include_tax: shop.prices_include_tax, tax_exemption: null });
 }

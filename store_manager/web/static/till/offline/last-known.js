@@ -3,6 +3,8 @@
 // Invariant: of an order, only what `summaryOf` names is kept. So the disk has no address, phone number or note.
 // Nothing here redraws the till or is read for a scan.
 
+import { listUntracked } from "../../shared/orders/untracked.js";
+
 /**
  * @import {Schema} from "../../ui/api.js"
  * @import {Table} from "./storage.js"
@@ -32,12 +34,14 @@ const STOCK_PAGES_AT_ONCE = 5;
 function summaryOf(order) {
   const { order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name } = order;
   const { currency, total, paid, due, refunded, has_address } = order;
-  const lines = order.lines.map(({ name, unit, quantity, handed_over, given_up }) => ({
+  const lines = order.lines.map(({ name, unit, quantity, handed_over, given_up, tracked, card_id }) => ({
     name,
     unit,
     quantity,
     handed_over,
     given_up,
+    tracked,
+    card_id,
   }));
   return {
     ...{ order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name },
@@ -78,9 +82,11 @@ export class LastKnown {
     return this.#ifHere(this.#orders);
   }
 
-  /** How many of the known orders have all their goods. */
+  /** How many of the known orders have all their goods in stock. */
   get readyCount() {
-    return this.orders?.orders.filter(({ waiting }) => waiting === false).length ?? 0;
+    return (
+      this.orders?.orders.filter((order) => order.waiting === false && listUntracked(order).length === 0).length ?? 0
+    );
   }
 
   /** @param {string} typed A number, with or without its hyphen. */

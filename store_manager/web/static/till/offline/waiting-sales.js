@@ -33,6 +33,19 @@ export function WaitingSales({ till }) {
   );
 }
 
+/** @param {Till} till */
+export const listUnsentOrders = (till) => till.outbox.waiting.filter(({ path }) => path === "/orders");
+
+/** The customer orders that the server does not know yet. @param {{till: Till}} props */
+export function UnsentOrders({ till }) {
+  const orders = session() && !till.isLocked ? listUnsentOrders(till) : [];
+  const rows = orders.map((sale) => h(Row, { key: sale.id, till, sale }));
+  return (
+    rows.length > 0 &&
+    h("section", { class: "card stack" }, h("h3", null, t("unsent_orders")), h("ul", { class: "waiting-sales" }, rows))
+  );
+}
+
 /** @param {Till} till @param {Sale} sale */
 function stateOf({ isLocked, isOnline, outbox }, sale) {
   if (sale.state === "refused") {
@@ -83,13 +96,14 @@ export function WaitingDialog({ till, onClose }) {
   );
 }
 
-/** @param {{till: Till, sale: Sale, onPrint: () => unknown}} props */
+/** @param {{till: Till, sale: Sale, onPrint?: () => unknown}} props */
 function Row({ till, sale, onPrint }) {
   const { slip } = sale;
   const state = stateOf(till, sale);
   const goods = slip.lines.map(({ name, quantity, unit }) =>
     quantity === 1 && !unit ? name : `${quantityText(quantity, unit)}${unit ? "" : "\u00a0×"} ${name}`,
   );
+  const whose = [sale.pickup?.customer, sale.pickup?.note].filter(Boolean).join(" · ");
   const facts = [dateTime(sale.at), sale.isLocked && t("locked_till"), sale.path === "/orders" && t("pick_up")];
   return h(
     "li",
@@ -101,6 +115,7 @@ function Row({ till, sale, onPrint }) {
       h("span", { class: "soft small" }, facts.filter(Boolean).join(" · ")),
       h("strong", { class: "number" }, money(slip.total)),
     ),
+    whose && h("p", null, whose),
     h("p", null, [...goods, ...slip.cards.map(() => texts("counter")("GIFT_CARD"))].join(", ")),
     state === "refused" && h("p", { class: "failure" }, reasonOf(sale)),
     h(
@@ -110,7 +125,7 @@ function Row({ till, sale, onPrint }) {
       state === "refused" &&
         till.isOnline &&
         h(Action, { class: "quiet", run: () => till.outbox.retry(sale.id) }, texts("counter")("send_again")),
-      h(Action, { class: "quiet", run: onPrint }, t("print_again")),
+      onPrint && h(Action, { class: "quiet", run: onPrint }, t("print_again")),
     ),
   );
 }

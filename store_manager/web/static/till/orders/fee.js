@@ -1,9 +1,10 @@
 // Keeps a fee from a deposit: the fee takes the place of the order's goods, and is sold.
 
-import { decimalOf, unitsOf } from "../../shared/orders/labels.js";
+import { decimalOf, nameLines, shorten, unitsOf } from "../../shared/orders/labels.js";
+import { MAX_ITEM_NOTE_LENGTH } from "../../shared/orders/line-notes.js";
 import { call, callOnce, versionOf } from "../../ui/api.js";
 import { texts } from "../../ui/texts.js";
-import { priceFee } from "../basket/fee-price.js";
+import { estimateFee, priceFee } from "../basket/fee-price.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
 /** @typedef {{ product_id: string, unitPrice: bigint, total: bigint }} Fee */
@@ -18,6 +19,13 @@ async function findFeeProduct() {
   const body = { sku: FEE_SKU, name: t("fee_product"), price: "0", open_price: true, tracked: false };
   const product = products[0] ?? (await callOnce("POST", "/products", { body, summary: [body.name] }));
   return product.product_id;
+}
+
+/** Return the fee to show while it is typed. `planFee` has the last word. @param {import("../till.js").Till} till @param {Order} order @param {bigint} most */
+export function previewFee(till, order, most) {
+  const firstFee = { product_id: "", sku: FEE_SKU, name: "", price: "0" };
+  const product = till.copy.catalogue.products.find(({ sku }) => sku === FEE_SKU) ?? firstFee;
+  return estimateFee(most, order, till.shopAt(order.location), product).total;
 }
 
 /** Return the highest fee that costs at most this amount, with taxes. @param {Order} order @param {bigint} most @returns {Promise<Fee>} */
@@ -36,8 +44,9 @@ export async function planFee(order, most) {
  */
 export async function keepFee(order, { product_id, unitPrice, total }, payout, summary) {
   const path = { order_id: order.order_id };
+  const note = shorten(t("fee_for", { items: nameLines(order).join(", ") }), MAX_ITEM_NOTE_LENGTH);
   const body = {
-    items: [{ product_id, quantity: 1, unit_price: decimalOf(unitPrice) }],
+    items: [{ product_id, quantity: 1, unit_price: decimalOf(unitPrice), note }],
     discounts: [],
     apply_promotions: false,
     refund: decimalOf(unitsOf(order.paid) - total),

@@ -2,7 +2,7 @@
 
 import { figures, nameUnits, orderTitle, statusMark } from "../../shared/orders/labels.js";
 import { byPickup, orderList, pickupOf } from "../../shared/orders/list.js";
-import { readinessMark } from "../../shared/orders/readiness.js";
+import { goodsMark, lateMark } from "../../shared/orders/readiness.js";
 import { money, quantity } from "../../ui/formats.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
@@ -102,7 +102,7 @@ export function KnownOrderPage({ till, id, back }) {
   return [
     h(PaneHead, {
       title: orderTitle(order),
-      marks: [statusMark(order), readinessMark(order.waiting ?? undefined)],
+      marks: [statusMark(order), goodsMark(order), lateMark(order)],
       back,
     }),
     knownAt(known.at),

@@ -28,6 +28,7 @@ import { keyFigure, PaneHead, Panes } from "../panes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
+import { previewFee } from "./fee.js";
 import { Exchange } from "./goods.js";
 import { KnownOrderPage } from "./last-known.js";
 import { drawOutcome, outcomeOf, takeOutcome } from "./outcome.js";
@@ -173,7 +174,7 @@ export function OrderPage({ till, id, deposit }) {
         frequent.map((action) => drawAction(action, "quiet")),
       ),
     ];
-    const props = { order, onCancel, finish: finish.bind(null, order) };
+    const props = { order, onCancel, finish: finish.bind(null, order), previewFee: previewFee.bind(null, till, order) };
     return [
       h(
         PaneHead,

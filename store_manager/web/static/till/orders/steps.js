@@ -30,7 +30,7 @@ import { call, callOnce, Refused } from "../../ui/api.js";
 import { confirm } from "../../ui/dialog.js";
 import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
-import { decimalInput, money, parseMoney } from "../../ui/formats.js";
+import { money, parseMoney } from "../../ui/formats.js";
 import { useLoad } from "../../ui/loading.js";
 import { Notice } from "../../ui/notice.js";
 import { h, useState } from "../../ui/preact.js";
@@ -48,6 +48,7 @@ import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPac
  * @property {string | undefined} till
  * @property {string | undefined} location Where goods come back.
  * @property {(line: Units["line"]) => boolean} asksForNote
+ * @property {(most: bigint) => bigint} previewFee
  * @property {(request: Promise<Order>, outcome: string) => Promise<void>} finish Awaits the change, and shows `outcome`.
  * @property {() => void} onCancel
  */
@@ -229,7 +230,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
 }
 
 /** Cancels what was not handed over. Of a paid order, some units may stay. Of a deposit, a fee may stay. @param {StepProps} props */
-export function Cancellation({ order, till, finish, onCancel }) {
+export function Cancellation({ order, till, previewFee, finish, onCancel }) {
   const form = useForm({ ...typedUnits(order, unitsToHandOver), method: "" });
   const chosen = chosenUnits(order, form.values, unitsToHandOver);
   const isAll = order.lines.every(
@@ -237,15 +238,17 @@ export function Cancellation({ order, till, finish, onCancel }) {
   );
   const isWhole = isAll && order.lines.every((line) => !line.handed_over);
   const hasDeposit = order.status === "CONFIRMED" && Number(order.paid) > 0;
-  const fee = unitsOf(parseMoney(form.values.fee ?? "") ?? "0");
+  const typedFee = unitsOf(parseMoney(form.values.fee ?? "") ?? "0");
+  const [corrected, setCorrected] = useState({ typedFee: 0n, fee: 0n });
+  const fee = typedFee === corrected.typedFee ? corrected.fee : previewFee(typedFee);
   const held = unitsOf(order.paid) - unitsOf(order.paid_back);
   const refund = isWhole ? held - fee : refundFor(order, chosen, places());
   const payback = usePayback(order, { refund, chosen }, form.values.method);
   /** @param {string | undefined} method */
   async function cancelWithFee(method) {
-    const planned = await planFee(order, fee);
+    const planned = await planFee(order, typedFee);
     if (planned.total !== fee) {
-      form.set({ fee: decimalInput(decimalOf(planned.total)) });
+      setCorrected({ typedFee, fee: planned.total });
       throw new Mistake(t("fee_lowered", { fee: moneyOf(planned.total) }));
     }
     const summary = summaryOf(order, chosen, [t("fee_of", { fee: moneyOf(fee) }), ...payback.sentences]);
@@ -256,7 +259,7 @@ export function Cancellation({ order, till, finish, onCancel }) {
     if (chosen.length === 0) {
       throw new Mistake(t("no_units"));
     }
-    if (fee > 0n) {
+    if (typedFee > 0n) {
       return cancelWithFee(method || undefined);
     }
     const body = { items: isAll ? undefined : chosen.map(namedLine), till, method: method || undefined };
@@ -274,7 +277,9 @@ export function Cancellation({ order, till, finish, onCancel }) {
     {
       form,
       submit: t(isWhole ? "cancel_now" : "cancel_units"),
+      cancel: t("keep_order"),
       onSubmit,
+      onCancel,
       contents: contentsOf(chosen),
       summary: payback.notice,
     },
@@ -286,10 +291,9 @@ export function Cancellation({ order, till, finish, onCancel }) {
         label: t("fee"),
         kind: "money",
         max: order.paid,
-        hint: t("fee_hint", { paid: money(order.paid) }),
+        hint: fee < typedFee ? t("fee_nearest", { fee: moneyOf(fee) }) : t("fee_hint", { paid: money(order.paid) }),
       }),
     Number(order.paid) > 0 && refundMethodField(),
-    h("div", { class: "buttons" }, h("button", { type: "button", class: "quiet", onClick: onCancel }, t("keep_order"))),
   );
 }
 

@@ -9,6 +9,7 @@ import { h, useEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { icon } from "../icons.js";
+import { listUnsentOrders, UnsentOrders } from "../offline/waiting-sales.js";
 import { isQuoteNumber } from "../scan/codes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { UnlistedReturn } from "./goods.js";
@@ -89,9 +90,15 @@ function Lists({ till, text, quoteText, period, setPeriod }) {
     if (!till.isOnline) {
       return h(KnownOrders, { till, text });
     }
+    // The key reads the lists again when a waiting order has been sent.
     return text
       ? h(OrderSearch, { key: text, text, linkTo })
-      : h("div", { class: "order-board" }, openOrders("PAID"), openOrders("CONFIRMED"));
+      : h(
+          "div",
+          { key: listUnsentOrders(till).length, class: "order-board" },
+          openOrders("PAID"),
+          openOrders("CONFIRMED"),
+        );
   }
   return [
     h(
@@ -108,6 +115,7 @@ function Lists({ till, text, quoteText, period, setPeriod }) {
       till.mayAsk("return_without_order") &&
         h("a", { class: "button quiet", href: href("orders", "return") }, t("unlisted_return")),
     ),
+    !text && h(UnsentOrders, { till }),
     showsQuotes ? h(Quotes, { text: quoteText }) : text === "past" ? past() : present(),
   ];
 }

@@ -1,0 +1,9 @@
+// The goods of an order about which the stock says nothing.
+
+/**
+ * Return the lines that are still to be handed over, and whose stock is not tracked. Servers of 1.4.0 don't tell.
+ * @template {{ tracked?: boolean, card_id?: string | null, quantity: number, handed_over: number, given_up: number }} Line
+ * @param {{ lines: Line[] }} order
+ */
+export const listUntracked = ({ lines }) =>
+  lines.filter((line) => line.tracked === false && !line.card_id && line.handed_over + line.given_up < line.quantity);
