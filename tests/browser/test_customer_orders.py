@@ -18,6 +18,15 @@ def find_missing(texts, paper):
     return [text for text in texts if text not in " ".join(paper.split())]
 
 
+def see_half_a_day_refused(page):
+    page.click("Note and pick-up")
+    page.fill("Pick-up day", "")
+    page.field("Pick-up day").send_keys("05")
+    page.click("Save")
+    page.see("Enter a complete, valid date.")
+    page.click("Cancel")
+
+
 def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_part(page, site, seller):
     bike, bell, zoe = site.product(0, price="100.00"), site.product(price="10.00"), new_customer(site)
     page.sign_in("clerk")
@@ -61,12 +70,7 @@ def test_a_sold_out_product_is_ordered_with_a_deposit_in_six_taps_and_gains_a_pa
     assert bell["name"] in printed(page)
     assert seller.read(booked(site, bike))["due"] == "96.47"
 
-    page.click("Note and pick-up")
-    page.fill("Pick-up day", "")
-    page.field("Pick-up day").send_keys("05")
-    page.click("Save")
-    page.see("Enter a complete, valid date.")
-    page.click("Cancel")
+    see_half_a_day_refused(page)
     page.click("Orders")
     page.see("$96.47 to pay")
     page.click("Stock")
@@ -85,11 +89,19 @@ def test_a_deposit_is_partly_refunded_for_fewer_goods_or_kept_as_a_fee(page, sit
     page.click("Change the items")
     open_line(page, bike)
     page.click(f"Remove {bike['name']}")
+    page.click("Discount")
+    page.fill("Percent off", "20")
+    page.fill("Reason", "Late")
+    page.click("Apply")
+    site.post(f"/orders/{shrunk['order_id']}/payment", {"method": "CARD", "amount": "5.00"})
+    page.click("Save the order")
+    page.click("Save and refund")
+    page.see("Your changes are still here.", "Already paid $35.00")
     page.click("Save the order")
     page.fill("Refund by", "Cash")
     page.check("till-excess-deposit")
     page.click("Save and refund")
-    page.see("Give back $18.50 in cash.", "Final receipt", "Hand over")
+    page.see("Give back $25.80 in cash.", "Final receipt", "Hand over")
 
     page.driver.execute_script("location.hash = arguments[0]", f"/orders/{forgotten['order_id']}")
     page.see(forgotten["number"])

@@ -7,7 +7,7 @@ from selenium.webdriver import Keys
 from store_manager.services.access import keys
 from tests.support.browser.order_pages import items_of, printed, scan
 from tests.support.browser.sites import unique_word
-from tests.support.browser.till_driver import total_is
+from tests.support.browser.till_driver import open_line, total_is
 from tests.support.shop.staff import PIN, Team, reopen
 from tests.support.shop.tills import configured_shop
 
@@ -112,6 +112,19 @@ def test_a_manager_at_the_till_approves_more_units_under_a_discount_at_todays_ta
             page.field("PIN of Marie")
             page.type(PIN, Keys.ENTER)
             page.see(f"{order['number']} is changed. Total: $18.90")
+
+            page.click("Change the items")
+            open_line(page, tea)
+            page.click(f"Discount on {tea['name']}")
+            page.fill("Percent off", "50")
+            page.fill("Reason", "Late")
+            page.click("Apply")
+            page.click("Save the order")
+            page.see("Ada wants to give a discount", "Total $13.95")
+            page.click("Marie")
+            page.field("PIN of Marie")
+            page.type(PIN, Keys.ENTER)
+            page.see(f"{order['number']} is changed. Total: $13.95")
         finally:
             page.driver.get("about:blank")
             reopen(site.app)

@@ -365,6 +365,9 @@ def test_a_parked_sale_survives_a_reload_and_emptying_asks_first(page, site):
     scan(page, tea["barcode"])
     page.see("was scanned while a dialog was open", "Remove everything from the basket?")
     page.click("Empty the basket")
+    page.click("Orders")
+    page.see_no("was scanned while a dialog was open")
+    page.click("Sale")
     page.click("Resume")
     total_is(page, "$4.35")
     page.see_no("Resume")
@@ -397,8 +400,11 @@ def test_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_lost(page,
     open_counter(page)
     scan(page, cup["barcode"])
     total_is(page, "$1.00")
-    page.click("Orders")
+    scan(page, "ZZZZ-9999")
+    page.see("No product has “ZZZZ-9999”")
+    page.click("Remove ZZZZ-9999")
     scan(page, order["number"])
+    page.see("The basket waits under Sale.")
     page.click("Change")
     total_is(page, "$16.00")
     page.see("Resume")
@@ -410,9 +416,10 @@ def test_an_order_is_changed_at_its_prices_and_no_change_or_basket_is_lost(page,
     total_is(page, "$17.00")
     scan(page, tea["barcode"])
     total_is(page, "$27.00")
+    site.post(f"{path}/payment", {"method": "CARD", "amount": "5.00"})
     page.click("Save the order")
-    page.see(f"{order['number']} is changed")
-    assert site.get(path)["total"] == "27.00"
+    page.see(f"{order['number']} is changed", "remove it with “Change the items” and sell it separately")
+    assert site.get(path)["due"] == "22.00"
 
 
 def test_a_gift_card_is_sold_and_spent_and_store_credit_pays_the_rest(page, site):

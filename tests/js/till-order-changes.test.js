@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isOverdue } from "../../store_manager/web/static/shared/orders/pickup.js";
-import { add, EMPTY, priceBasket, requestOf, setQuantity } from "../../store_manager/web/static/till/basket/basket.js";
+import {
+  add,
+  EMPTY,
+  priceBasket,
+  requestOf,
+  setDiscount,
+  setQuantity,
+} from "../../store_manager/web/static/till/basket/basket.js";
 import { parseDeposit } from "../../store_manager/web/static/till/basket/deposit.js";
 import { estimateFee, priceFee } from "../../store_manager/web/static/till/basket/fee-price.js";
 
@@ -62,6 +69,29 @@ test("the units of an order keep their price when they get or lose a note", () =
     itemsOf(grown).map(({ note }) => note),
     ["A1", null, "C3"],
   );
+});
+
+test("an order's discounts are named only when they change, and a new one comes after them", () => {
+  const plain = basketOf(BIKE, []);
+  const discounts = [{ amount: "1.00", lineId: 0, reason: "Quote", isOfOrder: true }];
+  const ordered = { ...plain, discounts, order: { ...plain.order, discounts } };
+  const request = (basket) => requestOf(basket, priceBasket(basket, SHOP, NOW), 2);
+  const lowered = setDiscount(ordered, 0, { percent: "50", reason: "Late" });
+
+  assert.equal(request(JSON.parse(JSON.stringify(ordered))).discounts, undefined);
+  assert.deepEqual(request(lowered).discounts, [
+    { amount: "1.00", line: 0, reason: "Quote" },
+    { percent: 50, line: 0, reason: "Late" },
+  ]);
+  assert.equal(request(lowered).expected_total, "2.00");
+  assert.equal(request(setDiscount(lowered, 0, null)).discounts, undefined);
+  assert.deepEqual(request({ ...ordered, discounts: [] }).discounts, []);
+});
+
+test("the discount of a line that was added to an order leaves with that line", () => {
+  const grown = add(basketOf(BIKE, []), { product: { ...BIKE, product_id: "bell" } }, NOW);
+  const lowered = setDiscount(grown, 1, { percent: "50", reason: "Late" });
+  assert.deepEqual(setQuantity(lowered, 1, 0, NOW).discounts, []);
 });
 
 test("a fee gets the highest price whose total is not more than the shop keeps", () => {

@@ -299,15 +299,21 @@ async function sendToOrder(till, order, send) {
       throw error;
     }
     const present = await readBasketOfOrder(order.order_id, till);
-    // A new note or a refused change moves the version on, too.
-    if (present.order && contentOf(present.order) === contentOf(order)) {
-      return sendToOrder(till, present.order, send);
+    // A payment, a new note or a refused change moves the version on, too.
+    if (!present.order || contentOf(present.order) !== contentOf(order)) {
+      till.cart.set(present);
+      throw new Mistake(t("order_stale"));
     }
-    till.cart.set(present);
-    throw new Mistake(t("order_stale"));
+    if (present.order.paid !== order.paid) {
+      till.cart.set({ ...till.cart.basket, order: present.order });
+      if (Number(present.order.paid) >= Number(till.cart.total)) {
+        throw new Mistake(t("paid_meanwhile")); // the clerk must see the refund first
+      }
+    }
+    return sendToOrder(till, present.order, send);
   }
 }
 
 /** @param {import("./basket/basket.js").ChangedOrder} order */
-const contentOf = ({ paid, lines }) =>
-  [paid, ...lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note])].join();
+const contentOf = ({ lines, discounts = [] }) =>
+  JSON.stringify([discounts, ...lines.map((line) => [line.product.product_id, line.quantity, line.price, line.note])]);

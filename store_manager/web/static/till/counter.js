@@ -60,6 +60,11 @@ async function install() {
 
 guardDoubleTaps();
 guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
+document.addEventListener("click", ({ target }) => {
+  if (target instanceof Element && target.closest("a[href^='#/']")) {
+    till.dropFailure();
+  }
+});
 await till.open();
 attachEquipment(till);
 await start(

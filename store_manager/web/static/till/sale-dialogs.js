@@ -24,7 +24,7 @@ const USUAL_REASONS = ["damaged", "regular", "price_match"];
 
 /** Without a line, the discount is on the whole basket. @param {Props & {cart?: import("./basket/cart.js").Cart, line?: import("./basket/basket.js").Line}} props */
 export function DiscountDialog({ till, cart = till.cart, line, onClose }) {
-  const present = cart.basket.discounts.find((one) => one.lineId === line?.id);
+  const present = cart.basket.discounts.find((one) => !one.isOfOrder && one.lineId === line?.id);
   const form = useForm({
     kind: present?.amount ? "amount" : "percent",
     value: decimalInput(present?.amount ?? present?.percent),
@@ -32,7 +32,7 @@ export function DiscountDialog({ till, cart = till.cart, line, onClose }) {
   });
   const goods = priceBasket(setDiscount(cart.basket, line?.id, null), till.shop, now()).lines;
   const left = cart.basket.lines.map((one, index) =>
-    line && line.id !== one.id ? 0n : goods[index].total - (line ? 0n : goods[index].discount),
+    line && line.id !== one.id ? 0n : goods[index].total - (line && !cart.basket.order ? 0n : goods[index].discount),
   );
   /** @param {Record<string, any>} values */
   function onSubmit({ kind, value, reason }) {

@@ -7,7 +7,6 @@ import { useLeaveQuestion } from "../ui/leaving.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
-import { setDiscount } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
 import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
@@ -127,7 +126,7 @@ function Basket({ till, open, onFold }) {
   const { order } = basket;
   const slip = slipOf(basket, cart.priced, [], till.places);
   const excess = order?.paid ? toUnits(order.paid, till.places) - cart.priced.total : 0n;
-  const mayDiscount = !order && !cart.isPaying && till.mayAsk("batch_prices");
+  const mayDiscount = !cart.isPaying && till.mayAsk("batch_prices");
   const discountLine = useCallback(
     (/** @type {OpenDialog["line"]} */ line) => open({ name: "discount", line }),
     [open],
@@ -148,8 +147,10 @@ function Basket({ till, open, onFold }) {
     const label = t("discount_for", {
       reason: [line && nameOf(line.product), percent && `${number(percent)}\u00a0%`, reason].filter(Boolean).join(", "),
     });
+    const others = basket.discounts.filter((_, one) => one !== index);
     const remove =
-      !order && iconButton("close", t("remove", { name: label }), () => cart.set(setDiscount(basket, lineId, null)));
+      (!order || mayDiscount) &&
+      iconButton("close", t("remove", { name: label }), () => cart.set({ ...basket, discounts: others }));
     return figure(label, `-${slip.discounts[index].amount}`, remove);
   });
   return h(
@@ -181,7 +182,7 @@ function Basket({ till, open, onFold }) {
       order && Number(order.paid) > 0 && figure(t("already_paid"), String(order.paid)),
       excess > 0n && !cart.isEmpty && figure(t("to_refund"), toDecimal(excess, till.places)),
     ),
-    !order && h(Options, { till, open }),
+    order ? mayDiscount && h("div", { class: "options" }, discountOption(till, open)) : h(Options, { till, open }),
   );
 }
 
@@ -196,10 +197,14 @@ const countArticles = ({ lines, cards }) =>
 const option = (picture, label, applies, run) =>
   h(Action, { key: label, class: "bare", disabled: !applies, run }, icon(picture), label);
 
+/** @param {Till} till @param {(dialog: OpenDialog | null) => void} open */
+const discountOption = ({ cart }, open) =>
+  option("percent", t("discount"), cart.basket.lines.length > 0, () => open({ name: "discount" }));
+
 /** One row, however many actions the shop has. @param {{till: Till, open: (dialog: OpenDialog | null) => void}} props */
 function Options({ till, open }) {
   const { cart } = till;
-  const { lines, customer, note } = cart.basket;
+  const { customer, note } = cart.basket;
   const about = [customer?.name, note].filter(Boolean).join(" · ");
   return h(
     "div",
@@ -211,8 +216,7 @@ function Options({ till, open }) {
         about ? h("span", null, about) : [icon("person"), t("customer")],
       ),
     !cart.isPaying && [
-      till.mayAsk("batch_prices") &&
-        option("percent", t("discount"), lines.length > 0, () => open({ name: "discount" })),
+      till.mayAsk("batch_prices") && discountOption(till, open),
       option("pause", t("park"), !cart.isEmpty, () => till.parking.park().then(() => focusField())),
       rareActions(till, open).length > 0 && option("more", t("more"), true, () => open({ name: "more" })),
     ],

@@ -4,7 +4,7 @@ import { settingsAt } from "../shared/at-location.js";
 import { beep } from "../shared/beep.js";
 import { deviceTill, TILL_KEY, usableTills } from "../shared/device-till.js";
 import { Keystrokes } from "../shared/keystrokes.js";
-import { ROOT } from "../ui/api.js";
+import { call, ROOT } from "../ui/api.js";
 import { money } from "../ui/formats.js";
 import { allLocations, currentLocation, isChain, loadLocations, MAIN } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
@@ -48,6 +48,13 @@ const RETRY_MS = 3000;
 
 /** @param {string} location */
 const findPlace = (location) => allLocations().find((one) => one.location === location);
+
+/** Tell whether the server has an order or a sale with this number. @param {string} code */
+async function isNumberOfOrder(code) {
+  const plain = (/** @type {string} */ number) => number.replace("-", "").toUpperCase();
+  const page = await call("GET", "/orders", { query: { search: code }, quiet: true }).catch(() => null);
+  return Boolean(page?.orders.some(({ number }) => plain(number) === plain(code)));
+}
 
 export class Till {
   changed = () => {
@@ -190,6 +197,13 @@ export class Till {
     this.changed();
   }
 
+  /** Take away the message of a failure, because the clerk has gone on. */
+  dropFailure() {
+    if (this.message.kind === "bad") {
+      this.say("");
+    }
+  }
+
   /** @param {Cart} cart @param {number} entryId @param {string} code */
   onUnknownScan(cart, entryId, code) {
     const { campaign } = this.shop;
@@ -202,14 +216,26 @@ export class Till {
       cart.dismiss(entryId);
       return this.isOnline ? takeScannedQuote(this, code) : this.say(texts("quotes")("not_offline"), "bad");
     }
-    // With a filled basket it is more likely a mistyped SKU, which must stay visible.
     const canOpen = may("get_order") && (this.isOnline || this.lastKnown.hasOrder(code));
-    if (cart === this.cart && cart.isEmpty && isOrderNumber(code) && canOpen) {
-      cart.dismiss(entryId);
-      go("orders", code);
-    } else {
-      this.say(t("not_added", { text: code }), "bad");
+    if (cart === this.cart && isOrderNumber(code) && canOpen) {
+      return this.#openScannedOrder(entryId, code);
     }
+    return this.say(t("not_added", { text: code }), "bad");
+  }
+
+  /** Show the order or sale with this number. The basket stays as it is. @param {number} entryId @param {string} code */
+  async #openScannedOrder(entryId, code) {
+    const { cart } = this;
+    // With a filled basket it may be a mistyped SKU, which must stay visible.
+    if (!cart.isEmpty && !this.lastKnown.hasOrder(code) && !(await isNumberOfOrder(code))) {
+      return this.say(t("not_added", { text: code }), "bad");
+    }
+    cart.dismiss(entryId);
+    if (cart.isPaying) {
+      return this.say(t("finish_payment_first"), "bad");
+    }
+    this.say(cart.isEmpty ? "" : t("basket_waits"));
+    return go("orders", code);
   }
 
   /** Give a basket the code of a promotion. Return why it can't have it. @param {string} typed */

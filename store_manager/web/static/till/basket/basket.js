@@ -21,7 +21,8 @@ import { isMoney } from "./tenders.js";
  * @property {number} [quoteLine] The line of the basket's quote whose price it has. It never has more units than that line.
  * @property {string[]} [orderTaxes] Only for a line of an order that is being changed, which keeps its price and taxes.
  *
- * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string}} Discount
+ * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string, isOfOrder?: boolean}} Discount
+ *   `isOfOrder` marks one that an order had before its change.
  * @typedef {{user_id: string, name: string, email?: string | null, tax_exemption?: string | null, exempt_from?: string | null}} Customer
  * @typedef {{code: string, amount: string}} CardLoad
  *
@@ -31,6 +32,7 @@ import { isMoney } from "./tenders.js";
  * @property {string | undefined} version
  * @property {string} [paid]
  * @property {Line[]} lines
+ * @property {Discount[]} [discounts]
  * @property {Record<string, string>} rates
  * @property {boolean} pricesIncludeTax
  * @property {string[]} exemptFrom
@@ -82,8 +84,10 @@ export const isPlain = ({ lines, cards, discounts, codes, customer, note, pickup
   lines.every((line) => !line.product.open_price);
 
 /** @param {Basket} basket */
-const nextId = (basket) =>
-  1 + Math.max(-1, ...[...basket.lines, ...(basket.order?.lines ?? [])].map((line) => line.id));
+function nextId({ lines, order, discounts }) {
+  const ids = [...lines, ...(order?.lines ?? [])].map((line) => line.id);
+  return 1 + Math.max(-1, ...ids, ...discounts.map(({ lineId }) => lineId ?? -1));
+}
 
 /**
  * Add a product. Pieces with the same price and note share a line, unless it has a discount. Each weighing has its own.
@@ -133,7 +137,7 @@ export function setQuantity(basket, id, quantity, at) {
   const lines = basket.lines
     .map((line) => (line === changed ? { ...line, quantity } : line))
     .filter((line) => line.quantity);
-  const discounts = basket.discounts.filter((discount) => basket.order || quantity || discount.lineId !== id);
+  const discounts = basket.discounts.filter((discount) => discount.isOfOrder || quantity || discount.lineId !== id);
   return changed ? asOrderKeeps({ ...basket, lines, discounts }, changed, at) : basket;
 }
 
@@ -195,17 +199,20 @@ function asOrderKeeps(basket, { product, price: chosen }, at) {
 
 /**
  * Give a line, or without `lineId` the whole basket, this discount or none. Those of lines apply first.
+ * The discounts that an order had stay, and apply before all others.
  * @param {Basket} basket
  * @param {number | undefined} lineId
  * @param {Discount | null} discount
  * @returns {Basket}
  */
 export function setDiscount(basket, lineId, discount) {
-  const others = basket.discounts.filter((one) => one.lineId !== lineId);
+  const kept = basket.discounts.filter((one) => one.isOfOrder);
+  const others = basket.discounts.filter((one) => !one.isOfOrder && one.lineId !== lineId);
   if (!discount) {
-    return { ...basket, discounts: others };
+    return { ...basket, discounts: [...kept, ...others] };
   }
-  return { ...basket, discounts: lineId === undefined ? [...others, discount] : [{ ...discount, lineId }, ...others] };
+  const given = lineId === undefined ? [...others, discount] : [{ ...discount, lineId }, ...others];
+  return { ...basket, discounts: [...kept, ...given] };
 }
 
 /**
@@ -354,9 +361,11 @@ export function requestOf(basket, priced, places, withPrices = false) {
     amount ? [{ amount: toDecimal(amount, places), line, reason: quote?.discount_reason ?? "" }] : [],
   );
   const named = [...ofQuote, ...given];
+  // Without the field, an order keeps its discounts, and that needs no approval.
+  const namesDiscounts = order ? JSON.stringify(discounts) !== JSON.stringify(order.discounts ?? []) : named.length > 0;
   return {
     items,
-    ...(named.length && !order ? { discounts: named } : {}),
+    ...(namesDiscounts ? { discounts: named } : {}),
     ...quoteFields(basket),
     ...priced.asked,
     expected_total: toDecimal(priced.total, places),

@@ -49,6 +49,7 @@ export async function readBasketOfOrder(order_id, till) {
     amount: amount ?? undefined,
     lineId: line ?? undefined,
     reason,
+    isOfOrder: true,
   }));
   const untaxed = order.taxes.filter((tax) => Number(tax.amount) === 0).map((tax) => tax.code);
   // The till knows only today's form of each promotion. If the server gets another total, the clerk is asked.
@@ -64,6 +65,7 @@ export async function readBasketOfOrder(order_id, till) {
       version: versionOf(order),
       paid: order.paid,
       lines,
+      discounts,
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],

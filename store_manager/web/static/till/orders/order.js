@@ -25,6 +25,7 @@ import { icon } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { useLastKnown } from "../offline/known-views.js";
 import { keyFigure, PaneHead, Panes } from "../panes.js";
+import { isQuoteNumber } from "../scan/codes.js";
 import { useScanField } from "../scan/scan-field.js";
 import { arrange, listActions } from "./actions.js";
 import { OrderCards } from "./cards.js";
@@ -67,7 +68,9 @@ export function OrderPage({ till, id, deposit }) {
   const [outcome, setOutcome] = useState(() => takeOutcome(id));
 
   // An exchange takes the scans for its cart. During a payment, they must not lead away.
-  const onText = (/** @type {string} */ typed) => (step ? till.say(t("finish_step"), "bad") : go("orders", typed));
+  const find = (/** @type {string} */ typed) =>
+    isQuoteNumber(typed) ? go("orders", "quotes", typed) : go("orders", typed);
+  const onText = (/** @type {string} */ typed) => (step ? till.say(t("finish_step"), "bad") : find(typed));
   useScanField(till, { label: t("find"), onText });
 
   /** End the step. The order is read again, because a step without a response may have been booked. @param {Outcome | null} ended */
@@ -173,6 +176,7 @@ export function OrderPage({ till, id, deposit }) {
         next && drawAction(next, "large"),
         frequent.map((action) => drawAction(action, "quiet")),
       ),
+      actions.some(({ name }) => name === "change_items") && drawWayToPart(order),
     ];
     const props = { order, onCancel, finish: finish.bind(null, order), previewFee: previewFee.bind(null, till, order) };
     return [
@@ -244,6 +248,12 @@ function drawBalance(order) {
     keyFigure(t(status === "PAID" ? "became_PAID" : "total"), format(total)),
     ofTotal > 0n && note(`${t("paid_back")} ${format(decimalOf(ofTotal))}`),
   ];
+}
+
+/** Tell how a part of the goods can leave while an order is only partly paid. @param {Order} order */
+function drawWayToPart({ lines, paid }) {
+  const units = lines.reduce((count, line) => count + line.quantity, 0);
+  return Number(paid) > 0 && units > 1 && h("p", { class: "soft small" }, t("way_to_part"));
 }
 
 /** @param {Till} till @param {Order} order */

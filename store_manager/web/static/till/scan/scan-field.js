@@ -47,6 +47,7 @@ export async function takeText(till, typed) {
   const readings = till.keys.readings(typed).map((reading) => reading.trim());
   const { onText, onProduct } = till.scanTargets.at(-1) ?? {};
   const text = likeliest(readings);
+  till.dropFailure();
   if (till.onGiftCard && isGiftCardCode(text) && !till.copy.catalogue.identify(text, till.places)) {
     till.onGiftCard(text);
   } else if (onText) {
