@@ -39,7 +39,7 @@ export function priceFee(most, order, quote) {
  * @param {import("../catalogue.js").Product} product
  */
 export function estimateFee(most, order, shop, product) {
-  const lines = [{ id: "fee", product, quantity: 1, price: "1" }];
+  const lines = [{ id: 1, product, quantity: 1, price: "1" }];
   const { taxes, rates } = priceBasket({ ...EMPTY, lines }, shop, new Date());
   const quoted = Object.keys(taxes).map((code) => ({ code, percent: Number(rates[code]), amount: "0" }));
   return priceFee(most, order, { taxes: quoted, prices_include_tax: shop.prices_include_tax, tax_exemption: null });
