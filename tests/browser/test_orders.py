@@ -236,7 +236,28 @@ def test_a_swap_of_weighed_goods_is_finished_after_a_lost_response_and_a_reload(
     assert site.get(f"/orders/{new['order_id']}/address").items() >= address.items()
     page.see_no("was interrupted")
     page.click(f"Replaces items of order {old['number']}")
-    page.see(f"Swapped for order {new['number']}")
+    page.see(f"Swapped for order {new['number']}", f"Moved to order {new['number']}")
+
+    open_order(page, new)
+    page.see(f"Payment from order {old['number']}")
+    page.click("More")
+    page.click("Cancel the order")
+    page.see("To refund: $11.50 (Card)")
+    page.click("Yes, cancel the order")
+    page.see("The order is cancelled.")
+    assert seller.read(new)["entries"][-1]["method"] == "CARD"
+
+    site.patch(f"/orders/{new['order_id']}", {"line_notes": [{"line": 0, "note": "No rind"}]})
+    site.patch(f"/products/{cheese['product_id']}", {"price": "20.00"})
+    page.driver.refresh()
+    page.click("More")
+    page.click("Order again")
+    page.see("Former total", "$12.08", "$24.14", "(No rind)")
+    page.check("order-again")
+    page.click("Save the order")
+    page.see("Take payment of $24.14")
+    again = site.get(f"/orders?user_id={user_id}")["orders"][0]
+    assert (again["note"], again["lines"][0]["note"], again["has_address"]) == ("In one piece", "No rind", True)
 
 
 def test_a_product_finds_its_order_or_comes_back_without_one(page, site, seller):

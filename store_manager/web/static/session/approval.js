@@ -7,10 +7,11 @@ import { Notice } from "../ui/notice.js";
 import { h, useState } from "../ui/preact.js";
 import { session } from "../ui/session.js";
 import { hasText, texts } from "../ui/texts.js";
+import { wishOf } from "./approval-wish.js";
 import { findDevice } from "./entrance.js";
 import { PinPrompt } from "./pins.js";
 
-/** @typedef {{ request: string, summary: string[], answer: (headers: Record<string, string> | null) => void }} Waiting */
+/** @typedef {{ request: string, method: string, path: string, summary: string[], answer: (headers: Record<string, string> | null) => void }} Waiting */
 
 const t = texts("session");
 
@@ -28,8 +29,10 @@ function mayApproveHere({ locations }) {
 /** The place of the dialog. Refused calls wait for it one after the other. */
 export function Approvals() {
   const [queue, setQueue] = useState(/** @type {Waiting[]} */ ([]));
-  hooks.approve = async ({ problem: { approval_request: request } }, { summary = [] }) =>
-    request ? new Promise((answer) => setQueue((waiting) => [...waiting, { request, summary, answer }])) : null;
+  hooks.approve = async ({ problem: { approval_request: request } }, { method, path, summary = [] }) =>
+    request
+      ? new Promise((answer) => setQueue((waiting) => [...waiting, { request, method, path, summary, answer }]))
+      : null;
   const [first] = queue;
   /** @type {Waiting["answer"]} */
   function answer(headers) {
@@ -40,10 +43,11 @@ export function Approvals() {
 }
 
 /** @param {Waiting} props */
-function ApprovalDialog({ request, summary, answer }) {
+function ApprovalDialog({ request, method, path, summary, answer }) {
   const [operation] = request.split(":");
   const approvers = useLoad(async () => (await findDevice(operation))?.staff.filter(mayApproveHere) ?? [], []);
-  const action = t(hasText("session", `approve_${operation}`) ? `approve_${operation}` : "approve_other");
+  const wish = wishOf(operation, { method, path });
+  const action = t(hasText("session", wish) ? wish : "approve_other");
   /** @param {string} staffId @param {string} pin */
   async function onPin(staffId, pin) {
     const body = { request, staff_id: staffId, pin };

@@ -246,7 +246,8 @@ function Parked({ till }) {
     return null;
   }
   const buttons = till.parking.baskets.map(({ id, at, basket, total }) => {
-    const about = basket.customer?.name ?? basket.lines[0]?.product.name ?? t("GIFT_CARD");
+    const name = basket.customer?.name ?? basket.lines[0]?.product.name ?? t("GIFT_CARD");
+    const about = basket.order ? t("changing", { number: basket.order.number }) : name;
     const run = () => till.parking.resume(id).then(() => focusField());
     return h(Action, { key: id, class: "quiet", run }, t("resume", { time: time(at), about, total: money(total) }));
   });

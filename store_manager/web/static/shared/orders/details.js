@@ -16,6 +16,7 @@ import { GiftReceipt, PaperChoice, printReceipt } from "./printing.js";
 import { isOpen, lateMark, Readiness } from "./readiness.js";
 import { excessIn, zeroPayment } from "./refunds.js";
 import { SwapLinks } from "./swap-links.js";
+import { swappedWith } from "./swaps.js";
 
 /** @import { Schema } from "../../ui/api.js" */
 /** @import { Line, Order } from "./refunds.js" */
@@ -121,6 +122,16 @@ function drawTotals(order) {
 const drawExcess = (excess) =>
   excess > 0n && h("span", { class: "small" }, texts("payment")("excess_of", { amount: moneyOf(excess) }));
 
+/** The store credit of a swap only carries money between its orders. @param {Schema<"OrderEntry">} entry */
+function nameEntry(entry) {
+  const number = swappedWith(entry);
+  if (number) {
+    return t(entry.kind === "PAYMENT" ? "paid_from_order" : "moved_to_order", { number });
+  }
+  const parts = [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference];
+  return parts.filter(Boolean).join(" · ");
+}
+
 /** @param {{ order: Order }} props */
 function Entries({ order }) {
   const { order_id, entries, currency } = order;
@@ -136,11 +147,7 @@ function Entries({ order }) {
     h(
       "div",
       { class: "order-summary" },
-      entry === zeroPayment(order)
-        ? t("final_receipt")
-        : [t(`entry_${entry.kind}`), methodName(entry.method), !entry.changes_card && entry.reference]
-            .filter(Boolean)
-            .join(" · "),
+      entry === zeroPayment(order) ? t("final_receipt") : nameEntry(entry),
       drawExcess(excessIn(order, entry, places())),
       entry.kind === "REFUND" &&
         Number(entry.rounding) !== 0 &&

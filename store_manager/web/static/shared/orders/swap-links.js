@@ -1,12 +1,11 @@
 // Leads from each order of a swap to the other.
 
-import { call } from "../../ui/api.js";
 import { useLoad } from "../../ui/loading.js";
 import { h } from "../../ui/preact.js";
 import { href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { statusMark } from "./labels.js";
-import { listSwapped } from "./swaps.js";
+import { findOrder, listSwapped } from "./swaps.js";
 
 const t = texts("orders");
 
@@ -20,7 +19,6 @@ export function SwapLinks({ order, view }) {
 
 /** It is plain text until the other order is found. @param {{ label: string, number: string, view: string }} props */
 function SwapLink({ label, number, view }) {
-  const { data } = useLoad(() => call("GET", "/orders", { query: { search: number }, quiet: true }), [number]);
-  const other = data?.orders.find((one) => one.number === number);
+  const other = useLoad(() => findOrder(number), [number]).data;
   return other ? h("a", { href: href(view, other.order_id) }, label, " ", statusMark(other)) : h("p", null, label);
 }

@@ -4,12 +4,12 @@ import { listCorrections } from "../../shared/orders/corrections.js";
 import { isSale, places } from "../../shared/orders/labels.js";
 import { printOrder, printReceipt } from "../../shared/orders/printing.js";
 import { inUnits, refundable, unitsToReturn } from "../../shared/orders/refunds.js";
-import { callOnce, versionOf } from "../../ui/api.js";
+import { versionOf } from "../../ui/api.js";
 import { money } from "../../ui/formats.js";
 import { worksAt } from "../../ui/locations.js";
-import { go } from "../../ui/routes.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
+import { orderAgain } from "./repeat.js";
 import { correctableEntries } from "./steps.js";
 
 /**
@@ -25,12 +25,6 @@ const NEXT_STEPS = ["pay", "hand_over", "return"];
 const FREQUENT = ["change_items", "print_order", "exchange", "swap", "print_receipt"];
 const MAX_FREQUENT = 2;
 
-/** @param {Order} order */
-async function repeat({ order_id }) {
-  const repeated = await callOnce("POST", "/orders/{order_id}/repeat", { path: { order_id } });
-  go("orders", repeated.order_id);
-}
-
 /** Return the allowed actions, the likeliest first. @param {Till} till @param {Order} order @param {(step: Step) => void} begin @returns {OrderAction[]} */
 export function listActions(till, order, begin) {
   const { order_id, status, lines, entries } = order;
@@ -43,6 +37,7 @@ export function listActions(till, order, begin) {
   const hasGoodsOut = lines.some((line) => unitsToReturn(inUnits(line)) > 0);
   const hasMoneyLeft = isSold && Number(order.paid) > 0 && refundable(order, places()) > 0n;
   const hasReceipt = isSold && lines.length > 0 && entries.length > 0;
+  const mayRepeat = may("repeat_order") && may("quote_order") && may("place_order");
   const copy = entries.some((entry) => entry.till); // a till has offered the original
   /** @param {Step} name */
   const step = (name) => ({ name, label: t(`step_${name}`, { due: money(order.due) }), run: () => begin(name) });
@@ -63,7 +58,7 @@ export function listActions(till, order, begin) {
     ...(isOwn ? listCorrections(order, till.mayAsk("set_customer")).map(step) : []),
     hasMoneyLeft && till.mayAsk("return_items") && step("refund"),
     isOwn && correctableEntries(order).length > 0 && till.mayAsk("correct_payment") && step("correct"),
-    isOver && isHere && lines.length > 0 && may("repeat_order") && action("repeat", () => repeat(order)),
+    isOver && isHere && lines.length > 0 && mayRepeat && action("repeat", () => orderAgain(till, order)),
     isOpen && till.mayAsk("give_up_items") && step("cancel"),
   ];
   return actions.filter((one) => one !== false);

@@ -14,7 +14,8 @@ import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { sendItems } from "../checkout.js";
 import { carryOutcome, outcomeOf } from "./outcome.js";
-import { refundMethodField, usePayback } from "./steps.js";
+import { RefundMethod } from "./refund-method.js";
+import { usePayback } from "./steps.js";
 
 /** @import { Order } from "../../shared/orders/refunds.js" */
 /** @typedef {{ till: import("../till.js").Till, changed: import("../basket/basket.js").ChangedOrder, total: string, onClose: () => void }} Props */
@@ -91,6 +92,6 @@ function ExcessForm({ till, changed, order, onClose, ...first }) {
       [t("deposit_so_far"), money(order.paid)],
       [t("new_total"), money(total), true],
     ]),
-    refund > 0n && refundMethodField(),
+    refund > 0n && h(RefundMethod, { order, form }),
   );
 }

@@ -34,7 +34,8 @@ import { confirmShortages, sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { drawOutcome, moneyToGive, outcomeOf } from "./outcome.js";
 import { OrderPayment } from "./payment.js";
-import { refundMethodField, summaryOf, usePayback } from "./steps.js";
+import { RefundMethod } from "./refund-method.js";
+import { summaryOf, usePayback } from "./steps.js";
 import { chosenUnits, contentsOf, namedLine, UnitFields, withOpenPacks } from "./units.js";
 
 /** @import { Values } from "../../ui/form.js" */
@@ -272,7 +273,7 @@ export function Exchange({ till, order, onEnd }) {
       h(Rewards, { till, cart }),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
       values,
-      due < 0n && refundMethodField(),
+      due < 0n && h(RefundMethod, { order, form }),
     ),
     isDiscounting && h(DiscountDialog, { till, cart, onClose: () => setDiscounting(false) }),
   ]);

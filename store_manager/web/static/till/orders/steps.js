@@ -37,6 +37,7 @@ import { h, useState } from "../../ui/preact.js";
 import { may } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 import { keepFee, planFee } from "./fee.js";
+import { RefundMethod } from "./refund-method.js";
 import { keptForPoints } from "./spent-points.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPacks } from "./units.js";
 
@@ -54,15 +55,6 @@ import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields, withOpenPac
  */
 
 const t = texts("orders");
-
-/** The choice of how money goes back. An empty value means the way it was paid. */
-export const refundMethodField = () =>
-  h(Field, {
-    name: "method",
-    label: t("refund_method"),
-    kind: "select",
-    options: [["", t("as_paid")], ...methodOptions("CASH", "CARD", ...ownMethods(), "STORE_CREDIT")],
-  });
 
 /**
  * Say what will be paid back by which method, and what is kept for spent points: as `sentences` and as a `notice`.
@@ -201,7 +193,7 @@ export function Return({ order, till, location, finish, onCancel }) {
     },
     h(UnitFields, { order: opened, form, available: unitsToReturn, opensPacks: true }),
     h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
-    refundMethodField(),
+    h(RefundMethod, { order, form }),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
   );
 }
@@ -224,7 +216,7 @@ export function Refund({ order, till, location, finish, onCancel }) {
     Form,
     { form, submit: t("refund_now"), onSubmit, onCancel, keypad: "decimal", summary: payback.notice },
     h(Field, { name: "refund", label: t("amount"), kind: "money", required: true, ...limits }),
-    refundMethodField(),
+    h(RefundMethod, { order, form }),
     h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
   );
 }
@@ -293,7 +285,7 @@ export function Cancellation({ order, till, previewFee, finish, onCancel }) {
         max: order.paid,
         hint: fee < typedFee ? t("fee_nearest", { fee: moneyOf(fee) }) : t("fee_hint", { paid: money(order.paid) }),
       }),
-    Number(order.paid) > 0 && refundMethodField(),
+    Number(order.paid) > 0 && h(RefundMethod, { order, form }),
   );
 }
 

@@ -17,7 +17,8 @@ import { useScanField } from "../scan/scan-field.js";
 import { sendAllowingShort } from "../shortages.js";
 import { ExchangeDiscount, useSavingWhile } from "./exchange-discount.js";
 import { contentsOfCart, drawCart, nameGoods, nameTotal, requireGoods, useCustomerOf, withTiles } from "./goods.js";
-import { refundMethodField, summaryOf, usePayback } from "./steps.js";
+import { RefundMethod } from "./refund-method.js";
+import { summaryOf, usePayback } from "./steps.js";
 import { showEnd, showTop } from "./swap-outcome.js";
 import { planSwap, runSwap } from "./swap-steps.js";
 import { chosenUnits, contentsOf, namedLine, typedUnits, UnitFields } from "./units.js";
@@ -125,7 +126,7 @@ export function Swap({ till, order, onLeave }) {
       h("h3", null, t("goes_out")),
       drawCart(till, cart, "scan_new"),
       h(ExchangeDiscount, { till, cart, chosen, credit, onOpen: () => setDiscounting(true) }),
-      hasMethod && !cart.isEmpty && refundMethodField(),
+      hasMethod && !cart.isEmpty && h(RefundMethod, { order, form }),
       figures([
         [nameTotal(cart, "new_value"), money(cart.total)],
         [t("swap_value"), moneyOf(-credit)],

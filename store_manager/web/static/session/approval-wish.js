@@ -1,0 +1,11 @@
+// Names what a colleague is asked to approve.
+
+/** These calls need the right to another operation, whose text would mislead. @type {Record<string, string | undefined>} */
+const WISHES = {
+  "batch_prices PUT /orders/{order_id}/customer": "pass_on_prices",
+  "return_items PATCH /orders/{order_id}": "overwrite_note",
+};
+
+/** Return the name of the text. @param {string} operation What the role lacks. @param {{ method: string, path: string }} call */
+export const wishOf = (operation, { method, path }) =>
+  `approve_${WISHES[`${operation} ${method} ${path}`] ?? operation}`;
