@@ -214,6 +214,29 @@ def test_a_delivery_says_for_whom_to_put_goods_aside_and_the_till_shows_the_read
     )
 
 
+def test_the_till_names_who_has_reserved_the_last_unit_and_leads_to_a_customers_orders(page, site):
+    tote = site.product(1)
+    zoe = site.post("/users", {"name": f"Zoe {tote['sku']}"})
+    open_counter(page)
+    ready = site.post("/orders", {"items": items(tote), "user_id": zoe["user_id"]})
+    waiting = site.post("/orders", {"items": items(tote), "user_id": zoe["user_id"], "allow_short": True})
+    scan(page, tote["barcode"])
+    page.click("Pay")
+    page.see(f"Reserved for {zoe['name']} ({ready['number']}).", "this order has to wait")
+    page.check("reserved-goods")
+    page.click("Cancel")
+
+    page.click("Customer")
+    page.fill("Customer\u2019s name", zoe["name"])
+    page.click(zoe["name"])
+    page.see("2 open orders", ready["number"], waiting["number"])
+    page.check("customer-orders")
+    page.click("Done")
+    page.click("2 open orders")
+    page.click(waiting["number"])
+    page.see(f"Waiting for: 1 \u00d7 {tote['name']}")
+
+
 def test_archiving_warns_of_an_open_order_and_its_goods_can_still_be_received(page, site):
     mower = site.product(0)
     order = site.post("/orders", {"items": items(mower, 1), "allow_short": True})

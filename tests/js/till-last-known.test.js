@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LastKnown } from "../../store_manager/web/static/till/offline/last-known.js";
+import { findHolders } from "../../store_manager/web/static/till/orders/holders.js";
 
 function table() {
   const rows = new Map();
@@ -100,6 +101,41 @@ test("an order is not counted as ready while it has untracked goods to hand over
     counts.push(known.readyCount);
   }
   assert.deepEqual(counts, [0, 1, 1, 1, 1]);
+});
+
+test("a question gets the present orders, and none while the server is away", async () => {
+  const { server, open } = shop();
+  const known = await open();
+  await known.refresh();
+  server.orders.push(order("2", "PAID", "0.00"));
+  assert.equal((await known.readOrdersNow()).length, 2);
+  server.isAway = true;
+  assert.deepEqual([await known.readOrdersNow(), known.orders.orders.length], [undefined, 2]);
+});
+
+test("units are reserved for the orders that have yet to get them, and do not wait for all of them", async () => {
+  const { server, open } = shop();
+  const sixPack = { product_id: "pack", pack_of: "tea", pack_units: 6, quantity: 1 };
+  const cases = [
+    ["ready", {}],
+    ["handed over", { handed_over: 1, given_up: 1 }],
+    ["other goods", { product_id: "cup" }],
+    ["waits for a cup", {}, { product_id: "cup", quantity: 2 }],
+    ["has half a pack", sixPack, { product_id: "tea", quantity: 3 }],
+    ["has no tea", {}, { product_id: "tea", quantity: 2 }],
+  ];
+  server.orders = cases.map(([id, line, lacking], index) => ({
+    ...order(id, "PAID", "0.00"),
+    created_at: `2026-03-0${index + 1}T10:00:00Z`,
+    waiting: Boolean(lacking),
+    lines: [{ product_id: "tea", quantity: 2, handed_over: 0, given_up: 0, ...line }],
+  }));
+  const readLacking = async ({ order_id }) => [cases.find(([id]) => id === order_id)[2]];
+  const holders = await findHolders(await (await open()).readOrdersNow(), "tea", readLacking);
+  assert.deepEqual(
+    holders.map((one) => one.order_id),
+    ["has half a pack", "waits for a cup", "ready"],
+  );
 });
 
 test("signing out deletes the orders, also during a refresh", async () => {

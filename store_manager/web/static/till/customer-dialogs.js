@@ -14,6 +14,7 @@ import { texts } from "../ui/texts.js";
 import { AccountLine } from "./account.js";
 import { parseDeposit } from "./basket/deposit.js";
 import { basketAt, keepForPickUp } from "./checkout.js";
+import { OpenOrderLinks } from "./customer-orders.js";
 import { iconButton } from "./icons.js";
 import { useOrderAddress } from "./order-address.js";
 import { describeShortages } from "./shortages.js";
@@ -88,6 +89,7 @@ export function CustomerDialog({ till, onClose }) {
         "div",
         { class: "stack" },
         choice.chooser,
+        customer && h(OpenOrderLinks, { till, userId: customer.user_id }),
         customer && h(AccountLine, { till, userId: customer.user_id, onServed: onClose }),
         noteField(cart),
         h("div", { class: "buttons" }, h(Action, { key: choice.text, run: finish }, t("done"))),

@@ -12,6 +12,7 @@ import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
 import { needsApproval, prepare, saveOrder, sell } from "./checkout.js";
 import { CustomerDialog, CustomerOrderDialog } from "./customer-dialogs.js";
+import { OpenOrdersHint } from "./customer-orders.js";
 import { icon, iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
@@ -175,6 +176,10 @@ function Basket({ till, open, onFold }) {
     h(
       "div",
       { class: "sums" },
+      basket.customer &&
+        !order &&
+        !cart.isPaying &&
+        h(OpenOrdersHint, { till, userId: basket.customer.user_id, onOpen: () => open({ name: "customer" }) }),
       h(Rewards, { till }),
       h(QuoteFigure, { till }),
       discounts,

@@ -2,7 +2,8 @@
 
 import { dateTime } from "../../ui/formats.js";
 import { Empty } from "../../ui/notice.js";
-import { h, useEffect } from "../../ui/preact.js";
+import { h, useEffect, useState } from "../../ui/preact.js";
+import { mustSignIn } from "../../ui/session.js";
 import { texts } from "../../ui/texts.js";
 
 /** @import {Till} from "../till.js" */
@@ -18,6 +19,19 @@ export const knownAt = (at) =>
     " ",
     dateTime(at),
   );
+
+/** Return the known orders if the caller may see them, and draw again when they change. @param {Till} till */
+export function useKnownOrders(till) {
+  const { lastKnown } = till;
+  const [, setDrawnOrders] = useState(lastKnown.orders);
+  useEffect(() => {
+    const redraw = () => setDrawnOrders(lastKnown.orders);
+    lastKnown.listeners.add(redraw);
+    redraw();
+    return () => void lastKnown.listeners.delete(redraw);
+  }, []);
+  return till.may("list_orders") && !mustSignIn() ? lastKnown.orders : undefined;
+}
 
 export const nothingKnown = (text = t("needs_server")) => h(Empty, { title: t("nothing_known"), text });
 

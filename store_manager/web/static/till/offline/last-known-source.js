@@ -6,7 +6,7 @@ const PAGE = 100;
 export const MAX_LOW = 50;
 
 /** Nobody waits for these reads, so a slow one does not make the till offline. @template T @param {Promise<T>} request */
-const unlessFailed = (request) =>
+export const unlessFailed = (request) =>
   request.catch((error) =>
     error instanceof Refused || error instanceof Unanswered ? undefined : Promise.reject(error),
   );

@@ -33,19 +33,14 @@ const STOCK_PAGES_AT_ONCE = 5;
 /** @param {Schema<"Order"> | Schema<"OrderSummary">} order */
 function summaryOf(order) {
   const { order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name } = order;
-  const { currency, total, paid, due, refunded, has_address } = order;
-  const lines = order.lines.map(({ name, unit, quantity, handed_over, given_up, tracked, card_id }) => ({
-    name,
-    unit,
-    quantity,
-    handed_over,
-    given_up,
-    tracked,
-    card_id,
-  }));
+  const { currency, total, paid, due, refunded, has_address, user_id } = order;
+  const lines = order.lines.map((line) => {
+    const { product_id, pack_of, pack_units, name, unit, quantity, handed_over, given_up, tracked, card_id } = line;
+    return { product_id, pack_of, pack_units, name, unit, quantity, handed_over, given_up, tracked, card_id };
+  });
   return {
     ...{ order_id, number, reference, status, location, created_at, pickup_at, waiting, customer_name },
-    ...{ currency, total, paid, due, refunded, has_address, lines },
+    ...{ currency, total, paid, due, refunded, has_address, user_id, lines },
   };
 }
 
@@ -124,10 +119,19 @@ export class LastKnown {
   }
 
   async #refreshOrders() {
-    const stamp = this.#source.stamp();
-    if (this.orders && Math.abs(stamp.at - this.#ordersAskedAt) < ORDERS_MS) {
-      return;
+    if (!this.orders || Math.abs(this.#source.stamp().at - this.#ordersAskedAt) >= ORDERS_MS) {
+      await this.#readOrders();
     }
+  }
+
+  /** Read the orders even if they are not due. Return them, or nothing if the server did not tell. */
+  readOrdersNow() {
+    this.#generation += 1;
+    return this.#readOrders();
+  }
+
+  async #readOrders() {
+    const stamp = this.#source.stamp();
     const generation = this.#generation;
     /** @type {Map<string, KnownOrder>} */
     const found = new Map();
@@ -138,7 +142,7 @@ export class LastKnown {
       do {
         const page = await this.#source.readOrders(status, cursor);
         if (!page || generation !== this.#generation) {
-          return;
+          return undefined;
         }
         for (const order of page.orders) {
           found.set(order.order_id, summaryOf(order));
@@ -148,7 +152,9 @@ export class LastKnown {
       isPartial ||= Boolean(cursor);
     }
     this.#ordersAskedAt = stamp.at;
-    await this.#keepOrders({ ...stamp, orders: [...found.values()], isPartial });
+    const orders = [...found.values()];
+    await this.#keepOrders({ ...stamp, orders, isPartial });
+    return orders;
   }
 
   async #refreshStock() {

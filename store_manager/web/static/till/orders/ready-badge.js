@@ -1,7 +1,8 @@
 // Counts on the tab Orders how many orders can be picked up here.
 
-import { h, useEffect, useState } from "../../ui/preact.js";
+import { h } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
+import { useKnownOrders } from "../offline/known-views.js";
 
 const MAX_COUNTED = 20;
 
@@ -10,16 +11,9 @@ export const READY_BADGE_ID = "ready-orders";
 
 /** @param {{ till: import("../till.js").Till }} props */
 export function ReadyBadge({ till }) {
-  const { lastKnown } = till;
-  const [, setDrawnOrders] = useState(lastKnown.orders);
-  useEffect(() => {
-    const redraw = () => setDrawnOrders(lastKnown.orders);
-    lastKnown.listeners.add(redraw);
-    redraw();
-    return () => void lastKnown.listeners.delete(redraw);
-  }, []);
-  const ready = till.may("list_orders") ? lastKnown.readyCount : 0;
-  const hasMore = ready > MAX_COUNTED || lastKnown.orders?.isPartial;
+  const known = useKnownOrders(till);
+  const ready = known ? till.lastKnown.readyCount : 0;
+  const hasMore = ready > MAX_COUNTED || known?.isPartial;
   const count = ready ? `${Math.min(ready, MAX_COUNTED)}${hasMore ? "+" : ""}` : "";
   const title = count && texts("put-aside")("ready_count", { number: count });
   return h("span", {
