@@ -70,4 +70,5 @@ _BY_STEP: dict[tuple[str, Step], str] = {
 def step_error(order: Order, step: Step) -> OrderStateConflict:
     """Return the error for a step that the order's status does not allow."""
     status = order.head.status
-    return OrderStateConflict(_FOR_EVERY_STEP.get(status) or _BY_STEP[status, step], order_status=status)
+    message = _FOR_EVERY_STEP.get(status) or _BY_STEP.get((status, step), f"The order is {status}.")
+    return OrderStateConflict(message, order_status=status)

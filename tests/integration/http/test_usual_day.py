@@ -125,6 +125,20 @@ def test_an_order_is_placed_changed_paid_handed_over_and_repeated(api, mug, jane
     assert read(api, f"/orders?user_id={jane['user_id']}", "orders", "status") == [("CANCELLED",), ("FULFILLED",)]
 
 
+def test_an_order_gets_an_address_and_shrinks_below_its_deposit(api, mug, jane):
+    order = api.place(one(mug, quantity=3), user_id=jane["user_id"])
+    api.on(order, "address", "PUT", name="Jane Roy", street="5, rue Émile", city="Lévis")
+    assert api.on(order, "address", "GET")["street"] == "5, rue Émile"
+    assert read(api, f"/users/{jane['user_id']}/addresses", "addresses", "city") == [("Lévis",)]
+    assert api.on(order, "address", "DELETE")["has_address"] is False
+
+    api.on(order, "payment", method="CARD", amount="20.00")
+    shrunk = api.on(order, "changes", items=[one(mug)], refund="8.00")
+    assert (pick(shrunk, "status paid_back"), stock_of(mug)) == (("PAID", "8.00"), (10, 1))
+    with with_settings(api.app, smtp_host="127.0.0.1", smtp_from=SENDER):
+        assert pick(api.on(order, "ready-mails"), "kind to") == ("ORDER_READY", jane["email"])
+
+
 def test_a_basket_is_quoted_sold_documented_returned_and_exchanged(api, mug, jane):
     basket = {"items": [one(mug, quantity=3)], "user_id": jane["user_id"]}
     assert api.post("/orders/quote", basket)["total"] == "36.00"

@@ -122,7 +122,7 @@ def test_a_table_has_the_columns_and_cells_that_it_always_had(api):
     order = api.on(api.sell(item, user_id=new_customer(api)), "returns", items=[one(item)], note="Torn")
     [row] = rows_of(api.app.test_client().get(f"/orders?ids={order['order_id']}", headers=CSV))
     assert list(row)[-7:] == ["location", "reference", "paid", "due", "lines.note", "waiting", "has_address"]
-    assert len(row) == 34
+    assert len(row) == 35
     assert row["returns"] == f"{order['returns'][0]['at']} 10.37 Torn {item['product_id']} 1 True"
     assert api.app.test_client().get("/sales/flagged", headers=CSV).text.split()[0].endswith("reviews,reference")
 
