@@ -136,7 +136,8 @@ def test_an_order_gets_an_address_and_shrinks_below_its_deposit(api, mug, jane):
     shrunk = api.on(order, "changes", items=[one(mug)], refund="8.00")
     assert (pick(shrunk, "status paid_back"), stock_of(mug)) == (("PAID", "8.00"), (10, 1))
     with with_settings(api.app, smtp_host="127.0.0.1", smtp_from=SENDER):
-        assert pick(api.on(order, "ready-mails"), "kind to") == ("ORDER_READY", jane["email"])
+        mail = api.on(order, "ready-mails", status=202)
+    assert pick(mail, "kind to") == ("ORDER_READY", jane["email"])
 
 
 def test_a_basket_is_quoted_sold_documented_returned_and_exchanged(api, mug, jane):
