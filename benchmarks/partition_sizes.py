@@ -72,7 +72,8 @@ def _directory(table: listing_rows.ListingTable) -> Bound:
 _MONTH_OF_CHANGES = 31 * PROCESSES_A_DAY * busy_days.QUIET_CHANGES // change_rows.SHARDS
 
 BOUNDS = {
-    **dict.fromkeys(("products", "users", "claims", "order_numbers", "order_addresses"), Bound(2, "one key")),
+    **dict.fromkeys(("products", "users", "claims", "order_numbers"), Bound(2, "one key")),
+    "order_addresses": Bound(2, "an address and the one that replaces it", 2000),
     **dict.fromkeys(
         ("leases", "recovery_marks", "store_facts", "repairs", "backup_chains"), Bound(1, "one key", 10_000)
     ),

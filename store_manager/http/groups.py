@@ -13,7 +13,7 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "stocks": ("Units on hand, reserved and available, and their movements", ("stocks",)),
     "orders": ("Orders, from reservation to hand-over", ("orders", "addresses")),
     "sales": ("Sales in one request, exchanges, returns and receipts", ("sales", "receipts")),
-    "invoices": ("Invoices, credit notes and quotes", ("invoices",)),
+    "invoices": ("Invoices, credit notes and quotes", ("invoices", "quotes")),
     "tills": ("Tills, their shifts, printers and cash drawers", ("tills", "printers")),
     "gift-cards": ("Gift cards and store credit", ("gift-cards",)),
     "promotions": ("Savings that the till gives by itself", ("promotions",)),

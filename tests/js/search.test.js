@@ -10,7 +10,11 @@ const areas = readdirSync(folder)
   .filter((name) => name.endsWith(".fr.json"))
   .map((name) => [name.split(".")[0], JSON.parse(readFileSync(new URL(name, folder), "utf-8"))]);
 const textContent = JSON.stringify(Object.fromEntries(areas));
-globalThis.document = { getElementById: () => ({ textContent }), documentElement: { lang: "fr" } };
+globalThis.document = {
+  getElementById: () => ({ textContent }),
+  documentElement: { lang: "fr" },
+  addEventListener: () => {},
+};
 const { findAll } = await import("../../store_manager/web/static/office/search/answer.js");
 const { loadSession } = await import("../../store_manager/web/static/ui/session.js");
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
 from store_manager.dao import conditional
+from store_manager.dao import order_addresses as address_rows
 from store_manager.dao import orders as order_rows
 from store_manager.dao import products as product_rows
 from store_manager.models.claims import ResourceState
@@ -65,9 +66,10 @@ class MemoryStore:
         planted.setattr(change_plans, "make_edit", lambda _change, _former_id, write: write(None))
         planted.setattr(lifecycle, "CONCURRENT_CHANGE_WAIT", timedelta(-1))
         planted.setattr(conditional, "FIRST_PAUSE_S", 0.0)
-        for name in ("change_status", "add_handover", "change_lines", "fence", "mark_settled"):
+        for name in ("change_status", "add_handover", "begin_increase", "change_lines", "fence", "mark_settled"):
             planted.setattr(order_rows, name, self.on_version(getattr(order_rows, name)))
         planted.setattr(order_rows, "find", lambda order_id, **_: self.orders.get(order_id))
+        planted.setattr(address_rows, "list_all", lambda _: [])
         planted.setattr(product_rows, "find_many", self.find_products)
         planted.setattr(reservations, "_run_operations", self.change_stocks)
         planted.setattr(balances, "find_last_movement", self.find_last_movement)

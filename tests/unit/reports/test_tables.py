@@ -153,6 +153,8 @@ def test_swagger_says_which_calls_answer_csv(client: Any) -> None:
         "/stocks/{product_id}/locations",
         "/mails",
         "/invoices",
+        "/quotes",
+        "/users/{user_id}/addresses",
         "/restore/report",
         "/reorder-suggestions",
         "/locations",
