@@ -43,7 +43,7 @@ def test_a_search_opens_the_operations_that_have_all_words_also_those_of_the_sho
     page.wait(lambda: list_shown(page) == ["POST /batches/customers"], "a closed group")
     search(page, "PATCH /users/df71e4f9-a9d3-4480-80a7-70e8de2840dc/account/pay", [CORRECT_PAYMENT])
 
-    search(page, "Webshop delete", ["DELETE /orders/{order_id}"])
+    search(page, "Webshop delete", ["DELETE /orders/{order_id}", "DELETE /orders/{order_id}/address"])
 
     search(page, "product unicorn", [])
     page.see("No operation has all of these words")
