@@ -31,7 +31,7 @@ import { PromotionsCopy } from "./offline/promotions-copy.js";
 import { keepRecords } from "./offline/record-keeping.js";
 import { Database } from "./offline/storage.js";
 import { Swaps } from "./offline/swaps.js";
-import { isOrderNumber, isQuoteNumber } from "./scan/codes.js";
+import { identityOfOrderNumber, isOrderNumber, isQuoteNumber } from "./scan/codes.js";
 
 /**
  * @import {Schema} from "../ui/api.js"
@@ -51,9 +51,8 @@ const findPlace = (location) => allLocations().find((one) => one.location === lo
 
 /** Tell whether the server has an order or a sale with this number. @param {string} code */
 async function isNumberOfOrder(code) {
-  const plain = (/** @type {string} */ number) => number.replace("-", "").toUpperCase();
   const page = await call("GET", "/orders", { query: { search: code }, quiet: true }).catch(() => null);
-  return Boolean(page?.orders.some(({ number }) => plain(number) === plain(code)));
+  return Boolean(page?.orders.some(({ number }) => identityOfOrderNumber(number) === identityOfOrderNumber(code)));
 }
 
 export class Till {

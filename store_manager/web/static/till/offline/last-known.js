@@ -4,6 +4,7 @@
 // Nothing here redraws the till or is read for a scan.
 
 import { listUntracked } from "../../shared/orders/untracked.js";
+import { identityOfOrderNumber } from "../scan/codes.js";
 
 /**
  * @import {Schema} from "../../ui/api.js"
@@ -86,8 +87,8 @@ export class LastKnown {
 
   /** @param {string} typed A number, with or without its hyphen. */
   hasOrder(typed) {
-    const plain = (/** @type {string} */ number) => number.replace("-", "").toUpperCase();
-    return Boolean(this.orders?.orders.some(({ number }) => plain(number) === plain(typed)));
+    const wanted = identityOfOrderNumber(typed);
+    return Boolean(this.orders?.orders.some(({ number }) => identityOfOrderNumber(number) === wanted));
   }
 
   /** @returns {Promise<KnownLow | undefined>} */

@@ -123,6 +123,9 @@ export function readCount(text) {
 /** @param {string} text */
 export const isOrderNumber = (text) => /^([0-9A-Z]{4}-[0-9A-Z]{4}|(?=.*\d)(?=.*[A-Z])[0-9A-Z]{8})$/i.test(text);
 
+/** Return an order's number in the form in which two of them are compared. @param {string} number */
+export const identityOfOrderNumber = (number) => number.replace("-", "").toUpperCase();
+
 /** A word of nine letters that begins with Q is no number. @param {string} text */
 export const isQuoteNumber = (text) => /^(?=.*[\d-])Q[ -]?[0-9A-Z]{4}[ -]?[0-9A-Z]{4}$/i.test(text.trim());
 
