@@ -12,6 +12,9 @@ from store_manager.models.parties import detail
 ERASURE_MARK = ("erasure_begun_at", "erasure_begun_by")
 """The columns that are set while an erasure is unfinished."""
 
+MAX_GROUP_LENGTH = 40
+"""The most characters in the name of a customer group."""
+
 
 class User(UniqueModel):
     """A customer. Serves: read by id. Owned by LWT on `version`.
@@ -65,6 +68,15 @@ class User(UniqueModel):
     country = detail("country")
     tax_number = detail("tax_number")
     business_number = detail("business_number")
+    customer_group = writable(
+        columns.Text(),
+        "The group whose prices the customer gets; null for none. Letter case, accents and spaces make no difference. "
+        "Only a caller who may change prices can set, change or remove it",
+        example="Trade",
+        minLength=1,
+        maxLength=MAX_GROUP_LENGTH,
+        **RARELY_SET,
+    )
     web_shop = hidden(columns.Text())
     """The normalized name of the key with the role `webshop` that has created the customer.
 
