@@ -82,6 +82,13 @@ class User(UniqueModel):
 
     It outlasts an erasure, so that the web shop gets the event of that.
     """
+    note = hidden(columns.Text())
+    """What the staff should know when they serve the customer. It may hold health data.
+
+    So only its own operations show it (`store_manager.services.customers.notes`).
+    """
+    note_version = hidden(columns.BigInt())
+    """The `version` at which the note was last written or deleted. A change of another column does not outdate it."""
     pending_email = hidden(columns.Text())
     erasure_begun_at = hidden(columns.DateTime())
     erasure_begun_by = hidden(columns.Text())

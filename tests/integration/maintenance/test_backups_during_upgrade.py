@@ -60,7 +60,7 @@ WAITING_FOR_1_5 = {
     "payment_references": {"term", "user_id"},
     "products": {"former_skus"},
     "shop_versions": {"quote_days", "set_up_until", "methods_keeping_excess"},
-    "users": {"customer_group", "web_shop"},
+    "users": {"customer_group", "web_shop", "note", "note_version"},
 }
 """The new columns and fields, by table or user type. Each gets no value while the gate is closed."""
 
