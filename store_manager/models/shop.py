@@ -57,6 +57,8 @@ class Promotion(UserType):
     """Of the request that created it, if that had an idempotency key."""
     exclusion_group = columns.Text()
     """Of the promotions with the same one, a basket gets one."""
+    barcode = columns.Text()
+    """Makes a group a kit: it has a `price` and one product in each part, and a scan of this code adds the parts."""
 
 
 class LoyaltyRule(UserType):

@@ -72,6 +72,8 @@ class Offer:
     minimum: Decimal
     discounted: int
     exclusion_group: str | None
+    kit_pieces: int
+    """0 unless it is a kit. Kits apply first, and the largest first, because it may contain a smaller one."""
 
 
 def offer_of(promotion: Promotion) -> Offer:
@@ -87,6 +89,7 @@ def offer_of(promotion: Promotion) -> Offer:
         promotion.minimum or ZERO,
         promotion.discounted or 0,
         normalization.normalize_category(promotion.exclusion_group) if promotion.exclusion_group else None,
+        sum(one.count for one in promotion.parts) if promotion.barcode else 0,
     )
 
 
@@ -156,7 +159,7 @@ def _apply_best_rivals(lines: Mapping[int, Line], offers: Sequence[Offer], curre
 
 def _apply(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
     rows, savings = [_row_of(number, line, currency) for number, line in sorted(lines.items())], []
-    for offer in sorted(offers, key=lambda one: one.kind == SPEND):
+    for offer in sorted(offers, key=lambda one: (one.kind == SPEND, -one.kit_pieces)):
         exact, weights = _RULES[offer.kind](offer, rows)
         if exact and (amount := round_amount(exact, currency)):
             involved = [row for row in rows if row in weights]

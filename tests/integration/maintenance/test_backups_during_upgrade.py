@@ -51,6 +51,7 @@ WAITING_FOR_1_5 = {
         "promises",
     },
     "type:customer_change": {"at", "former_id", "made_by", "moves_points"},
+    "type:promotion": {"barcode"},
     "quote_listing": {"scope", "day", "shard", "position", "key"},
     "quote_listing_directory": {"scope", "day", "shard"},
     "quotes": set(SavedQuote.columns_except()),

@@ -24,6 +24,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {string[]} locations
  * @property {string | null} code
  * @property {string | null} [exclusion_group]
+ * @property {string | null} [barcode] Only a kit has one.
  * @typedef {Named & Terms} Promotion As `GET /promotions` has it.
  *
  * @typedef {object} Offer A promotion in the form for computing. Its `parts` have one entry unless it is a group.
@@ -33,6 +34,7 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {bigint | null} price
  * @property {bigint} minimum
  * @property {string | null} exclusionGroup
+ * @property {number} kitPieces 0 unless it is a kit. Kits apply first, the largest first.
  * @property {{count: bigint, keys: Set<string>}[]} parts
  *
  * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[]}} Saving
@@ -72,6 +74,7 @@ function prepare(promotion, places) {
     price: units(promotion.price),
     minimum: units(promotion.minimum) ?? 0n,
     exclusionGroup: promotion.exclusion_group ? identityOfCategory(promotion.exclusion_group) : null,
+    kitPieces: promotion.barcode ? parts.reduce((pieces, part) => pieces + part.count, 0) : 0,
     parts: parts.map((part) => ({ count: BigInt(part.count), keys: new Set(keysOf(part)) })),
   };
   prepared.set(promotion, offer);
@@ -341,7 +344,9 @@ function apply(lines, untouched, offers) {
   const isLast = (/** @type {Offer} */ offer) => Number(offer.promotion.kind === "spend");
   /** @type {Saving[]} */
   const savings = [];
-  for (const offer of [...offers].sort((one, other) => isLast(one) - isLast(other))) {
+  for (const offer of [...offers].sort(
+    (one, other) => isLast(one) - isLast(other) || other.kitPieces - one.kitPieces,
+  )) {
     const { promotion_id, name, code, kind } = offer.promotion;
     const { amount, weights } = ({ each: saveOnEach, group: saveOnGroups }[kind] ?? saveOnSpend)(offer, rows);
     if (amount) {
