@@ -30,7 +30,7 @@ _FIND_ACCOUNT = prepare(CustomerAccount.objects.filter(card_id=param(), operatio
 _CHANGING: dict[type[Card], tuple[str, ...]] = {
     GiftCard: ("last4", "code_id"),
     PointsBalance: ("holds_points",),
-    CustomerAccount: ("account_of", "due_days"),
+    CustomerAccount: ("account_of", "due_days", "due_from_month_end"),
 }
 _CREATE = {model: prepare(model.objects.if_not_exists().insert()) for model in _CHANGING}
 _CHANGE = {

@@ -151,6 +151,8 @@ class CustomerAccount(Card):
 
     account_of = hidden(columns.UUID())
     due_days = hidden(columns.Integer())
+    due_from_month_end = hidden(columns.Boolean())
+    """True if `due_days` count from the end of a sale's month. Otherwise it is null, and they count from its day."""
 
     @classmethod
     def marks_for(cls, owner_id: UUID, /) -> dict[str, object]:
@@ -202,6 +204,7 @@ class GiftCard(Card):
         holds_points = hidden(columns.Boolean())
         account_of = hidden(columns.UUID())
         due_days = hidden(columns.Integer())
+        due_from_month_end = hidden(columns.Boolean())
         limit, debt = CustomerAccount.limit, CustomerAccount.debt
 
 
@@ -257,7 +260,8 @@ class CardOperation(StoreModel):
     location = hidden(columns.Text())
     """For the void of an unpaid load, the location of its sale; null for the main one."""
     due_days = hidden(columns.Integer())
-    """On an account, the days to pay at the time of this operation."""
+    due_from_month_end = hidden(columns.Boolean())
+    """On an account, its terms at the time of this operation."""
     owed_since = hidden(columns.DateTime())
     """For the charge of a corrected method, the time of the corrected entry. For a late credit, when it arrived."""
     invoices = hidden(columns.List(columns.UserDefinedType(OpenInvoice)))

@@ -32,6 +32,7 @@ from store_manager.services.system import upgrades
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from datetime import date
     from decimal import Decimal
 
     from store_manager.models.orders import Order
@@ -41,15 +42,15 @@ if TYPE_CHECKING:
 find = card_rows.find_account
 
 
-def due_days_of(order: Order) -> int:
-    """Return the days to pay at the time of an order's last charge to its account; else the present ones, or 0."""
+def find_due_day(order: Order, sold_on: date) -> date:
+    """Return the last day to pay a sale: by the terms of its last charge, else by the present ones, else at once."""
     for entry in reversed(order.entries):
         if entry.collected > 0 and entry.card_id and entry.operation and entry.card_kind == methods.ACCOUNT:
             key = gift_cards.operation_key(order.head.order_id, entry.operation)
             if (debit := card_rows.find_operation(entry.card_id, key)) and debit.due_days is not None:
-                return debit.due_days
+                return open_items.due_day_of(sold_on, debit)
     account = find(order.head.user_id) if order.head.user_id else None
-    return account.due_days if account else 0
+    return open_items.due_day_of(sold_on, account) if account else sold_on
 
 
 def list_items(order: Order) -> list[open_items.Item]:
@@ -67,8 +68,10 @@ def read_available_after(order: Order, refund: Decimal) -> Decimal:
     return max(account.balance + refund + recovery.amount, ZERO)
 
 
-def set_terms(user_id: UUID, limit: Decimal, due_days: int | None = None) -> CustomerAccount:
-    """Open an account or change it. The days to pay stay as they are unless they are given. Idempotent.
+def set_terms(
+    user_id: UUID, limit: Decimal, due_days: int | None = None, *, due_from_month_end: bool | None = None
+) -> CustomerAccount:
+    """Open an account or change it. The days to pay, and their start, stay unless they are given. Idempotent.
 
     Raises `UpgradeUnfinished`, and `OperationNotAllowed` unless the caller may work at all locations.
     """
@@ -76,6 +79,10 @@ def set_terms(user_id: UUID, limit: Decimal, due_days: int | None = None) -> Cus
     upgrades.TO_1_2.require_finished("A customer account")
     known = find(user_id, serial=True) or CustomerAccount.empty_for(user_id)
     terms = {"account_of": user_id, "due_days": known.due_days if due_days is None else due_days}
+    if due_from_month_end:
+        upgrades.TO_1_5.require_finished("Counting the days to pay from the month's end")
+    if due_from_month_end is not None:
+        terms["due_from_month_end"] = due_from_month_end or None
 
     def build(account: CustomerAccount) -> CardOperation:
         if limit < account.debt:

@@ -289,7 +289,7 @@ def _complete_operation(card: Card, new: CardOperation, *, has_open_items: bool)
     may_change_write_offs = not is_online_sale and new.kind != CardAction.LIMIT
     caused = _fit_into_history(card, new) if has_open_items and may_change_write_offs else []
     if new.due_days is None:
-        new.due_days = card.due_days
+        _copy_terms(card, new)
     return [new, *caused]
 
 
@@ -297,7 +297,7 @@ def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[Card
     """Give a late operation the days to pay of its time. Return the recovery that it causes, and change the limit."""
     earlier = history(account.card_id, serial=True)
     if new.due_days is None and new.order_id:
-        new.due_days = _find_due_days(earlier, new.since)
+        _copy_terms(_find_terms(earlier, new.since), new)
     if new.owed > 0 and any(other.kind == CardAction.WRITE_OFF and other.at > new.at for other in earlier):
         new.owed_since = clocks.now()  # that write-off has given up a debt which still lacked this credit
     recovery = open_items.plan_recovery(earlier, new, account.limit)
@@ -309,13 +309,16 @@ def _fit_into_history(account: CustomerAccount, new: CardOperation) -> list[Card
     return [recovery.replace(card_id=new.card_id, operation=open_items.RECOVERY + new.operation, made_by=new.made_by)]
 
 
-def _find_due_days(newest_first: list[CardOperation], at: datetime) -> int | None:
-    """Return the days to pay that an account had at a time, or None if it had no terms yet."""
-    for operation in newest_first:
-        if operation.kind in (CardAction.LIMIT, CardAction.OPENING) and operation.at <= at:
-            due_days: int | None = operation.due_days
-            return due_days
-    return None
+def _find_terms(newest_first: list[CardOperation], at: datetime) -> CardOperation | None:
+    """Return the operation that has an account's days to pay of a time, or None if it had no terms yet."""
+    setting_terms = (one for one in newest_first if one.kind in (CardAction.LIMIT, CardAction.OPENING))
+    return next((one for one in setting_terms if one.at <= at), None)
+
+
+def _copy_terms(source: CustomerAccount | CardOperation | None, new: CardOperation) -> None:
+    if source is not None:
+        new.due_days = source.due_days
+        new.due_from_month_end = source.due_from_month_end
 
 
 def _read(card_id: UUID, key: str) -> tuple[Card, CardOperation | None]:

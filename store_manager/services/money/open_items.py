@@ -6,6 +6,7 @@ account that count, in any order.
 
 from __future__ import annotations
 
+from calendar import monthrange
 from dataclasses import dataclass
 from datetime import date, timedelta
 from typing import TYPE_CHECKING, NamedTuple
@@ -24,6 +25,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from datetime import datetime, tzinfo
     from decimal import Decimal
+
+    from store_manager.models.gift_cards import CustomerAccount
 
 RECOVERY, UNDO = "recovery for ", "undo of "
 """These and the key of another operation make the key of what it does to the write-offs, and that of its undo."""
@@ -45,9 +48,15 @@ class Item:
 
     def due_on(self, timezone: tzinfo) -> date:
         """Return the last day to pay it."""
-        days = USUAL_DUE_DAYS if self.source.due_days is None else self.source.due_days
-        named = self.invoice.due_on if self.invoice else None
-        return date.fromisoformat(str(named)) if named else clocks.day_of(self.source.since, timezone) + timedelta(days)
+        if self.invoice and self.invoice.due_on:
+            return date.fromisoformat(str(self.invoice.due_on))
+        return due_day_of(clocks.day_of(self.source.since, timezone), self.source)
+
+
+def due_day_of(sold_on: date, terms: CardOperation | CustomerAccount) -> date:
+    """Return the last day to pay a sale. With 30 days from the month's end, one of 5 January is due on 2 March."""
+    start = sold_on.replace(day=monthrange(sold_on.year, sold_on.month)[1]) if terms.due_from_month_end else sold_on
+    return start + timedelta(USUAL_DUE_DAYS if terms.due_days is None else terms.due_days)
 
 
 class OpenItems(NamedTuple):

@@ -175,7 +175,7 @@ def _draft(
     if corrected:
         draft = draft.replace(corrects=corrected.number, corrects_issued_on=corrected.issued_on)
     if is_sale and settlement.on_account:
-        draft = draft.replace(due_on=booked_on + timedelta(days=accounts.due_days_of(order)))
+        draft = draft.replace(due_on=accounts.find_due_day(order, booked_on))
     if edition == EDITION:
         draft = draft.replace(order_reference=order.head.reference)
     if edition is None:

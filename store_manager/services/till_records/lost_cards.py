@@ -85,7 +85,7 @@ def _set_terms(card: CustomerAccount, operation: CardOperation) -> None:
         limit = account.limit if is_outdated else max(card.limit, least)
         return account.plan_limit(limit).replace(at=operation.at, made_by=operation.made_by)
 
-    terms = {} if is_outdated else {"account_of": card.account_of, "due_days": card.due_days}
+    terms = {} if is_outdated else {name: card[name] for name in ("account_of", "due_days", "due_from_month_end")}
     done = gift_cards.apply_once(card.card_id, operation.operation, build, **terms)
     change_plans.try_to_list(money_changes.describe_operation(card, done))  # with the limit that was set then
 

@@ -57,7 +57,7 @@ WAITING_FOR_1_5 = {
     "quotes": set(SavedQuote.columns_except()),
     "type:quoted_line": set(QuotedLine._fields),
     "type:quoted_saving": set(QuotedSaving._fields),
-    "gift_cards": {"payment_reference"},
+    "gift_cards": {"due_from_month_end", "payment_reference"},
     "payment_references": {"term", "user_id"},
     "products": {"former_skus"},
     "shop_versions": {"quote_days", "set_up_until", "methods_keeping_excess"},

@@ -27,7 +27,7 @@ def open_invoices(shop):
 
 @case("set_account")
 def terms(shop):
-    return Call(account(shop), {"limit": 60}, {"limit": 70, "due_days": 10})
+    return Call(account(shop), {"limit": 60}, {"limit": 70, "due_days": 10, "due_from_month_end": True})
 
 
 @case("pay_account")
