@@ -61,13 +61,13 @@ _CHANGE_MONEY = ROWS.prepare_change(
 )
 _SET_CUSTOMER = ROWS.prepare_change(
     *("user_id", "customer_set_at", "has_late_points", "customer_changes", "address_id"),
-    *("terms", "updated_at", "settled", "edit_id"),
+    *("customer_group", "terms", "updated_at", "settled", "edit_id"),
 )
 _OVERWRITE = ROWS.prepare_change(
     *("status", "order_total", "terms", "payment_method", "payment_reference", "updated_at", "settled"),
     *changeable_columns(OrderRow),
     *("address_id", "user_id", "customer_set_at", "has_late_points"),
-    *("customer_changes", "has_cleared_notes", "promises"),
+    *("customer_changes", "customer_group", "has_cleared_notes", "promises"),
 )
 _PUT = {
     name: prepare(
@@ -243,7 +243,7 @@ def change(order: Order, values: dict[str, Any], edit_id: UUID, *, notes: Mappin
 
 
 def set_customer(order: Order, edit_id: UUID, *, at: datetime) -> Order | None:
-    """Store this copy's customer, address and terms; return the new, unsettled order, or None if it has changed.
+    """Store this copy's customer, group, address and terms; return the new, unsettled order, or None if it changed.
 
     Consistency: LWT on `version`. Safe to send again. Partition: (order_id).
     """

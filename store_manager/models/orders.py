@@ -184,6 +184,11 @@ class OrderRow(VersionedModel):
         **RARELY_SET,
     )
     quote_id = shown(columns.UUID(static=True), "The saved quote whose prices it got")
+    customer_group = shown(
+        columns.Text(static=True),
+        "The group whose prices it gets: that of its customer when it was placed",
+        example="Trade",
+    )
     reached = hidden(columns.Map(columns.Text(), columns.DateTime(), static=True))
     """For each status that the order has had, when it got that status (naive UTC)."""
     reached_by = hidden(columns.Map(columns.Text(), columns.Text(), static=True))

@@ -11,7 +11,7 @@ from store_manager.models.base import StoreModel
 from store_manager.models.exposure import writable
 from store_manager.models.parties import detail
 
-EACH, GROUP, SPEND = "each", "group", "spend"
+EACH, GROUP, SPEND, TIERS = "each", "group", "spend", "tiers"
 """The kinds of promotions."""
 
 
@@ -24,10 +24,29 @@ class PromotionPart(UserType):
     products = columns.List(columns.UUID)
 
 
+class PromotionStep(UserType):
+    """From a number of `pieces` on, the goods of tiers get a `percent` off, or each piece has this `price`."""
+
+    pieces = columns.Integer()
+    percent = columns.Decimal()
+    price = columns.Decimal()
+
+
 class _SharedPart(columns.UserDefinedType):
-    def to_python(self, value: PromotionPart) -> PromotionPart:
+    def to_python(self, value: UserType) -> UserType:
         """Return the part itself, which never changes. cqlengine's deep copy would take half a millisecond."""
         return value
+
+
+class _ListOrNull(columns.List):
+    """A list that is null without items. Version 1.4.0 restores no backup with an empty list in an unknown field."""
+
+    def __init__(self, value_type: columns.Column) -> None:
+        super().__init__(value_type, default=None)
+
+    def to_python(self, value: list[Any] | None) -> list[Any] | None:
+        """Return the items, or None without any."""
+        return super().to_python(value) or None
 
 
 class Promotion(UserType):
@@ -59,6 +78,10 @@ class Promotion(UserType):
     """Of the promotions with the same one, a basket gets one."""
     barcode = columns.Text()
     """Makes a group a kit: it has a `price` and one product in each part, and a scan of this code adds the parts."""
+    steps: columns.List[PromotionStep] = _ListOrNull(_SharedPart(PromotionStep))
+    """Of tiers, by rising `pieces`. Their own `percent` and `amount` stay null, so a till of 1.4.0 gives nothing."""
+    customer_groups: columns.List[str] = _ListOrNull(columns.Text())
+    """Who gets the tiers; null for everybody. No other kind has them, because a till of 1.4.0 would ignore them."""
 
 
 class LoyaltyRule(UserType):

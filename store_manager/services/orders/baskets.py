@@ -241,6 +241,7 @@ def build_order(
     lines[0] = lines[0].replace(
         **basket.further_columns,
         user_id=user.user_id if user else None,
+        customer_group=user.customer_group if user else None,
         status=OrderStatus.PENDING,
         currency=basket.currency,
         created_at=at,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
@@ -82,11 +83,11 @@ def apply(
 ) -> tuple[list[OrderRow], Terms]:
     """Return the lines and terms of an order with the savings that are asked for, in place of any others.
 
-    `head` has the order's time and currency, and `found` its products. `price` is `baskets.price`.
+    `head` has the order's time, currency and group, and `found` its products. `price` is `baskets.price`.
     """
     if asked is None:
         return remove(lines, terms)
-    offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes)
+    offers = promotions.find_offers(settings, head.created_at, terms.location or MAIN, asked.codes, head.customer_group)
     if asked.given is None:
         by_line = _compute(lines, terms, found, offers, head.currency, asked=asked, price=price)
     else:
@@ -203,7 +204,7 @@ def extends_ended_promotion(before: Order, after: Order) -> bool:
     if not grown:
         return False
     codes = [one.code for one in after.terms.promotions if one.code]
-    running = promotions.find_offers(shop.current(), clocks.now(), after.location, codes)
+    running = promotions.find_offers(shop.current(), clocks.now(), after.location, codes, after.head.customer_group)
     same = {(one.promotion.promotion_id, one) for one in running}
     kept = ((one.promotion.promotion_id, one) for one in settings_of(after).offers)
     return any(pair not in same for pair in kept if pair[0] in grown)
@@ -220,6 +221,7 @@ def list_flags(
     """Yield a flag for each line of an offline sale whose savings are not the store's, and for each invalid code.
 
     The seller chooses the time of the sale. So a promotion counts only if it also applies at `trusted_at`.
+    The group is the one that the store has for the customer, whatever the till has believed.
     """
     if asked is None:
         return
@@ -227,11 +229,11 @@ def list_flags(
     for code in asked.codes:
         if promotions.find_code_errors(settings, at, location, [code]):
             yield Flag(FlagKind.PROMOTION_CODE, actual=code)
-    trusted = {
-        one.promotion.promotion_id for one in promotions.find_offers(settings, trusted_at, location, asked.codes)
-    }
-    offers = promotions.find_offers(settings, at, location, asked.codes)
-    offers = [one for one in offers if one.promotion.promotion_id in trusted]
+    find_offers = partial(
+        promotions.find_offers, settings, location=location, codes=asked.codes, customer_group=order.head.customer_group
+    )
+    trusted = {one.promotion.promotion_id for one in find_offers(trusted_at)}
+    offers = [one for one in find_offers(at) if one.promotion.promotion_id in trusted]
     expected = _compute(order.lines, order.terms, found, offers, order.head.currency, asked=asked, price=price)
     for row in order.lines:
         own, booked = expected.get(row.line, {}), read_pricing(row.pricing).savings

@@ -17,7 +17,7 @@ from store_manager.errors import Conflict, FieldError, NotFound, RequestInvalid
 from store_manager.models.changes import CHANGED, CREATED, DELETED, PROMOTION, Change
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import ALL
-from store_manager.models.shop import EACH, GROUP, SPEND, Promotion, PromotionPart
+from store_manager.models.shop import EACH, GROUP, SPEND, TIERS, Promotion, PromotionPart, PromotionStep
 from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
@@ -51,13 +51,13 @@ HIDDEN_CODE = "***"
 
 _CODE = re.compile(r"[A-Z0-9-]{1,32}")
 _GOODS = ("categories", "families", "products")
-_TERMS = ("percent", "amount", "price", "minimum", "discounted", "parts", *_GOODS)
+_TERMS = ("percent", "amount", "price", "minimum", "discounted", "parts", *_GOODS, "steps", "customer_groups")
 _FORMS = {
     EACH: ({"percent"}, {"amount"}),
     GROUP: ({"parts", "percent", "discounted"}, {"parts", "price"}),
     SPEND: ({"minimum", "percent"}, {"minimum", "amount"}),
 }
-"""The fields that each kind needs, in its two forms."""
+"""The fields that each kind needs, in its two forms. Tiers have their forms in each step."""
 
 
 class Listed(NamedTuple):
@@ -72,6 +72,16 @@ class Listed(NamedTuple):
         is_own = any(map(locations.is_allowed, self.promotion.locations)) or not self.promotion.locations
         is_shown = is_own and callers.web_shop() is None
         return HIDDEN_CODE if self.promotion.code and not is_shown else self.promotion.code
+
+    @property
+    def shown_steps(self) -> list[PromotionStep]:
+        """The steps, also if there are none."""
+        return list(self.promotion.steps or ())
+
+    @property
+    def shown_customer_groups(self) -> list[str]:
+        """The customer groups, also if there are none."""
+        return list(self.promotion.customer_groups or ())
 
     @property
     def status(self) -> str:
@@ -91,13 +101,16 @@ def clean_code(typed: str) -> str:
     return normalization.normalize_category(typed).replace(" ", "")
 
 
-def find_offers(settings: Shop, at: datetime, location: str, codes: Iterable[str] = ()) -> list[Offer]:
-    """Return the promotions that apply at a time (naive UTC) and a location, with these typed codes."""
+def find_offers(
+    settings: Shop, at: datetime, location: str, codes: Iterable[str] = (), customer_group: str | None = None
+) -> list[Offer]:
+    """Return the promotions that apply at a time (naive UTC) and a location, with these typed codes, to a group."""
     unlocked = {None, *map(clean_code, codes)}
     return [
         offer
         for offer in settings.offers
         if offer.promotion.code in unlocked and not _find_obstacle(offer.promotion, at, location)
+        if offer.is_for(customer_group)
     ]
 
 
@@ -208,30 +221,56 @@ def _build(values: dict[str, Any]) -> Promotion:
     """Return the promotion with these values. Raises `RequestInvalid` if they contradict each other."""
     named = enumerate(values.get("locations", ()))
     codes = [locations.resolve(text, f"locations[{number}]", allows_closed=True) for number, text in named]
-    promotion = Promotion(**{name: value for name, value in values.items() if name not in ("position", "parts")})
+    steps = [PromotionStep(**dict(one.items())) for one in values.get("steps") or ()]
+    plain = {name: value for name, value in values.items() if name not in ("position", "parts", "steps")}
+    promotion = Promotion(**plain, steps=steps)
     promotion.parts = [PromotionPart(**dict(one.items())) for one in values.get("parts", ())]
     promotion.locations = list(dict.fromkeys(codes))
     promotion.code = promotion.code and clean_code(promotion.code)
     if errors := list(_find_contradictions(promotion)) or list(_find_wrong_values(promotion)):
         raise RequestInvalid("This promotion is not valid.", errors)
+    promotion.steps = sorted(steps, key=lambda step: step.pieces) or None
+    promotion.customer_groups = _without_repeats(promotion.customer_groups or ()) or None
     return promotion
+
+
+def _without_repeats(groups: Iterable[str]) -> list[str]:
+    """Return each group once, as it was first spelled."""
+    spellings: dict[str, str] = {}
+    for group in groups:
+        spellings.setdefault(normalization.normalize_category(group), group)
+    return list(spellings.values())
 
 
 def _find_contradictions(promotion: Promotion) -> Iterator[FieldError]:
     kind, given = promotion.kind, {name for name in _TERMS if promotion[name] not in (None, [])}
+    if kind == TIERS:
+        yield from _find_misplaced(kind, given, {"steps"}, {"steps", "customer_groups", *_GOODS})
+        return
     by_percent, by_money = _FORMS[kind]
     [money] = by_money - by_percent
     if ("percent" in given) == (money in given):
         yield FieldError("percent", f"or `{money}` must be given, but not both")
         return
     needed = by_percent if "percent" in given else by_money
-    allowed = needed if kind == GROUP else needed.union(_GOODS)
+    yield from _find_misplaced(kind, given, needed, needed if kind == GROUP else needed.union(_GOODS))
+
+
+def _find_misplaced(kind: str, given: set[str], needed: set[str], allowed: set[str]) -> Iterator[FieldError]:
+    """Yield an error for each term that is missing, and for each that does not belong to the kind."""
     for name in _TERMS:
         if name in needed - given:
             yield FieldError(name, f"is required for the kind {kind}")
         elif name in given - allowed:
-            advice = ": name the goods in `parts`" if name in _GOODS else ""
-            yield FieldError(name, f"does not go with this promotion of the kind {kind}{advice}")
+            yield FieldError(name, f"does not go with this promotion of the kind {kind}{_advise(kind, name)}")
+
+
+def _advise(kind: str, misplaced: str) -> str:
+    if misplaced in ("steps", "customer_groups"):
+        return f": use the kind {TIERS}"
+    if kind == TIERS and misplaced in ("percent", "price"):
+        return ": give it in `steps`"
+    return ": name the goods in `parts`" if misplaced in _GOODS else ""
 
 
 def _find_wrong_values(promotion: Promotion) -> Iterator[FieldError]:
@@ -242,12 +281,32 @@ def _find_wrong_values(promotion: Promotion) -> Iterator[FieldError]:
         yield FieldError("ends_at", "must not be before `starts_at`")
     if promotion.code is not None and not _CODE.fullmatch(promotion.code):
         yield FieldError("code", "must have up to 32 letters, digits and hyphens")
+    yield from _find_wrong_steps(promotion.steps or ())
+
+
+def _find_wrong_steps(steps: Sequence[PromotionStep]) -> Iterator[FieldError]:
+    """Yield an error for each step that is incomplete, or that no basket would ever get."""
+    for number, step in enumerate(steps):
+        lower = [one for one in steps if one.pieces < step.pieces]
+        if (step.percent is None) == (step.price is None):
+            yield FieldError(f"steps[{number}].percent", "or `price` must be given, but not both")
+        elif any(one.pieces == step.pieces for one in steps[:number]):
+            yield FieldError(f"steps[{number}].from", "must differ from that of the other steps")
+        elif step.percent == 0:
+            yield FieldError(f"steps[{number}].percent", "must be more than 0")
+        elif step.price is None:
+            if any(step.percent <= (one.percent or 0) for one in lower):
+                yield FieldError(f"steps[{number}].percent", "must be more than that of a step for fewer pieces")
+        elif any(one.price is not None and one.price <= step.price for one in lower):
+            yield FieldError(f"steps[{number}].price", "must be less than that of a step for fewer pieces")
 
 
 def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, position: int) -> Shop:
     _require_allowed(new)
     if new.exclusion_group:  # servers of version 1.1.0 would give all promotions of the group
         upgrades.TO_1_2.require_finished("A promotion that excludes others")
+    if new.kind == TIERS:  # servers of version 1.4.0 would fail each sale that meets them
+        upgrades.TO_1_5.require_finished("A promotion with tiers")
     known = set(_products_of(former).values()) if former else set()  # one that was retired since may stay
     added = {param: key for param, key in _products_of(new).items() if key not in known}
     on_sale = {

@@ -1,8 +1,9 @@
 """What promotions take off a basket. These functions read and write nothing; the till has the same in `promotions.js`.
 
-Promotions apply in their order, those from a minimum spend last. A unit serves at most one `each` or `group`. Only
-codes and promotions that exclude each other are chosen by what they save. A saving is rounded once and shared among
-the lines that earned it. So each return refunds its part of the price, and taxes need no rule of their own.
+Promotions apply in their order, then all tiers together, and those from a minimum spend last. A unit serves at most
+one `each` or `group`. Only tiers, codes and promotions that exclude each other are chosen by what they save. Tiers are
+rounded for each line. Any other saving is rounded once and shared among the lines that earned it. So each return
+refunds its part of the price, and taxes need no rule of their own.
 
 Invariants: the savings of a line add up to at most its total, and a further code never raises what the customer pays.
 """
@@ -14,7 +15,7 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
-from store_manager.models.shop import EACH, GROUP, SPEND
+from store_manager.models.shop import EACH, GROUP, SPEND, TIERS
 from store_manager.money import ZERO, round_amount, share
 from store_manager.services.text import normalization
 
@@ -59,6 +60,14 @@ class Part(NamedTuple):
     keys: Keys
 
 
+class Step(NamedTuple):
+    """From this number of pieces on, tiers take the `rate` off, or else give each piece the `price`."""
+
+    pieces: int
+    rate: Fraction
+    price: Decimal | None
+
+
 @dataclass(frozen=True)
 class Offer:
     """A promotion in the form for computing. Only a group has several `parts`. Offers that save alike are equal."""
@@ -74,6 +83,14 @@ class Offer:
     exclusion_group: str | None
     kit_pieces: int
     """0 unless it is a kit. Kits apply first, and the largest first, because it may contain a smaller one."""
+    steps: tuple[Step, ...]
+    customer_groups: frozenset[str] = field(compare=False)
+
+    def is_for(self, customer_group: str | None) -> bool:
+        """Tell whether a customer of this group gets it. Without groups, everybody does."""
+        if not self.customer_groups:
+            return True
+        return customer_group is not None and normalization.normalize_category(customer_group) in self.customer_groups
 
 
 def offer_of(promotion: Promotion) -> Offer:
@@ -90,6 +107,8 @@ def offer_of(promotion: Promotion) -> Offer:
         promotion.discounted or 0,
         normalization.normalize_category(promotion.exclusion_group) if promotion.exclusion_group else None,
         sum(one.count for one in promotion.parts) if promotion.barcode else 0,
+        tuple(Step(one.pieces, Fraction(one.percent or 0) / 100, one.price) for one in promotion.steps or ()),
+        frozenset(map(normalization.normalize_category, promotion.customer_groups or ())),
     )
 
 
@@ -111,6 +130,7 @@ class _Row:
     keys: Keys
     is_piece: bool
     price: Decimal
+    units: int
     unused: int
     left: Decimal
 
@@ -158,8 +178,16 @@ def _apply_best_rivals(lines: Mapping[int, Line], offers: Sequence[Offer], curre
 
 
 def _apply(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) -> list[Saving]:
-    rows, savings = [_row_of(number, line, currency) for number, line in sorted(lines.items())], []
-    for offer in sorted(offers, key=lambda one: (one.kind == SPEND, -one.kit_pieces)):
+    rows = [_row_of(number, line, currency) for number, line in sorted(lines.items())]
+    first = sorted((one for one in offers if one.kind in (EACH, GROUP)), key=lambda one: -one.kit_pieces)
+    savings = _apply_in_turn(first, rows, currency)
+    savings += _save_by_tiers([one for one in offers if one.kind == TIERS], rows, currency)
+    return savings + _apply_in_turn([one for one in offers if one.kind == SPEND], rows, currency)
+
+
+def _apply_in_turn(offers: Sequence[Offer], rows: list[_Row], currency: str) -> list[Saving]:
+    savings = []
+    for offer in offers:
         exact, weights = _RULES[offer.kind](offer, rows)
         if exact and (amount := round_amount(exact, currency)):
             involved = [row for row in rows if row in weights]
@@ -173,9 +201,10 @@ def _apply(lines: Mapping[int, Line], offers: Sequence[Offer], currency: str) ->
 def _row_of(number: int, line: Line, currency: str) -> _Row:
     if line.is_weighed or line.price_per != 1:
         total = round_amount(Fraction(line.unit_price) * line.quantity / line.price_per, currency)
-        return _Row(number, line.keys, is_piece=False, price=total, unused=1, left=total)
+        return _Row(number, line.keys, is_piece=False, price=total, units=1, unused=1, left=total)
     total = line.unit_price * line.quantity
-    return _Row(number, line.keys, is_piece=True, price=line.unit_price, unused=line.quantity, left=total)
+    pieces = line.quantity
+    return _Row(number, line.keys, is_piece=True, price=line.unit_price, units=pieces, unused=pieces, left=total)
 
 
 def _matching(rows: list[_Row], part: Part) -> list[_Row]:
@@ -263,6 +292,39 @@ def _saving_of_group(offer: Offer, pieces: list[tuple[_Row, int]]) -> Fraction:
         reduced += row.price * min(units, missing)
         missing -= min(units, missing)
     return Fraction(reduced) * offer.rate
+
+
+def _save_by_tiers(offers: Sequence[Offer], rows: list[_Row], currency: str) -> list[Saving]:
+    """Give each line what its best step saves beyond its savings so far. Of two that save alike, the earlier wins.
+
+    A step counts the pieces of all matching lines, also those that another promotion has used.
+    """
+    savings = [Saving(offer, {}) for offer in offers]
+    best: dict[_Row, tuple[Decimal, Saving]] = {}
+    for saving in savings:
+        covered = _matching(rows, saving.offer.parts[0])
+        pieces = sum(row.units for row in covered if row.is_piece)
+        for row in covered:
+            amount = max(_saving_of_step(step, row, pieces, currency) for step in saving.offer.steps)
+            if row not in best or amount > best[row][0]:
+                best[row] = amount, saving
+    for row in (one for one in rows if one in best):
+        amount, saving = best[row]
+        saved_so_far = row.price * row.units - row.left
+        if amount > saved_so_far:
+            saving.lines[row.number] = amount - saved_so_far
+            row.left -= amount - saved_so_far
+    return [saving for saving in savings if saving.lines]
+
+
+def _saving_of_step(step: Step, row: _Row, pieces: int, currency: str) -> Decimal:
+    """Return what a step takes off a whole line. Weighed goods get only a percent from 1."""
+    is_reached = step.pieces <= pieces if row.is_piece else step.pieces == 1 and step.price is None
+    if not is_reached:
+        return ZERO
+    if step.price is None:
+        return round_amount(Fraction(row.price * row.units) * step.rate, currency)
+    return max(row.price - step.price, ZERO) * row.units
 
 
 def _save_on_spend(offer: Offer, rows: list[_Row]) -> _Found:

@@ -195,6 +195,7 @@ class Shop(JsonValue):
         """Yield each amount of money, apart from the cash step, with the name of its setting."""
         yield from (("saved_discounts", one.amount) for one in self.saved_discounts)
         yield from (("promotions", one[name]) for one in self.promotions for name in ("amount", "price", "minimum"))
+        yield from (("promotions", step.price) for one in self.promotions for step in one.steps or ())
         yield "loyalty", self.loyalty.per if self.loyalty else None
 
     def keeps_excess(self, method: str | None) -> bool:
