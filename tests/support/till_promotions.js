@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { toDecimal, toUnits } from "../../store_manager/web/static/shared/amounts.js";
-import { identityOf, identityOfCategory } from "../../store_manager/web/static/till/basket/identities.js";
+import { identityOf, identityOfCategory } from "../../store_manager/web/static/shared/identities.js";
 import { price } from "../../store_manager/web/static/till/basket/pricing.js";
 import { offersOf, savingsToSend } from "../../store_manager/web/static/till/basket/promotions.js";
 

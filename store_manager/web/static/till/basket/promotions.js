@@ -2,7 +2,7 @@
 // rules; a test compares the two.
 
 import { min, sum, toDecimal, toUnits } from "../../shared/amounts.js";
-import { identityOf, identityOfCategory } from "./identities.js";
+import { identityOf, identityOfCategory } from "../../shared/identities.js";
 import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
 
 /**

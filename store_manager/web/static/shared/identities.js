@@ -1,4 +1,4 @@
-// The forms in which families and categories are compared, as in `services/text/normalization.py`. A test compares the two.
+// The forms in which families, categories and customer groups are compared. A test compares them with `normalization.py`.
 
 /** @type {Record<string, string>} */
 const PLAIN_LETTERS = { œ: "oe", æ: "ae", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i", "×": "x" };
