@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from flask import request
 
@@ -27,12 +27,13 @@ from store_manager.services.system import alarms, upgrades
 from store_manager.services.text import normalization
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
+    from collections.abc import Callable, Collection, Mapping
     from uuid import UUID
 
     from flask import Response
 
     from store_manager.http.contexts import StoreContext
+    from store_manager.models.users import User
     from store_manager.services.access.callers import Caller
 
 SCHEME = "access key"
@@ -133,6 +134,20 @@ def require_exemption_allowed(customer: Mapping[str, object]) -> None:
     """Raise if these values grant or may widen a tax exemption, and the caller may not change prices."""
     if customer.get("tax_exemption") or ("exempt_from" in customer and "tax_exemption" not in customer):
         require_price_change("grant a `tax_exemption`")
+
+
+def require_group_allowed(customer: dict[str, Any], find_stored: Callable[[], User | None]) -> dict[str, Any]:
+    """Return the values of a customer to store. Raise if they change the group, and the caller may not change prices.
+
+    Such a caller may repeat the stored group. It is left out then, so that it can't undo a manager's change meanwhile.
+    """
+    if "customer_group" not in customer or may(CHANGES_PRICES):
+        return customer
+    stored = find_stored()
+    wanted, present = customer["customer_group"], stored.customer_group if stored else None
+    if normalization.normalize_category(wanted or "") != normalization.normalize_category(present or ""):
+        require_price_change("set, change or remove a `customer_group`")
+    return {name: value for name, value in customer.items() if name != "customer_group"}
 
 
 def require_grantable(role: str, *, to_program: bool = False) -> None:

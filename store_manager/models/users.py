@@ -12,7 +12,7 @@ from store_manager.models.parties import detail
 ERASURE_MARK = ("erasure_begun_at", "erasure_begun_by")
 """The columns that are set while an erasure is unfinished."""
 
-MAX_GROUP_LENGTH = 40
+MAX_GROUP_LENGTH = 60
 """The most characters in the name of a customer group."""
 
 

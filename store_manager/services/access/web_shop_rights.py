@@ -39,7 +39,7 @@ FIELDS: dict[str, tuple[str, ...]] = {
     # Its customers
     "create_user": _CUSTOMER,
     "get_user": (),
-    "change_user": _CUSTOMER,
+    "change_user": (*_CUSTOMER, "customer_group"),  # it may only repeat the stored group
     # Its orders
     "quote_order": (*_BASKET, "user_id", "location"),
     "place_order": (*_BASKET, *_ORDER_DETAILS, *_ORDER_ADDRESS, "user_id", "location", "expected_total"),

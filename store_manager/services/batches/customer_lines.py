@@ -89,13 +89,20 @@ def _named(customer: dict[str, Any]) -> dict[str, Any]:
     return customer | {"name": customer.get("name") or customer.get("email")}
 
 
+def find_customer(given: Mapping[str, Any]) -> User | None:
+    """Return the customer that a line names: by e-mail address, or without one by name and phone."""
+    if email := given.get("email"):
+        return next(iter(users.find_page(limit=1, cursor=None, email=email).items), None)
+    return users.find_same(given.get("name") or "", given.get("phone"))
+
+
 class CustomerKind(ResourceKind["User"]):
     """New customers, and new values for those whose e-mail address exists. The record has no values of theirs."""
 
     resource = users.USERS
     named_by = "email"
     required = ("name",)
-    changeable = ("name", "phone", "tax_exemption", "exempt_from", *DETAILS)
+    changeable = ("name", "phone", "tax_exemption", "exempt_from", "customer_group", *DETAILS)
 
     def __init__(self, *, foreign: tuple[str, ...]) -> None:
         self.foreign = (*foreign, *TERMS)
@@ -106,7 +113,7 @@ class CustomerKind(ResourceKind["User"]):
     def find_rows(self, lines: list[Line]) -> list[User | None]:
         """Find each customer by e-mail address, or without one by name and phone."""
         return [
-            row if line.given.get("email") else users.find_same(line.given.get("name") or "", line.given.get("phone"))
+            row if line.given.get("email") else find_customer(line.given)
             for line, row in zip(lines, super().find_rows(lines), strict=True)
         ]
 

@@ -144,6 +144,17 @@ def find_lost(former: str | None, category: str | None) -> list[Promotion]:
     ]
 
 
+def find_of_group(customer_group: str, settings: Shop) -> list[Promotion]:
+    """Return the running and scheduled promotions that name a customer group."""
+    wanted = normalization.normalize_category(customer_group)
+    return [
+        promotion
+        for promotion in settings.promotions
+        if wanted in map(normalization.normalize_category, promotion.customer_groups)
+        and status_at(promotion, clocks.now()) != PromotionStatus.ENDED
+    ]
+
+
 def list_all(settings: Shop) -> list[Listed]:
     """Return the promotions in their order, also those that have ended."""
     return [Listed(one, position) for position, one in enumerate(settings.promotions)]

@@ -56,12 +56,14 @@ def remembered() -> Shop:
 def require_known(values: dict[str, Any]) -> None:
     """Raise `RequestInvalid` if the values of a product or customer name a class or tax that the shop lacks.
 
-    Raises `UpgradeUnfinished` for a customer's details for invoices that an older server would not erase.
+    Raises `UpgradeUnfinished` for a customer's group, or details for invoices, that an older server would not erase.
     """
     if any(values.get(name) for name in DETAILS):
         upgrades.TO_1_2.require_finished("A customer's address or number")
     if values.get("province"):
         upgrades.TO_1_3.require_finished("A customer's province")
+    if values.get("customer_group"):
+        upgrades.TO_1_5.require_finished("A customer group")
     if values.get("tax_class") or values.get("exempt_from"):
         current([values.get("tax_class")], taxes=split_codes(values.get("exempt_from")))
 

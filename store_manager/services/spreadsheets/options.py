@@ -119,6 +119,8 @@ class Target:
     find_restored: Callable[[list[dict[str, Any]]], dict[str, Product]] = lambda _lines: {}
     """Returns the retired products that lines with unknown SKUs would restore, by SKU."""
     name_lost_promotions: Callable[[str | None, str | None], list[str]] = lambda _former, _category: []
+    name_group_promotions: Callable[[str], list[str]] = lambda _group: []
+    """Returns the names of the running and scheduled promotions for a customer group."""
     find_by_name: Callable[[str], list[Product]] = lambda _name: []
     find_by_supplier_skus: Callable[[set[str]], list[Product]] = lambda _codes: []
     recall_matches: Callable[[str], dict[str, SupplierMatch]] = lambda _supplier: {}

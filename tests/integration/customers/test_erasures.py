@@ -73,7 +73,7 @@ def test_only_tax_records_keep_the_words_of_an_erased_customer(api, customer, da
     api.call("POST", f"/invoices/{api.on(customer.sale, 'invoices', status=201)['number']}/mails", status=202)
     api.call("POST", "/users", name=word, email=customer.email, status=409)
     api.call("POST", "/batches/customers", lines=[{"email": customer.email, "name": f"Dr {word}son"}] * 2, status=207)
-    api.call("PATCH", customer.url, name=f"Ada {word}", phone=word, tax_exemption=word)
+    api.call("PATCH", customer.url, name=f"Ada {word}", phone=word, tax_exemption=word, customer_group=word)
     customer.buy(user_id=customer.user_id)
     address = dict.fromkeys(("name", "street", "city", "phone"), word)
     api.on(api.place(customer.item, user_id=customer.user_id, address=address), verb="DELETE")

@@ -43,7 +43,7 @@ def test_an_address_names_only_a_customer_who_is_new(command, api):
 
 @pytest.mark.parametrize("by", ["command", "page"])
 def test_exported_customers_come_back_equal(command, api, settings, database, by):
-    key, names = uuid4().hex, ("name", "email", "phone", "tax_exemption", "exempt_from")
+    key, names = uuid4().hex, ("name", "email", "phone", "tax_exemption", "exempt_from", "customer_group")
 
     def find():
         users = api.call("GET", f"/users?search={key}")["users"]
@@ -52,7 +52,7 @@ def test_exported_customers_come_back_equal(command, api, settings, database, by
     with configured_shop():
         exempt = {"tax_exemption": "007", "exempt_from": "QST"}
         api.call("POST", "/users", name=f"Ann {key}", email=f"{key}@example.com", phone="+1 514 555-0199", **exempt)
-        api.call("POST", "/users", name=f"Bo {key}")
+        api.call("POST", "/users", name=f"Bo {key}", customer_group="Cafés, 007")
         before = find()
         if by == "command":
             exported = command("export", "customers")

@@ -12,7 +12,7 @@ from tests.support.shop.locations import NORTH
 from tests.support.shop.tills import configured_shop
 
 OTHER_PRINTER = {"?printer": Refused(value="other", code="PRINTER_NOT_SET_UP")}
-EXEMPTION = {"tax_exemption": "Certificate 2", "exempt_from": "QST"}
+SPECIAL_TERMS = {"tax_exemption": "Certificate 2", "exempt_from": "QST", "customer_group": "Trade"}
 
 
 def open_till(shop):
@@ -100,19 +100,21 @@ def batch_tax_class(shop):
 @case("create_user")
 def create_exempt_user(shop):
     open_till(shop)
-    return Call("/users", {"name": "Ada", "email": f"ada@{shop.word}.example", "tax_exemption": "School"}, EXEMPTION)
+    return Call(
+        "/users", {"name": "Ada", "email": f"ada@{shop.word}.example", "tax_exemption": "School"}, SPECIAL_TERMS
+    )
 
 
 @case("change_user")
 def change_exemption(shop):
     open_till(shop)
     url = f"/users/{shop.user()}"
-    return Call(url, {"tax_exemption": "School"}, EXEMPTION, read=url)
+    return Call(url, {"tax_exemption": "School"}, SPECIAL_TERMS, read=url)
 
 
 @case("batch_customers")
 def batch_exemption(shop):
-    line, vary = create_exempt_user(shop).body, {f"lines.{name}": value for name, value in EXEMPTION.items()}
+    line, vary = create_exempt_user(shop).body, {f"lines.{name}": value for name, value in SPECIAL_TERMS.items()}
     return Call("/batches/customers", {"lines": [line]}, vary, read=f"/users?email={line['email']}")
 
 

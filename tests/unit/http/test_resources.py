@@ -330,7 +330,7 @@ def test_users_are_created_and_changed(client: Any, monkeypatch: pytest.MonkeyPa
 
     assert (created.status_code, created.headers["Location"], changed.status_code) == (201, f"/users/{ID}", 200)
     assert set(created.json) == {
-        *("user_id", "name", "email", "phone", "exempt_from", "tax_exemption"),
+        *("user_id", "name", "email", "phone", "exempt_from", "tax_exemption", "customer_group"),
         *("street", "postcode", "city", "province", "country", "tax_number", "business_number"),
         *("created_at", "updated_at", "updated_by"),
     }

@@ -1,8 +1,11 @@
 """Files of customers, as other programs export them."""
 
+from dataclasses import replace
+
 import pytest
 
 from store_manager.services.spreadsheets.options import Target
+from store_manager.services.system.upgrades import TO_1_5
 from tests.support.spreadsheets import read, values_of, wrong_of
 
 ANN = {"name": "Ann Example", "email": "ann@example.com"}
@@ -33,6 +36,46 @@ def test_a_clerk_imports_the_customer_and_is_told_of_the_exemption():
     with read("Name,Email,Tax Exempt¶Ann Example,ann@example.com,yes", Target("CAD")) as sheet:
         assert [line.values for line in sheet.lines] == [ANN]
         assert "tax exemption is not imported" in sheet.notes()[0]
+
+
+MANAGER = Target("CAD", may=lambda _: True, name_group_promotions=lambda group: ["Pros"] * (group == "Trade cafés"))
+
+
+@pytest.mark.parametrize("header", ["Customer group", "customer_group", " PRICE GROUP ", "Groupe de clients"])
+def test_the_preview_says_which_prices_each_group_gets(header):
+    rows = [
+        "Ann;a@example.com; Trade\u00a0 cafés ",
+        "Bo;b@example.com;Trde",
+        "Cy;c@example.com;",
+        "Di;d@example.com;N/A",
+    ]
+    with read("¶".join([f"Name;Email;{header}", *rows]), MANAGER) as sheet:
+        assert [line.values.get("customer_group", "kept") for line in sheet.lines] == [
+            *("Trade cafés", "Trde", "kept", "kept")
+        ]
+        priced, mistyped = sheet.notes()
+    assert "“Trade cafés” gets these promotions: Pros" in priced
+    assert "No promotion names the group “Trde”" in mistyped
+
+
+@pytest.mark.parametrize(
+    ("header", "target", "note"),
+    [
+        ("Group", MANAGER, "C “Group” is not read"),
+        ("Groupes", MANAGER, "C “Groupes” is not read"),
+        ("Customer group", Target("CAD"), "your role can\u2019t change prices"),
+        ("Customer group", replace(MANAGER, has_finished=lambda one: one != TO_1_5), "until the upgrade is finished"),
+    ],
+)
+def test_a_group_that_does_not_come_in_is_named(header, target, note):
+    with read(f"Name,Email,{header}¶Ann Example,ann@example.com,Trade", target) as sheet:
+        assert [line.values for line in sheet.lines] == [ANN]
+        assert note in sheet.notes()[0]
+
+
+def test_the_group_of_a_product_stays_its_category():
+    [product] = values_of("SKU,Name,Price,Group,Customer group¶A1,Tea,4.00,Drinks,Trade")
+    assert product == {"sku": "A1", "name": "Tea", "price": "4.00", "category": "Drinks"}
 
 
 def test_an_e_mail_address_a_phone_or_a_name_is_enough_for_a_customer():

@@ -54,6 +54,7 @@ _OF_CUSTOMERS = {
     "country": "countrycode, country|pays",
     "tax_number": "(vat|tax)(number|no|id)|(numero|no?)(de)?tva",
     "business_number": "businessnumber|sire[nt]",
+    "customer_group": "(customer|client|price|pricing)group(name)?|groupe(de|du)?clients?|groupe(deprix|tarifaire)",
 }
 
 _OF_GOODS = frozenset({"price", "unit_price", "cost", "quantity", "on_hand", "received"})

@@ -200,6 +200,7 @@ FIELDS = {
         "tax exempt, is tax exempt, vat exempt, exempt, tax free, exonere, exonere de tva"),
     "tax_exemption": Field(TEXT, "customers", "tax exemption, exemption de taxe"),
     "exempt_from": Field(TEXT, "customers", "exempt from, exempte de"),
+    "customer_group": Field(TEXT, "customers"),
     "family": Field(TEXT, "products", "family"),
     "options": Field(TEXT, "products", "options"),
     "scale_code": Field(TEXT, "products", "scale code, code balance"),

@@ -25,11 +25,12 @@ COLUMNS: dict[str, tuple[str, ...]] = {
     ),
     "stock": ("sku", "barcode", "name", "stock"),
     "prices": ("sku", "barcode", "price"),
-    "customers": ("name", "email", "phone", "tax_exemption", "exempt_from"),
+    "customers": ("name", "email", "phone", "tax_exemption", "exempt_from", "customer_group"),
 }
 """What can be exported, and the names of its columns."""
 
-_OWN_HEADERS = (*COLUMNS.values(), (*COLUMNS["stock"], "location"))
+_CUSTOMERS_OF_1_4 = ("name", "email", "phone", "tax_exemption", "exempt_from")
+_OWN_HEADERS = (*COLUMNS.values(), (*COLUMNS["stock"], "location"), _CUSTOMERS_OF_1_4)
 _OWN_NAME = re.compile("[a-z_]+")
 
 

@@ -19,6 +19,7 @@ _COUNT = re.compile(r"-?(0|[1-9]\d{0,4})([.,]0)?")
 _CODE = re.compile(r"0\d+|\+?[\d ]{8,}")
 _OF_MONEY = re.compile(r"\b(costs?|prices?|cout|prix)\b")
 _DISCOUNT = re.compile(r"\b(discount|remise|rabatt|rebate)")
+_GROUP = re.compile(r"\b(groupe?s?|tier|price level)\b")
 _NOT_MONEY_OR_STOCK = re.compile(
     r"\b(id|key|code|no|nr|number|index|line|position|rank|sort|order|ordered|sold|days?|time|year|annee|age|pages"
     r"|weight|grams?|poids|length|width|height|depth|size|volume|ratings?|reviews?|margin|markup|tax|vat|tva"
@@ -45,6 +46,7 @@ def list_notes(layout: Layout) -> list[Fault]:
         "nameless": _list_nameless(layout),
         "not_kept": _list_details_not_kept(layout),
         "may_matter": _list_possible_corrections(layout),
+        "may_be_group": _list_possible_groups(layout),
     }
     for reason, columns in columns_by_reason.items():
         if columns:
@@ -85,6 +87,13 @@ def _list_possible_corrections(layout: Layout) -> list[int]:
     header = layout.header
     named = [column for column in layout.unread_columns if pattern.search(header.words[column])]
     return [column for column in named if not all(map(guesses.is_nothing, header.values_of(column)))]
+
+
+def _list_possible_groups(layout: Layout) -> list[int]:
+    """Return the filled, unread columns such as `Group` in a file of customers. They may have mailing lists instead."""
+    if layout.kind.name != kinds.CUSTOMERS or "customer_group" in layout.fields:
+        return []
+    return [column for column in layout.header.find_filled(_GROUP.search) if column in layout.unread_columns]
 
 
 def find_likely_fields(layout: Layout, column: int, currency: str) -> list[str]:

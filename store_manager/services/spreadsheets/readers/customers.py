@@ -17,15 +17,15 @@ from store_manager.services.spreadsheets.layout.header_patterns import Headers
 from store_manager.services.spreadsheets.layout.kinds import CUSTOMERS
 from store_manager.services.spreadsheets.layout.names import letter_of
 from store_manager.services.spreadsheets.readers.lines import LineReader
-from store_manager.services.spreadsheets.readers.rows import Row, Source
+from store_manager.services.spreadsheets.readers.rows import NO_VALUE, Row, Source
 from store_manager.services.spreadsheets.sheets import Line, Sheet
-from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3
+from store_manager.services.system.upgrades import TO_1_1, TO_1_2, TO_1_3, TO_1_5
 from store_manager.services.text.normalization import normalize_code
 
 IMPORTED_EXEMPTION = "Imported as exempt"
 """The reason of an exemption for which the file has only a yes."""
 
-_GRANTS_EXEMPTIONS, _BRINGS_BALANCES = "batch_prices", "batch_balances"
+_CHANGES_PRICES, _BRINGS_BALANCES = "batch_prices", "batch_balances"
 _NO_EXEMPTION = frozenset({"no", "n", "false", "0", "none", "non", "faux"})
 
 
@@ -73,6 +73,7 @@ class CustomerReader(LineReader):
         elif row.filled.keys().isdisjoint(("email", "phone")):
             row.notes.append(Fault("only_name"))
         self._read_exemption(row)
+        self._read_group(row)
         if "opening_balance" in row.filled:
             self._read_credit(row)
         if "debt" in row.filled:
@@ -178,11 +179,25 @@ class CustomerReader(LineReader):
         reason = None if row.word("tax_exemption") in _NO_EXEMPTION else row.get("tax_exemption")
         if row.get("tax_exempt") or row.get("taxable") is False:
             reason = reason or IMPORTED_EXEMPTION
-        if self.target.may(_GRANTS_EXEMPTIONS):
+        if self.target.may(_CHANGES_PRICES):
             row.put("tax_exemption", reason)
             row.copy("exempt_from")
         elif reason or "exempt_from" in row.filled:
             row.notes.append(Fault("exemption_not_allowed"))
+
+    def _read_group(self, row: Row) -> None:
+        """Give the line its group, and note which prices that gets, so that a mistyped name is seen."""
+        group = " ".join((row.get("customer_group") or "").split())
+        if not group or group in NO_VALUE:
+            return
+        if not self.target.may(_CHANGES_PRICES):
+            row.notes.append(Fault("group_not_allowed"))
+        elif not self.target.has_finished(TO_1_5):
+            row.notes.append(Fault("group_waits"))
+        else:
+            row.put("customer_group", group)
+            names = ", ".join(self.target.name_group_promotions(group))
+            row.notes.append(Fault("group_prices" if names else "group_without_prices", group=group, names=names))
 
     def _read_credit(self, row: Row) -> None:
         if self._obstacle:
