@@ -10,7 +10,7 @@ import { loadLocations, locationName } from "../ui/locations.js";
 import { go } from "../ui/routes.js";
 import { loadShop, session } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { isPlain, priceBasket, reprice } from "./basket/basket.js";
+import { customerOf, isPlain, priceBasket, reprice } from "./basket/basket.js";
 import { readBasketOfOrder } from "./basket/order-basket.js";
 import { nameOf } from "./catalogue.js";
 import { serveCustomer } from "./equipment/attach.js";
@@ -49,6 +49,25 @@ export function basketAt(till, location) {
   return { basket, priced, total: toDecimal(priced.total, till.places) };
 }
 
+/**
+ * Read the customer of a cart again. Return nothing if it has none, or without a response.
+ * @param {Till} till @param {Till["cart"]} cart
+ */
+async function readCustomer({ connection }, cart) {
+  const user_id = cart.basket.customer?.user_id;
+  const { result } = user_id
+    ? await connection.read((options) => call("GET", "/users/{user_id}", { path: { user_id }, ...options }))
+    : {};
+  return result;
+}
+
+/** Take over what was read of the cart's customer, unless the clerk has chosen another. @param {Till["cart"]} cart @param {Awaited<ReturnType<typeof readCustomer>>} user */
+function followCustomer(cart, user) {
+  if (user && user.user_id === cart.basket.customer?.user_id) {
+    cart.setCustomer(customerOf(user));
+  }
+}
+
 /** Wait for the scans, settle what is open about the basket, and tell whether to go on. @param {Till} till */
 export async function prepare(till, { needsOwnStock = true } = {}) {
   const { cart } = till;
@@ -69,12 +88,16 @@ export async function prepare(till, { needsOwnStock = true } = {}) {
     }
   }
   const notice = till.totalNotice; // the till may follow new promotions by itself during the check
-  const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read()]);
+  const hasGroupPrices = till.promotions.all.some(({ customer_groups }) => customer_groups?.length);
+  const reading = till.isOnline && hasGroupPrices ? readCustomer(till, cart) : undefined;
+  const checking = Promise.all([cart.check(), till.isOnline && till.promotions.read(), reading]);
   await awaitBriefly(checking);
   if (cart.shortages.length > 0) {
     await checking; // the clerk is not asked because of an old count
   }
+  const user = await Promise.race([reading, undefined]); // only if it has arrived
   const shown = cart.total;
+  followCustomer(cart, user);
   till.followPromotions();
   if (cart.total !== shown || till.totalNotice !== notice) {
     return false; // the customer hears the new total first
@@ -96,16 +119,11 @@ export const summaryOf = ({ money }, { promotions = [], discounts, cards, paymen
   ...(cards.length > 0 ? payments.map(({ method, amount }) => `${methodName(method)} ${money(amount)}`) : []),
 ];
 
-/** Read again everything that the total depends on. @param {Till} till */
-export async function refresh(till) {
-  const { cart, connection, promotions } = till;
-  const user_id = cart.basket.customer?.user_id;
-  const reading = user_id ? connection.attempt(call("GET", "/users/{user_id}", { path: { user_id } })) : undefined;
-  const [customer] = await Promise.all([reading, cart.check(), loadShop(), loadLocations(), promotions.read()]);
-  if (customer?.result) {
-    const { name, email, tax_exemption, exempt_from } = customer.result;
-    cart.setCustomer({ user_id: customer.result.user_id, name: name ?? "", email, tax_exemption, exempt_from });
-  }
+/** Read again everything that the total of a cart depends on. @param {Till} till */
+export async function refresh(till, cart = till.cart) {
+  const reading = readCustomer(till, cart);
+  const [user] = await Promise.all([reading, cart.check(), loadShop(), loadLocations(), till.promotions.read()]);
+  followCustomer(cart, user);
   till.followPromotions();
   cart.reprice();
 }

@@ -12,6 +12,7 @@ import { h, useRef, useState } from "../ui/preact.js";
 import { go } from "../ui/routes.js";
 import { texts } from "../ui/texts.js";
 import { AccountLine } from "./account.js";
+import { customerOf } from "./basket/basket.js";
 import { parseDeposit } from "./basket/deposit.js";
 import { basketAt, keepForPickUp } from "./checkout.js";
 import { OpenOrderLinks } from "./customer-orders.js";
@@ -35,11 +36,7 @@ const orders = texts("orders");
  */
 export function useCustomerChoice(till, customer, onChoose) {
   const mayAdd = till.isOnline && till.may("create_user");
-  const { search, newCustomer, text } = useCustomerSearch(
-    mayAdd,
-    ({ user_id, name, email, tax_exemption, exempt_from }) =>
-      onChoose({ user_id, name: name ?? "", email, tax_exemption, exempt_from }),
-  );
+  const { search, newCustomer, text } = useCustomerSearch(mayAdd, (user) => onChoose(customerOf(user)));
   function requireChoice() {
     if (text) {
       throw new Mistake(t(mayAdd ? "customer_not_chosen" : "customer_not_added", { text }));
@@ -50,6 +47,7 @@ export function useCustomerChoice(till, customer, onChoose) {
         "p",
         { class: "figure" },
         h("strong", null, customer.name),
+        customer.customer_group && h("span", { class: "mark group-mark" }, customer.customer_group),
         iconButton("close", t("remove", { name: customer.name }), () => onChoose(null)),
       )
     : till.may("list_users") && search;
@@ -71,10 +69,14 @@ const noteField = (cart) =>
     cart.set({ ...cart.basket, note: text.trim() }),
   );
 
-/** Each choice goes into the basket at once, so closing loses none. @param {Props} props */
-export function CustomerDialog({ till, onClose }) {
-  const { cart } = till;
+/**
+ * Each choice goes into the basket at once, so closing loses none. Goods that come back only get a customer.
+ * @param {Props & {cart?: Cart}} props
+ */
+export function CustomerDialog({ till, cart = till.cart, onClose }) {
   const { customer } = cart.basket;
+  const [before] = useState(cart.total);
+  const totals = { before: money(before), now: money(cart.total) };
   const choice = useCustomerChoice(till, customer, (chosen) => cart.setCustomer(chosen));
   function finish() {
     choice.requireChoice();
@@ -84,14 +86,15 @@ export function CustomerDialog({ till, onClose }) {
     choice.newCustomer ||
     h(
       Dialog,
-      { title: t("customer_and_note"), onClose },
+      { title: t(cart.isReturn ? "customer" : "customer_and_note"), onClose },
       h(
         "div",
         { class: "stack" },
         choice.chooser,
-        customer && h(OpenOrderLinks, { till, userId: customer.user_id }),
-        customer && h(AccountLine, { till, userId: customer.user_id, onServed: onClose }),
-        noteField(cart),
+        cart.total !== before && h(Notice, null, texts("rewards")("total_went", totals)),
+        customer && !cart.isReturn && h(OpenOrderLinks, { till, userId: customer.user_id }),
+        customer && !cart.isReturn && h(AccountLine, { till, userId: customer.user_id, onServed: onClose }),
+        !cart.isReturn && noteField(cart),
         h("div", { class: "buttons" }, h(Action, { key: choice.text, run: finish }, t("done"))),
       ),
     )

@@ -143,6 +143,7 @@ export function LastSale({ till, sale, isCopy }) {
       slipNumber && h("span", { class: "order-number" }, slipNumber, " · "),
       dateTime(sale.at),
     ),
+    slip.customer && !pickup && h("p", null, texts("rewards")("customer", { name: slip.customer })),
     slip.pickupLocation &&
       h("p", null, h("strong", null, t("pickup_location", { location: locationName(slip.pickupLocation) }))),
     pickup &&

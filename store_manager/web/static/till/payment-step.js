@@ -16,7 +16,16 @@ import { h, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
 import { useAccount } from "./account.js";
 import { roundCash } from "./basket/pricing.js";
-import { applyTenders, equalShares, excessOf, isMoney, MAX_TENDERS, paymentOf, roundSums } from "./basket/tenders.js";
+import {
+  applyTenders,
+  equalShares,
+  excessOf,
+  isMoney,
+  isOvercharged,
+  MAX_TENDERS,
+  paymentOf,
+  roundSums,
+} from "./basket/tenders.js";
 import { focusField } from "./input-guards.js";
 import { usableCodeOf } from "./new-code.js";
 import { AmountDue, MethodTiles, PaidPart } from "./payment-parts.js";
@@ -154,7 +163,7 @@ export function PaymentStep({
   /** @param {Tender[]} all */
   function finish(all) {
     const result = applyTenders(toUnits(total, places), all, step);
-    if (result.paid.length < all.length) {
+    if (result.paid.length < all.length || result.paid.some(isOvercharged)) {
       throw new Mistake(t("paid_too_much"));
     }
     return onPay(

@@ -7,6 +7,7 @@ import { useLeaveQuestion } from "../ui/leaving.js";
 import { Action } from "../ui/notice.js";
 import { Fragment, h, useCallback, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { texts } from "../ui/texts.js";
+import { nameWithGroup } from "./basket/basket.js";
 import { CartLines } from "./basket/cart-lines.js";
 import { CodeDialog, Rewards, takesCodes } from "./basket/rewards.js";
 import { nameOf } from "./catalogue.js";
@@ -210,14 +211,15 @@ const discountOption = ({ cart }, open) =>
 function Options({ till, open }) {
   const { cart } = till;
   const { customer, note } = cart.basket;
-  const about = [customer?.name, note].filter(Boolean).join(" · ");
+  const about = [customer && nameWithGroup(customer), note].filter(Boolean).join(" · ");
+  const look = customer?.customer_group ? "bare chosen with-group" : about ? "bare chosen" : "bare";
   return h(
     "div",
     { class: "options" },
     !till.isLocked &&
       h(
         "button",
-        { type: "button", class: about ? "bare chosen" : "bare", onClick: () => open({ name: "customer" }) },
+        { type: "button", class: look, onClick: () => open({ name: "customer" }) },
         about ? h("span", null, about) : [icon("person"), t("customer")],
       ),
     !cart.isPaying && [

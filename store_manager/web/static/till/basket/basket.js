@@ -1,10 +1,10 @@
 // A basket is plain data. Each function here returns a new one, or something that follows from one.
 
-import { toDecimal, toUnits } from "../../shared/amounts.js";
+import { sum, toDecimal, toUnits } from "../../shared/amounts.js";
 import { priceAt } from "../catalogue.js";
 import { identityOfSku, wordsOf } from "../scan/codes.js";
 import { price } from "./pricing.js";
-import { checkCode, offersOf } from "./promotions.js";
+import { checkCode, findNextStep, offersOf } from "./promotions.js";
 import { fillQuote, isQuoted, keptSavings, quotedDiscounts, quoteFields } from "./quoted.js";
 import { isMoney } from "./tenders.js";
 
@@ -23,7 +23,7 @@ import { isMoney } from "./tenders.js";
  *
  * @typedef {{percent?: string, amount?: string, lineId?: number, reason: string, isOfOrder?: boolean}} Discount
  *   `isOfOrder` marks one that an order had before its change.
- * @typedef {{user_id: string, name: string, email?: string | null, tax_exemption?: string | null, exempt_from?: string | null}} Customer
+ * @typedef {{user_id: string, name: string, email?: string | null, tax_exemption?: string | null, exempt_from?: string | null, customer_group?: string | null}} Customer
  * @typedef {{code: string, amount: string}} CardLoad
  *
  * @typedef {object} ChangedOrder The order that a basket changes, with the lines and terms that it has now.
@@ -36,6 +36,7 @@ import { isMoney } from "./tenders.js";
  * @property {Record<string, string>} rates
  * @property {boolean} pricesIncludeTax
  * @property {string[]} exemptFrom
+ * @property {string | null} [customerGroup] The group that its customer had when it was placed.
  * @property {Shop | null} [shop] Tells the taxes of additional units.
  * @property {Campaign} [campaign] The promotions of its time and place, if it has any.
  * @property {import("./quoted.js").Quote} [quote] The saved quote that it comes from, if it has promotions.
@@ -70,6 +71,14 @@ export const MAX_QUANTITY = 1_000_000_000;
 
 /** @type {Basket} */
 export const EMPTY = { lines: [], cards: [], discounts: [], customer: null, note: "", pickupAt: "", order: null };
+
+/** Return what a basket keeps of a customer, also on disk. @param {import("../../ui/api.js").Schema<"User">} user @returns {Customer} */
+export function customerOf({ user_id, name, email, tax_exemption, exempt_from, customer_group }) {
+  return { user_id, name: name ?? "", email, tax_exemption, exempt_from, customer_group };
+}
+
+/** Return a customer's name with their group. @param {Customer} customer */
+export const nameWithGroup = ({ name, customer_group }) => (customer_group ? `${name} (${customer_group})` : name);
 
 /** @param {Basket} basket */
 export const isEmpty = (basket) => basket.lines.length + basket.cards.length === 0;
@@ -312,11 +321,17 @@ export function priceBasket(basket, shop, at) {
   const terms = order ?? { pricesIncludeTax: shop.prices_include_tax, exemptFrom: exemptionsOf(shop, customer) };
   const { campaign } = order ?? shop;
   const codes = typed.filter((code) => campaign && !checkCode(campaign.promotions, code, campaign).problem);
-  const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, places }) : [];
+  const customerGroup = order ? order.customerGroup : customer?.customer_group;
+  const offers = campaign ? offersOf(campaign.promotions, { ...campaign, codes, customerGroup, places }) : [];
   const quoted = basket.quote ? quotedDiscounts(basket, places) : [];
   const priced = price([...goods, ...loads], [...quoted, ...given], { ...terms, offers, kept });
+  const ofGoods = priced.savings.filter(({ offer }) => offer?.promotion.kind !== "spend");
+  const lineSavings = lines.map((_, index) => sum(ofGoods.map((saving) => saving.lines[index] ?? 0n)));
   return {
     ...priced,
+    /** What each line saves, without its share of the savings from a minimum spend. */
+    lineSavings,
+    nextStepOf: (/** @type {number} */ index) => findNextStep(goods, offers, index, lineSavings[index] ?? 0n),
     discounts: priced.discounts.slice(quoted.length),
     quoted: quoted.map(({ line }, index) => ({ line, amount: priced.discounts[index] })),
     rates,

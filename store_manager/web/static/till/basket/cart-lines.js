@@ -17,12 +17,14 @@ import { takeText } from "../scan/scan-field.js";
 import { MAX_QUANTITY, setQuantity } from "./basket.js";
 import { Cart } from "./cart.js";
 import { isQuoted } from "./quoted.js";
+import { describeNextStep } from "./rewards.js";
 
 /**
  * @import {Line} from "./basket.js"
  * @import {Till} from "../till.js"
  * @typedef {{till: Till, cart: Cart, onDiscount?: ((line: Line) => void) | undefined}} Props
- * @typedef {Props & {line: Line, total: string, available: number | undefined, isNewest: boolean, isRetired: boolean,
+ * @typedef {Props & {line: Line, total: string, saving: string | undefined,
+ *   hint: string | undefined, available: number | undefined, isNewest: boolean, isRetired: boolean,
  *   isBeyondQuote: boolean, isOpen: boolean, onOpen: (lineId: number | undefined) => void}} LineProps
  */
 
@@ -64,6 +66,8 @@ export function CartLines({ till, cart, onDiscount }) {
         line,
         onDiscount,
         total: toDecimal(priced.lines[index].total, till.places),
+        saving: priced.lineSavings[index] ? toDecimal(priced.lineSavings[index], till.places) : undefined,
+        hint: line.id === openId ? describeNextStep({ till, cart }, line.id) : undefined,
         available: available.get(stockIdOf(line.product)),
         isNewest: line.id === cart.newestLineId,
         isRetired: !line.orderTaxes && till.copy.retired.has(line.product.product_id),
@@ -100,6 +104,8 @@ function CartLine({
   cart,
   line,
   total,
+  saving,
+  hint,
   available,
   isNewest,
   isRetired,
@@ -122,12 +128,14 @@ function CartLine({
       { type: "button", class: "row", "aria-expanded": isOpen, onClick: () => onOpen(isOpen ? undefined : line.id) },
       h("span", { class: "number quantity" }, quantityText(quantity, product.unit)),
       h("span", { class: "name" }, nameOf(product)),
-      h("span", { class: "number total" }, money(total)),
+      h("span", { class: "number total" }, money(total), saving && h("small", null, money(`-${saving}`))),
     ),
     isBeyondQuote && h("span", { class: "item-note" }, texts("quotes")("not_quoted")),
     line.note && !isOpen && h("span", { class: "item-note" }, line.note),
     notes.filter(Boolean).map((note) => h("span", { class: "line-note" }, note)),
     isOpen && h(LineControls, { till, cart, line, onDiscount }),
+    // It comes and goes with the quantity, so it must not move the buttons.
+    hint && h("span", { class: "item-note next-step soft" }, hint),
   );
 }
 

@@ -2,13 +2,14 @@
 
 import { toDecimal } from "../../shared/amounts.js";
 import { newKey } from "../../ui/api.js";
-import { quantity as quantityText } from "../../ui/formats.js";
+import { money, quantity as quantityText } from "../../ui/formats.js";
 import { texts } from "../../ui/texts.js";
 import { nameOf, stockIdOf, unitsByStock } from "../catalogue.js";
 import { now } from "../offline/connection.js";
 import { interpret, lacksNumber, meaningOfPick, ScanQueue } from "../scan/scans.js";
-import { add, EMPTY, isEmpty, priceBasket, reprice, requestOf } from "./basket.js";
+import { add, EMPTY, isEmpty, nameWithGroup, priceBasket, reprice, requestOf } from "./basket.js";
 import { withoutQuote } from "./quoted.js";
+import { describeNextStep } from "./rewards.js";
 
 /**
  * @import {Basket, Customer} from "./basket.js"
@@ -18,6 +19,7 @@ import { withoutQuote } from "./quoted.js";
  */
 
 const t = texts("counter");
+const rewards = texts("rewards");
 
 /** Scans within this time share one request for prices and stock. */
 const CHECK_DELAY_MS = 150;
@@ -94,9 +96,15 @@ export class Cart {
     this.#till.changed();
   }
 
-  /** A payment in points or on account names no owner, so it leaves with its customer. @param {Customer | null} customer */
+  /**
+   * Price the basket for a customer or for nobody, and tell the clerk what that changes.
+   * A payment in points or on account names no owner, so it leaves with its customer.
+   * @param {Customer | null} customer
+   */
   setCustomer(customer) {
-    if (customer?.user_id !== this.basket.customer?.user_id) {
+    const former = this.basket.customer;
+    const before = this.total;
+    if (customer?.user_id !== former?.user_id) {
       this.tenders = this.tenders.filter(({ method }) => method !== "STORE_POINTS" && method !== "STORE_ACCOUNT");
     }
     this.set({ ...this.basket, customer });
@@ -104,6 +112,29 @@ export class Cart {
     if (quote?.user_id && quote.user_id !== customer?.user_id) {
       this.dropQuote();
       this.#till.say(texts("quotes")("other_customer", { number: quote.number }), "ask");
+    } else if (this.total !== before) {
+      this.#tellNewTotal(former, { before: money(before), now: money(this.total) });
+    } else if (quote && customer?.customer_group && customer.user_id !== former?.user_id) {
+      this.#till.say(rewards("quote_stays", { number: quote.number }), "ask");
+    }
+  }
+
+  /** A change that the clerk has not made stays on the screen. @param {Customer | null} former @param {{before: string, now: string}} totals */
+  #tellNewTotal(former, totals) {
+    const till = this.#till;
+    const { customer } = this.basket;
+    const isMain = this === till.cart;
+    if (customer && customer.user_id === former?.user_id) {
+      const { name, customer_group: group } = customer;
+      const isSameGroup = (group ?? null) === (former.customer_group ?? null);
+      const cause = isSameGroup ? "customer_changed" : group ? "group_changed" : "group_ended";
+      const text = `${rewards(cause, { name, group })} ${rewards("total_went", totals)}`;
+      till.totalNotice = isMain ? text : till.totalNotice;
+      till.say(text, "ask");
+    } else {
+      till.totalNotice = isMain ? "" : till.totalNotice;
+      const name = customer && nameWithGroup(customer);
+      till.say(rewards(customer ? "priced_for" : "priced_for_nobody", { name, ...totals }));
     }
   }
 
@@ -226,7 +257,9 @@ export class Cart {
     this.set(add(this.basket, pick, now()));
     const line = this.basket.lines.filter((one) => !before.has(one)).at(-1);
     this.newestLineId = line?.id;
-    this.#till.say(t("added", { name: nameOf(product), quantity: quantityText(line?.quantity ?? 0, product.unit) }));
+    const added = t("added", { name: nameOf(product), quantity: quantityText(line?.quantity ?? 0, product.unit) });
+    const hint = describeNextStep({ till: this.#till, cart: this }, line?.id);
+    this.#till.say(hint ? `${added} · ${hint}` : added);
     if (this.#unchecked.size === 0) {
       setTimeout(() => {
         const ids = [...this.#unchecked];

@@ -69,6 +69,7 @@ export async function readBasketOfOrder(order_id, till) {
       rates: Object.fromEntries(order.taxes.map((tax) => [tax.code, String(tax.percent)])),
       pricesIncludeTax: order.prices_include_tax,
       exemptFrom: order.tax_exemption ? untaxed : [],
+      customerGroup: order.customer_group,
       shop: till.shopAt(order.location),
       campaign: order.apply_promotions ? { promotions: till.promotions.all, at, location: order.location } : undefined,
       quote: order.apply_promotions && order.quote_id ? await readQuote(order.quote_id) : undefined,

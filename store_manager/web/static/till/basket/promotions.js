@@ -25,7 +25,11 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {string | null} code
  * @property {string | null} [exclusion_group]
  * @property {string | null} [barcode] Only a kit has one.
+ * @property {string[]} [customer_groups]
+ * @property {{from: number, percent: number | null, price: string | null}[]} [steps]
  * @typedef {Named & Terms} Promotion As `GET /promotions` has it.
+ *
+ * @typedef {{from: bigint, rate: bigint, price: bigint | null}} Step
  *
  * @typedef {object} Offer A promotion in the form for computing. Its `parts` have one entry unless it is a group.
  * @property {Promotion} promotion
@@ -36,10 +40,13 @@ import { divide, HUNDRED_PERCENT, rateOf, share } from "./shares.js";
  * @property {string | null} exclusionGroup
  * @property {number} kitPieces 0 unless it is a kit. Kits apply first, the largest first.
  * @property {{count: bigint, keys: Set<string>}[]} parts
+ * @property {string[]} customerGroups Without any, it is for everybody.
+ * @property {Step[]} steps
  *
- * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[]}} Saving
+ * @typedef {{promotionId: string, name: string, code: string | null, amount: bigint, lines: bigint[], offer?: Offer}} Saving
+ *   A saving that a quote has fixed has no `offer`.
  * @typedef {{at: number | Date, location: string}} Occasion
- * @typedef {{index: number, keys: string[], isPiece: boolean, price: bigint, unused: bigint, left: bigint}} Row
+ * @typedef {{index: number, keys: string[], isPiece: boolean, price: bigint, units: bigint, unused: bigint, left: bigint}} Row
  *   `unused` counts the units that no promotion has taken, and `left` is the amount after the savings so far.
  * @typedef {{amount: bigint, weights: Map<Row, bigint>}} Found A saving, and the weights by which it is shared.
  */
@@ -48,6 +55,8 @@ const MAX_MIXES = 16;
 
 /** @type {WeakMap<Promotion, Offer>} */
 const prepared = new WeakMap();
+/** Each scan prices all lines again, and normalizing their names is the slowest part. @type {WeakMap<Goods, string[]>} */
+const keysOfGoods = new WeakMap();
 
 /** @param {Named} named */
 const keysOf = ({ categories, families, products }) => [
@@ -76,6 +85,12 @@ function prepare(promotion, places) {
     exclusionGroup: promotion.exclusion_group ? identityOfCategory(promotion.exclusion_group) : null,
     kitPieces: promotion.barcode ? parts.reduce((pieces, part) => pieces + part.count, 0) : 0,
     parts: parts.map((part) => ({ count: BigInt(part.count), keys: new Set(keysOf(part)) })),
+    customerGroups: (promotion.customer_groups ?? []).map(identityOfCategory),
+    steps: (promotion.steps ?? []).map((step) => ({
+      from: BigInt(step.from),
+      rate: rateOf(String(step.percent ?? 0)),
+      price: units(step.price),
+    })),
   };
   prepared.set(promotion, offer);
   return offer;
@@ -97,15 +112,17 @@ function problemOf({ starts_at, ends_at, locations }, { at, location }) {
 }
 
 /**
- * Return the promotions that apply at a time and location, with these codes.
+ * Return the promotions that apply at a time and location, with these codes, for a customer of this group.
  * @param {Promotion[]} promotions
- * @param {Occasion & {codes?: string[] | undefined, places: number}} occasion
+ * @param {Occasion & {codes?: string[] | undefined, customerGroup?: string | null | undefined, places: number}} occasion
  */
 export function offersOf(promotions, occasion) {
   const codes = (occasion.codes ?? []).map(cleanCode);
+  const group = identityOfCategory(occasion.customerGroup ?? "");
   return promotions
     .filter((one) => (!one.code || codes.includes(one.code)) && !problemOf(one, occasion))
-    .map((one) => prepared.get(one) ?? prepare(one, occasion.places));
+    .map((one) => prepared.get(one) ?? prepare(one, occasion.places))
+    .filter(({ customerGroups }) => customerGroups.length === 0 || customerGroups.includes(group));
 }
 
 /**
@@ -262,6 +279,68 @@ function saveOnSpend({ parts, minimum, rate, amount }, rows) {
   return { amount: spent < minimum ? 0n : min(amount ?? divide(spent * rate, HUNDRED_PERCENT), spent), weights };
 }
 
+/** Return how many pieces count towards the steps of an offer. @param {Row[]} covered */
+const countPieces = (covered) => sum(covered.map((row) => (row.isPiece ? row.units : 0n)));
+
+/** Return what a step takes off the whole line, once it is reached. @param {Step} step @param {Row} row */
+function savingOfStep({ rate, price }, row) {
+  if (price === null) {
+    return divide(row.price * row.units * rate, HUNDRED_PERCENT);
+  }
+  return row.isPiece && price < row.price ? (row.price - price) * row.units : 0n;
+}
+
+/** @param {Row} row */
+const savedSoFar = (row) => row.price * row.units - row.left;
+
+/**
+ * Return what the best tier of each row saves beyond the row's savings so far.
+ * @param {Offer[]} offers
+ * @param {Row[]} rows
+ */
+function findBestTiers(offers, rows) {
+  /** @type {Map<Row, {offer: Offer, extra: bigint}>} */
+  const best = new Map();
+  for (const offer of offers) {
+    const covered = matching(rows, offer.parts[0]);
+    const pieces = countPieces(covered);
+    for (const row of covered) {
+      for (const step of offer.steps) {
+        const isReached = step.from <= (row.isPiece ? pieces : 1n);
+        const extra = isReached ? savingOfStep(step, row) - savedSoFar(row) : 0n;
+        if (extra > (best.get(row)?.extra ?? 0n)) {
+          best.set(row, { offer, extra });
+        }
+      }
+    }
+  }
+  return best;
+}
+
+/**
+ * Return the nearest step that would make the pieces of a line cheaper than they are, and the pieces that it lacks.
+ * @param {import("./pricing.js").Line[]} lines
+ * @param {Offer[]} offers
+ * @param {number} index
+ * @param {bigint} saved What the line saves now.
+ */
+export function findNextStep(lines, offers, index, saved) {
+  const tiers = offers.filter(({ steps }) => steps.some(({ from }) => from > 1n));
+  const rows = tiers.length > 0 ? lines.flatMap(rowsOf) : [];
+  const row = rows.find((one) => one.index === index);
+  if (!row?.isPiece) {
+    return undefined;
+  }
+  const ahead = tiers
+    .filter(({ parts }) => matching([row], parts[0]).length > 0)
+    .flatMap(({ parts, steps }) => {
+      const pieces = countPieces(matching(rows, parts[0]));
+      return steps.map((step) => ({ step, missing: Number(step.from - pieces), saving: savingOfStep(step, row) }));
+    })
+    .filter(({ missing, saving }) => missing > 0 && saving > saved);
+  return ahead.sort((one, other) => one.missing - other.missing || Number(other.saving - one.saving))[0];
+}
+
 /**
  * A weighed line counts as one unit at the price of the line.
  * @param {import("./pricing.js").Line} line
@@ -273,14 +352,14 @@ function rowsOf({ product, quantity, unitPrice, pricePer = 1 }, index) {
     return [];
   }
   const { product_id, category, family, unit } = product;
-  const keys = keysOf({
-    categories: category ? [category] : [],
-    families: family ? [family] : [],
-    products: [product_id],
-  });
+  const keys =
+    keysOfGoods.get(product) ??
+    keysOf({ categories: category ? [category] : [], families: family ? [family] : [], products: [product_id] });
+  keysOfGoods.set(product, keys);
   const left = divide(unitPrice * BigInt(quantity), BigInt(pricePer));
   const isPiece = !unit && pricePer === 1;
-  return [{ index, keys, isPiece, price: isPiece ? unitPrice : left, unused: isPiece ? BigInt(quantity) : 1n, left }];
+  const units = isPiece ? BigInt(quantity) : 1n;
+  return [{ index, keys, isPiece, price: isPiece ? unitPrice : left, units, unused: units, left }];
 }
 
 /**
@@ -341,26 +420,43 @@ function applyBestRivals(lines, rows, offers) {
  */
 function apply(lines, untouched, offers) {
   const rows = untouched.map((row) => ({ ...row }));
-  const isLast = (/** @type {Offer} */ offer) => Number(offer.promotion.kind === "spend");
+  /** @param {string[]} kinds */
+  const offersOfKind = (...kinds) => offers.filter(({ promotion }) => kinds.includes(promotion.kind));
   /** @type {Saving[]} */
   const savings = [];
-  for (const offer of [...offers].sort(
-    (one, other) => isLast(one) - isLast(other) || other.kitPieces - one.kitPieces,
-  )) {
-    const { promotion_id, name, code, kind } = offer.promotion;
-    const { amount, weights } = ({ each: saveOnEach, group: saveOnGroups }[kind] ?? saveOnSpend)(offer, rows);
-    if (amount) {
-      const parts = share(
-        amount,
-        rows.map((row) => weights.get(row) ?? 0n),
-      );
-      const byLine = lines.map(() => 0n);
-      for (const [place, row] of rows.entries()) {
-        byLine[row.index] = parts[place] ?? 0n;
-        row.left -= parts[place] ?? 0n;
-      }
-      savings.push({ promotionId: promotion_id, name, code, amount, lines: byLine });
+
+  /** @param {Offer} offer @param {bigint[]} parts One for each row. */
+  function deduct(offer, parts) {
+    const byLine = lines.map(() => 0n);
+    for (const [place, row] of rows.entries()) {
+      byLine[row.index] = parts[place] ?? 0n;
+      row.left -= parts[place] ?? 0n;
     }
+    const { promotion_id, name, code } = offer.promotion;
+    savings.push({ promotionId: promotion_id, name, code, amount: sum(parts), lines: byLine, offer });
+  }
+
+  /** @param {Offer} offer @param {Found} found */
+  function deductShares(offer, { amount, weights }) {
+    if (amount) {
+      const ofRows = rows.map((row) => weights.get(row) ?? 0n);
+      deduct(offer, share(amount, ofRows));
+    }
+  }
+
+  for (const offer of offersOfKind("each", "group").sort((one, other) => other.kitPieces - one.kitPieces)) {
+    deductShares(offer, (offer.promotion.kind === "each" ? saveOnEach : saveOnGroups)(offer, rows));
+  }
+  const tiers = offersOfKind("tiers");
+  const best = findBestTiers(tiers, rows);
+  for (const offer of tiers) {
+    const parts = rows.map((row) => best.get(row)).map((won) => (won?.offer === offer ? won.extra : 0n));
+    if (parts.some(Boolean)) {
+      deduct(offer, parts);
+    }
+  }
+  for (const offer of offersOfKind("spend")) {
+    deductShares(offer, saveOnSpend(offer, rows));
   }
   return savings;
 }

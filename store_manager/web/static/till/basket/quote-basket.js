@@ -5,7 +5,7 @@ import { explain } from "../../ui/errors.js";
 import { money } from "../../ui/formats.js";
 import { go } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
-import { EMPTY } from "./basket.js";
+import { customerOf, EMPTY } from "./basket.js";
 import { withoutQuote } from "./quoted.js";
 
 /**
@@ -21,11 +21,7 @@ async function readCustomer(till, { user_id, customer_name }) {
     return user_id ? { user_id, name: customer_name ?? "" } : null;
   }
   const [user] = (await call("GET", "/users", { query: { ids: user_id } })).users;
-  if (!user) {
-    return null; // the customer was erased
-  }
-  const { name, email, tax_exemption, exempt_from } = user;
-  return { user_id, name: name ?? "", email, tax_exemption, exempt_from };
+  return user ? customerOf(user) : null; // the customer may have been erased
 }
 
 /** Put the goods of a quote into the basket: at its prices if it is open, or else at today's. @param {Till} till @param {Quote} quote */

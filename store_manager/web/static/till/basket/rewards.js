@@ -13,6 +13,7 @@ import { icon, iconButton } from "../icons.js";
 import { focusField } from "../input-guards.js";
 import { pointsEarned } from "./points.js";
 import { checkCode } from "./promotions.js";
+import { percentOf } from "./shares.js";
 
 /** @typedef {{till: import("../till.js").Till, cart?: import("./cart.js").Cart}} Props */
 
@@ -25,11 +26,25 @@ export function takesCodes({ isLocked, shop: { campaign } }) {
   );
 }
 
+/** Say what more pieces would save on a line, if they would. @param {Required<Props>} props @param {number | undefined} lineId */
+export function describeNextStep({ till, cart }, lineId) {
+  const next = cart.isReturn
+    ? undefined
+    : cart.priced.nextStepOf(cart.basket.lines.findIndex(({ id }) => id === lineId));
+  if (!next) {
+    return undefined;
+  }
+  const { rate, price } = next.step;
+  return price === null
+    ? t("next_percent", { count: next.missing, percent: number(percentOf(rate), 4) })
+    : t("next_price", { count: next.missing, price: money(toDecimal(price, till.places)) });
+}
+
 /** @param {Props} props */
 export function Rewards({ till, cart = till.cart }) {
   const { basket, priced } = cart;
   const campaign = basket.order?.campaign ?? till.shop.campaign;
-  const isOpen = !(basket.order || cart.isPaying || till.isLocked);
+  const isOpen = !(basket.order || cart.isPaying || cart.isReturn || till.isLocked);
   /** @param {string} code */
   const remove = (code) =>
     isOpen &&
@@ -62,7 +77,7 @@ export function Rewards({ till, cart = till.cart }) {
     cart === till.cart && till.totalNotice && h(Notice, { kind: "warn" }, till.totalNotice),
     savings,
     idleCodes,
-    basket.customer && h(Points, { till, cart, customer: basket.customer }),
+    basket.customer && !cart.isReturn && h(Points, { till, cart, customer: basket.customer }),
     // The sale screen has this button under More.
     cart !== till.cart && isOpen && !cart.isEmpty && takesCodes(till) && h(CodeButton, { till, cart }),
   );

@@ -1,12 +1,15 @@
 // Rounding and sharing in minor units, as in `store_manager/money.py`.
 
-import { sum, toUnits } from "../../shared/amounts.js";
+import { sum, toDecimal, toUnits } from "../../shared/amounts.js";
 
 const PERCENT_PLACES = 10;
 export const HUNDRED_PERCENT = toUnits("100", PERCENT_PLACES);
 
 /** @param {string | undefined} percent */
 export const rateOf = (percent) => toUnits(percent ?? "0", PERCENT_PLACES);
+
+/** @param {bigint} rate */
+export const percentOf = (rate) => toDecimal(rate, PERCENT_PLACES);
 
 /**
  * Divide, and round half up. Neither number is negative.

@@ -46,6 +46,10 @@ export function applyTenders(total, tenders, step) {
   return { paid, due, change: paid.at(-1)?.change ?? 0n };
 }
 
+/** Tell whether a card was charged more than is left of a total that has fallen since. It gives no change. @param {Paid} paid */
+export const isOvercharged = (paid) =>
+  isMoney(paid) && paid.method !== "CASH" && !paid.keepsExcess && paid.offered > paid.amount;
+
 /** Return what a voucher was worth beyond the amount that it paid. @param {Paid[]} paid */
 export const excessOf = (paid) => sum(paid.filter((one) => one.keepsExcess).map((one) => one.offered - one.amount));
 

@@ -1,4 +1,5 @@
-// Tells the customer's display what to show. It gets no customer's name, and no code or balance of a card.
+// Tells the customer's display what to show. It gets no code or balance of a card.
+// It names a customer only while the basket has the prices of their group, so that the next customer reads no name.
 
 import { priceText } from "../../shared/measures.js";
 import { ROOT } from "../../ui/api.js";
@@ -12,7 +13,7 @@ import { slipOf } from "../offline/slips.js";
 /**
  * @import {Till} from "../till.js"
  * @typedef {{name: string, details?: string, amount: string}} Row
- * @typedef {{lines: Row[], savings: Row[], taxes: Row[], saved?: string, total: string, change?: string, isPaid: boolean}} Bill
+ * @typedef {{customer?: string, lines: Row[], savings: Row[], taxes: Row[], saved?: string, total: string, change?: string, isPaid: boolean}} Bill
  * @typedef {{shop: string, bill?: Bill}} Shown
  */
 
@@ -34,6 +35,7 @@ function describeBill(till) {
   ];
   const saved = savings.reduce((sum, { amount }) => sum + Number(amount), 0);
   return {
+    customer: cart.isEmpty ? undefined : slip.customer,
     lines: [
       ...slip.lines.map(({ name, quantity, unit, price, pricePer, total }) => ({
         name,

@@ -20,7 +20,7 @@ const drawRow = ({ name, details, amount }, look) =>
   );
 
 /** @param {Bill} bill */
-const drawBill = ({ lines, savings, taxes, saved, total, change, isPaid }) => [
+const drawBill = ({ customer, lines, savings, taxes, saved, total, change, isPaid }) => [
   h(
     "section",
     { class: "goods", tabIndex: 0, "aria-label": counter("basket") },
@@ -29,6 +29,7 @@ const drawBill = ({ lines, savings, taxes, saved, total, change, isPaid }) => [
   h(
     "div",
     { class: "bill card", "aria-live": "polite" },
+    customer && h("p", { class: "row" }, t("prices_for", { name: customer })),
     savings.map((row) => drawRow(row, "saving")),
     taxes.map((row) => drawRow(row, "soft")),
     drawRow({ name: counter("total"), amount: total }, "large"),

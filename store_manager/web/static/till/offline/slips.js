@@ -15,6 +15,7 @@ import { nameOf } from "../catalogue.js";
  * @typedef {object} Slip
  * @property {{name: string, note?: string | undefined, quantity: number, price: string, total: string, unit?: string | undefined, pricePer?: number | undefined}[]} lines
  * @property {{name: string, amount: string}[]} [promotions]
+ * @property {string | undefined} [customer] The name, if the customer's group has saved something.
  * @property {number} [points] What the customer has earned.
  * @property {{reason: string, amount: string}[]} discounts
  * @property {{code: string, percent: string, amount: string}[]} taxes
@@ -38,6 +39,7 @@ import { nameOf } from "../catalogue.js";
 export function slipOf(basket, priced, paid, places) {
   const amount = (/** @type {bigint | undefined} */ units) => toDecimal(units ?? 0n, places);
   const ofQuote = sum(priced.quoted.map((one) => one.amount));
+  const hasGroupSaving = priced.savings.some(({ offer }) => offer?.customerGroups.length);
   const rounding = sum(paid.map((one) => one.rounding));
   return {
     lines: basket.lines.map(({ product, quantity, price, note }, index) => ({
@@ -50,6 +52,7 @@ export function slipOf(basket, priced, paid, places) {
       total: amount(priced.lines[index]?.total),
     })),
     promotions: priced.savings.map((one) => ({ name: one.name, amount: amount(one.amount) })),
+    customer: hasGroupSaving ? basket.customer?.name : undefined,
     points: pointsEarned(basket, priced, paid, places),
     discounts: [
       ...basket.discounts.map(({ reason }, index) => ({ reason, amount: amount(priced.discounts[index]) })),

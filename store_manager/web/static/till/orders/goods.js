@@ -19,13 +19,18 @@ import { Mistake } from "../../ui/errors.js";
 import { Field, Form, useForm } from "../../ui/form.js";
 import { money } from "../../ui/formats.js";
 import { Action, Notice } from "../../ui/notice.js";
-import { h, useEffect, useState } from "../../ui/preact.js";
+import { h, useEffect, useLayoutEffect, useState } from "../../ui/preact.js";
 import { go, href } from "../../ui/routes.js";
 import { texts } from "../../ui/texts.js";
 import { describeBalances } from "../balances.js";
+import { customerOf, nameWithGroup } from "../basket/basket.js";
 import { CartLines, useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
 import { nameOf } from "../catalogue.js";
+import { refresh } from "../checkout.js";
+import { CustomerDialog } from "../customer-dialogs.js";
+import { icon } from "../icons.js";
+import { focusField } from "../input-guards.js";
 import { PaneHead } from "../panes.js";
 import { Picks } from "../picks.js";
 import { DiscountDialog } from "../sale-dialogs.js";
@@ -65,8 +70,7 @@ function useBooking(till, cart) {
         setUnanswered({ request });
       } else if (error instanceof Refused && error.code === "TOTAL_CHANGED") {
         cart.setPaying(false);
-        await Promise.all([cart.check(), till.promotions.read()]);
-        till.followPromotions();
+        await refresh(till, cart);
       }
       throw error;
     }
@@ -113,12 +117,12 @@ export const withTiles = (till, cart, form) =>
     h("div", { class: "card order-step" }, form),
   );
 
-/** The customer's tax exemption applies. Without it, the store refuses the total that the page expects. @param {Order} order @param {Cart} cart */
+/** The customer's group and tax exemption apply. Without them, the store refuses the total that the page expects. @param {Order} order @param {Cart} cart */
 export function useCustomerOf({ user_id }, cart) {
   useEffect(() => {
     if (user_id) {
       call("GET", "/users/{user_id}", { path: { user_id } }).then(
-        (user) => cart.setCustomer({ ...user, name: user.name ?? "" }),
+        (user) => cart.setCustomer(customerOf(user)),
         () => {},
       );
     }
@@ -286,7 +290,14 @@ export function UnlistedReturn({ till }) {
   const form = useForm({ restock: true, method: "" });
   const { book, question } = useBooking(till, cart);
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+  const [isChoosing, setChoosing] = useState(false);
+  const { customer } = cart.basket;
   useScanField(till, { label: t("scan_returned"), cart });
+  useLayoutEffect(() => {
+    if (!isChoosing) {
+      focusField();
+    }
+  }, [isChoosing]);
 
   /** @param {Values} values */
   async function onSubmit({ restock, method, note }) {
@@ -296,12 +307,14 @@ export function UnlistedReturn({ till }) {
       items: items.map((item) => ({ ...item, restock })),
       apply_promotions,
       expected_total,
+      user_id: customer?.user_id,
       method,
       note,
       till: till.code,
       location: till.namedLocation,
     };
     const summary = [
+      ...(customer ? [nameWithGroup(customer)] : []),
       ...nameGoods(cart),
       t("to_pay_back", { amount: money(expected_total), method: methodName(method) }),
     ];
@@ -318,6 +331,12 @@ export function UnlistedReturn({ till }) {
     }
   }
 
+  const customerButton = h(
+    "button",
+    { type: "button", class: "quiet", "aria-haspopup": "dialog", onClick: () => setChoosing(true) },
+    icon("person"),
+    customer ? nameWithGroup(customer) : t("customer"),
+  );
   return [
     h(PaneHead, { title: t("unlisted_return"), back: [href("orders"), t("all_orders")] }),
     question ??
@@ -338,6 +357,8 @@ export function UnlistedReturn({ till }) {
               },
               h("p", { class: "soft" }, t("unlisted_text")),
               drawCart(till, cart, "scan_returned"),
+              h(Rewards, { till, cart }),
+              till.may("list_users") && h("div", { class: "buttons" }, customerButton),
               h(Field, { name: "restock", label: t("restock"), kind: "checkbox" }),
               h(Field, {
                 name: "method",
@@ -349,5 +370,6 @@ export function UnlistedReturn({ till }) {
               h(Field, { name: "note", label: t("reason"), maxLength: 500 }),
             ),
           )),
+    isChoosing && h(CustomerDialog, { till, cart, onClose: () => setChoosing(false) }),
   ];
 }

@@ -43,7 +43,9 @@ export async function orderAgain(till, order) {
   if (address === null) {
     throw new Mistake(t("repeat_lacks_address"));
   }
-  const { user_id, location, apply_promotions, note } = order;
+  const { user_id, location, note } = order;
+  // The first order may be older than the shop's promotions, such as its trade prices.
+  const apply_promotions = order.apply_promotions || till.promotions.all.length > 0;
   const basket = { items, user_id: user_id ?? undefined, location, apply_promotions };
   const quote = await call("POST", "/orders/quote", { body: basket });
   const question = { title: t("title_repeat"), text: t("repeat_text"), content: drawReview(order, quote) };

@@ -12,6 +12,7 @@ import { h, useState } from "../../ui/preact.js";
 import { texts } from "../../ui/texts.js";
 import { useCart } from "../basket/cart-lines.js";
 import { Rewards } from "../basket/rewards.js";
+import { refresh } from "../checkout.js";
 import { DiscountDialog } from "../sale-dialogs.js";
 import { useScanField } from "../scan/scan-field.js";
 import { sendAllowingShort } from "../shortages.js";
@@ -85,8 +86,7 @@ export function Swap({ till, order, onLeave }) {
       return send({ allow_short: true });
     }
     if (code === "TOTAL_CHANGED") {
-      await Promise.all([cart.check(), till.promotions.read()]);
-      till.followPromotions();
+      await refresh(till, cart);
     }
     throw result.cause;
   }
