@@ -27,6 +27,7 @@ PAGE, DISPLAY = AppPage("counter"), AppPage("display")
 _LINK = re.compile(r"filename='([^']+)'\)")
 _IMPORT = re.compile(r'^(?:import|export|\})(?: [^\n"]*from| from)? "(\.[^"]+)";', re.MULTILINE)
 _LOADED_LATER = re.compile(r'new URL\("(\.[^"]+\.(?:js|wasm))", import\.meta\.url\)')
+_IMPORTED_LATER = re.compile(r'await import\("(\.[^"]+)"\)')
 _FONT = re.compile(r'url\("(\.[^"]+\.woff2)"\)')
 
 
@@ -73,6 +74,7 @@ def _examine(path: Path) -> tuple[str, tuple[Path, ...]]:
 def _examine_version(path: Path, _modified_ns: int) -> tuple[str, tuple[Path, ...]]:
     content = path.read_bytes()
     code = content.decode() if path.suffix in (".js", ".css") else ""
-    names = dict.fromkeys([*_IMPORT.findall(code), *_LOADED_LATER.findall(code), *_FONT.findall(code)])
+    patterns = (_IMPORT, _IMPORTED_LATER, _LOADED_LATER, _FONT)
+    names = dict.fromkeys(name for pattern in patterns for name in pattern.findall(code))
     digest = base64.b64encode(hashlib.sha256(content).digest()).decode()
     return f"sha256-{digest}", tuple((path.parent / name).resolve() for name in names)

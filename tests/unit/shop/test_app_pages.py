@@ -58,6 +58,14 @@ def test_the_tills_worker_keeps_every_library_and_the_display(client):
     assert client.get("/static/vendor/zxing_reader.wasm").mimetype == "application/wasm"
 
 
+def test_the_tills_worker_keeps_every_script_of_the_till(client):
+    """Also those that load after the first screen. Otherwise a view would be missing offline."""
+    worker = client.get("/counter-worker.js").text.partition("\n")[0]
+    static = TEXTS.parent / "static"
+    scripts = [path.relative_to(static).as_posix() for path in (static / "till").rglob("*.js")]
+    assert [name for name in scripts if f'"static/{name}"' not in worker] == ["till/worker.js"]
+
+
 REPLACED_WORDS = {
     "en": r"book(ed|ings?)?|retired?|articles?|buyers?|(pay|paid) back|(the|this|your|another) store(?! credit)"
     r"|usual class|who did what|roll-forward|pack size|keep for pick-up",

@@ -3,6 +3,7 @@
 import { toDecimal, toUnits } from "../shared/amounts.js";
 import { pricedAt } from "../shared/at-location.js";
 import { familyKey, groupKeyOf } from "../shared/families.js";
+import { compare } from "../shared/sizes.js";
 import { identitiesOfScan, identityOfBarcode, identityOfSku, wordsOf } from "./scan/codes.js";
 import { quantityFor, readGs1Quantity, readScaleLabel } from "./scan/scale-labels.js";
 
@@ -170,6 +171,13 @@ export class Catalogue {
     for (const pack of [...this.#packs.values()]) {
       this.#put(pack);
     }
+  }
+
+  /** Put the products into about the order of their tiles. Sorting the tiles at each start is then quick. */
+  sortByName() {
+    const named = this.products.map((product) => ({ product, name: nameOf(product) }));
+    named.sort((one, other) => compare(one.name, other.name));
+    this.#byId = new Map(named.map(({ product }) => [product.product_id, product]));
   }
 
   /** @param {Product} given */

@@ -6,12 +6,14 @@ import { ROOT } from "../ui/api.js";
 import { followClockOf } from "../ui/formats.js";
 import { start } from "../ui/frame.js";
 import { h, render } from "../ui/preact.js";
+import { parseRoute } from "../ui/routes.js";
 import { useSession } from "../ui/session.js";
 import { isOtherStore, stayWithOwnStore } from "../ui/store-id.js";
 import { texts } from "../ui/texts.js";
 import { TillBar } from "./bar.js";
 import { attachEquipment } from "./equipment/attach.js";
 import { guardDoubleTaps, guardScans } from "./input-guards.js";
+import { loadLaterParts } from "./later.js";
 import { Waiting } from "./notices.js";
 import { LockedOffer } from "./offline/locked-offer.js";
 import { OtherStore } from "./offline/other-store.js";
@@ -58,6 +60,16 @@ async function install() {
   await register();
 }
 
+/** A part that could not be loaded says so when it is shown. */
+const loadRest = () => loadLaterParts().catch(() => {});
+
+/** Resolve once the browser has painted, or after a second: a hidden tab never paints. */
+const painted = () =>
+  new Promise((resolve) => {
+    requestAnimationFrame(() => setTimeout(resolve));
+    setTimeout(resolve, 1000);
+  });
+
 guardDoubleTaps();
 guardScans(till.keys, (text) => till.say(t("scan_missed", { text }), "bad"));
 document.addEventListener("click", ({ target }) => {
@@ -65,7 +77,9 @@ document.addEventListener("click", ({ target }) => {
     till.dropFailure();
   }
 });
-await till.open();
+// A view that takes scans must be there before the early keys are replayed.
+const opensOtherView = !["sale", undefined].includes(parseRoute(location.hash).parts[0]);
+await Promise.all([till.open(), opensOtherView && loadRest()]);
 attachEquipment(till);
 await start(
   "counter",
@@ -74,6 +88,8 @@ await start(
 );
 replayEarlyKeys(till.keys, (text) => takeText(till, text));
 render(h(WaitingOutside, null), /** @type {HTMLElement} */ (document.body.appendChild(document.createElement("div"))));
+await painted();
+await loadRest();
 if (navigator.serviceWorker) {
   install();
 }

@@ -11,15 +11,16 @@ import { tillLabel } from "../ui/shop-names.js";
 import { texts } from "../ui/texts.js";
 import { ClockNotice } from "./clock-notice.js";
 import { SlipLines } from "./last-sale.js";
+import { later } from "./later.js";
 import { RefusedMails } from "./mail.js";
 import { OtherStore } from "./offline/other-store.js";
 import { WaitingSales } from "./offline/waiting-sales.js";
-import { UnfinishedSwap } from "./orders/swap-outcome.js";
 import { confirmGivingBack, listTenders } from "./payment-step.js";
 
 /** @typedef {{till: import("./till.js").Till}} Props */
 
 const t = texts("counter");
+const UnfinishedSwap = later("UnfinishedSwap");
 
 /** @param {Props} props */
 export function Waiting({ till }) {

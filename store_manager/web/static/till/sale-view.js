@@ -17,8 +17,8 @@ import { OpenOrdersHint } from "./customer-orders.js";
 import { icon, iconButton } from "./icons.js";
 import { focusField } from "./input-guards.js";
 import { figure, LastSale, taxFigures } from "./last-sale.js";
+import { later } from "./later.js";
 import { slipOf } from "./offline/slips.js";
-import { ExcessDepositDialog } from "./orders/excess-deposit.js";
 import { OtherShopsDialog, otherLocations } from "./other-shops.js";
 import { PaymentStep } from "./payment-step.js";
 import { Picks } from "./picks.js";
@@ -32,6 +32,7 @@ import { useScanField } from "./scan/scan-field.js";
  */
 
 const t = texts("counter");
+const ExcessDepositDialog = later("ExcessDepositDialog");
 
 /** @param {{till: Till}} props */
 export function SaleView({ till }) {

@@ -6,16 +6,13 @@ import { h, useLayoutEffect, useState } from "../ui/preact.js";
 import { useRoute } from "../ui/routes.js";
 import { loadShop, useSession } from "../ui/session.js";
 import { texts } from "../ui/texts.js";
-import { EquipmentView } from "./equipment/view.js";
 import { focusField } from "./input-guards.js";
+import { later } from "./later.js";
 import { NewCode } from "./new-code.js";
 import { Notices } from "./notices.js";
 import { Readiness } from "./offline/readiness.js";
-import { OrdersView } from "./orders/view.js";
 import { SaleView } from "./sale-view.js";
 import { ScanField } from "./scan/scan-field.js";
-import { ShiftView } from "./shift/view.js";
-import { StockView } from "./stock-view.js";
 
 /**
  * @import {Till} from "./till.js"
@@ -27,13 +24,13 @@ const t = texts("counter");
 /** @type {{name: import("./icons.js").IconName, needs: import("../ui/schema.js").Operation, View: View}[]} */
 const VIEWS = [
   { name: "sale", needs: "make_sale", View: SaleView },
-  { name: "orders", needs: "list_orders", View: OrdersView },
-  { name: "stock", needs: "report_low_stock", View: StockView },
-  { name: "shift", needs: "get_till", View: ShiftView },
+  { name: "orders", needs: "list_orders", View: later("OrdersView") },
+  { name: "stock", needs: "report_low_stock", View: later("StockView") },
+  { name: "shift", needs: "get_till", View: later("ShiftView") },
 ];
 
 /** The shift leads to this view, which has no tab. */
-const EQUIPMENT = { name: "equipment", View: EquipmentView };
+const EQUIPMENT = { name: "equipment", View: later("EquipmentView") };
 
 /** Draw the component again whenever the till changes. @param {Till} till */
 export function useTill(till) {

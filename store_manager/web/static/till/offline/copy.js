@@ -109,6 +109,9 @@ export class CatalogueCopy {
     this.#asOf = asOf;
     this.#readAllAt = readsAll ? Date.now() : this.#readAllAt;
     this.take([], [...unseen]);
+    if (readsAll) {
+      this.catalogue.sortByName();
+    }
     if (readsAll || this.#savedRevision !== this.catalogue.revision) {
       await this.#save();
     }

@@ -1,0 +1,8 @@
+// The parts of the till that its first screen does not need. Only `later.js` imports this file.
+
+export { EquipmentView } from "./equipment/view.js";
+export { ExcessDepositDialog } from "./orders/excess-deposit.js";
+export { UnfinishedSwap } from "./orders/swap-outcome.js";
+export { OrdersView } from "./orders/view.js";
+export { ShiftView } from "./shift/view.js";
+export { StockView } from "./stock-view.js";

@@ -1,0 +1,36 @@
+// Loads the rest of the till just after its first screen, because each module delays the start by milliseconds.
+//
+// It does not wait until a part is needed: by then the server may be away, or the worker may keep another release.
+
+import { Unanswered } from "../ui/api.js";
+import { loaded, useLoad } from "../ui/loading.js";
+import { h } from "../ui/preact.js";
+
+/** @typedef {typeof import("./later-parts.js")} Parts */
+
+/** @type {Parts | undefined} */
+let parts;
+
+export async function loadLaterParts() {
+  parts ??= await import("./later-parts.js").catch((error) => {
+    console.error(error);
+    throw new Unanswered();
+  });
+  return parts;
+}
+
+/**
+ * Return a component that stands for a part, and waits for it if it is needed before it has loaded.
+ * @template {keyof Parts} Name
+ * @param {Name} name
+ */
+export function later(name) {
+  /** @param {any} props */
+  function Later(props) {
+    const load = useLoad(loadLaterParts, []);
+    // A browser remembers a failed import until the page is loaded again.
+    const reload = async () => location.reload();
+    return loaded({ ...load, data: parts, reload }, (all) => h(/** @type {any} */ (all[name]), props));
+  }
+  return /** @type {Parts[Name]} */ (/** @type {unknown} */ (Later));
+}
