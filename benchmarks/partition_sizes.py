@@ -25,6 +25,7 @@ from store_manager import clocks
 from store_manager.app import create_app
 from store_manager.dao import changes as change_rows
 from store_manager.dao import consignments as consignment_rows
+from store_manager.dao import group_members as member_rows
 from store_manager.dao import intents as intent_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import low_stock as low_stock_rows
@@ -85,6 +86,8 @@ BOUNDS = {
     "category_names": Bound(100_000, "100,000 categories", 200),
     "product_lookups": Bound(1_000, "a SKU that was retired 1,000 times", 100),
     "user_listing": Bound(CUSTOMERS // listing_rows.USERS.shards, "all customers on one day"),
+    "group_members": Bound(CUSTOMERS // member_rows.SHARDS, "all customers in one group", 150),
+    "account_listing": Bound(100_000, "100,000 accounts", 60),
     "consignments": Bound(4_500, "the most items of one transfer or purchase order", 1_000),
     "consignment_listing": Bound(10_000, "10,000 transfers or purchase orders on one day", 200),
     "supplier_listing": Bound(10_000, "10,000 suppliers", 500),

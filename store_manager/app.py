@@ -12,7 +12,7 @@ from flask import Flask
 from store_manager.controllers.access import devices, first_page, keys, pin_sessions, sign_in, staff
 from store_manager.controllers.batches import batches
 from store_manager.controllers.catalogue import copies, products, supplier_matches, suppliers
-from store_manager.controllers.customers import users
+from store_manager.controllers.customers import figures, users
 from store_manager.controllers.events import events, webhooks
 from store_manager.controllers.mail import mails
 from store_manager.controllers.money import accounts, gift_cards, points, receipts, tills
@@ -85,6 +85,7 @@ NAMESPACES = (
     journal_files.ns,
     period_books.ns,
     users.ns,
+    figures.ns,
     points.ns,
     accounts.ns,
     suppliers.ns,

@@ -7,11 +7,15 @@ from typing import TYPE_CHECKING
 
 from cassandra.cqlengine.connection import get_session
 
-from store_manager.dao import conditional
+from store_manager.dao import chunks, conditional
+from store_manager.dao.indexes import IndexRow, IndexTable
+from store_manager.dao.listings import ALL
+from store_manager.dao.versioned import MAX_KEYS
 from store_manager.database.queries import param, params, prepare, run_batch
 from store_manager.database.statements import Statement
 from store_manager.models.gift_cards import (
     HEAD,
+    AccountListing,
     Card,
     CardOperation,
     CustomerAccount,
@@ -21,12 +25,17 @@ from store_manager.models.gift_cards import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from decimal import Decimal
     from uuid import UUID
+
+ACCOUNT_LISTING = IndexTable(AccountListing)
 
 _FIND = prepare(GiftCard.objects.filter(card_id=param(), operation=HEAD))
 _FIND_POINTS = prepare(PointsBalance.objects.filter(card_id=param(), operation=HEAD))
 _FIND_ACCOUNT = prepare(CustomerAccount.objects.filter(card_id=param(), operation=HEAD))
+_FIND_ACCOUNTS = prepare(CustomerAccount.objects.filter(card_id__in=param("ids"), operation=HEAD))
+_LIST_ACCOUNT_IDS = prepare(AccountListing.objects.filter(scope=ALL).only(["card_id"]))
 _CHANGING: dict[type[Card], tuple[str, ...]] = {
     GiftCard: ("last4", "code_id"),
     PointsBalance: ("holds_points",),
@@ -86,6 +95,28 @@ def find_account(user_id: UUID, *, serial: bool = False) -> CustomerAccount | No
     """
     account = _FIND_ACCOUNT.one(card_id=CustomerAccount.id_for(user_id), level=conditional.SERIAL if serial else None)
     return account if account and account.account_of else None
+
+
+def find_accounts(card_ids: Iterable[UUID]) -> dict[UUID, CustomerAccount]:
+    """Return those of these cards that are accounts, by the card's id.
+
+    Consistency: the read level. Idempotent. Partitions: each (card_id), `MAX_KEYS` a statement.
+    """
+    found = (card for ids in chunks.split(card_ids, MAX_KEYS) for card in _FIND_ACCOUNTS.all(ids=ids))
+    return {card.card_id: card for card in found if card.account_of}
+
+
+def listing_row_of(card_id: UUID) -> IndexRow:
+    """Return the row that lists a card as an account."""
+    return IndexRow(ACCOUNT_LISTING, (ALL, card_id, card_id))
+
+
+def list_account_ids() -> list[UUID]:
+    """Return the ids of the cards that are listed as accounts.
+
+    Consistency: the read level. Idempotent. Partition: (scope).
+    """
+    return [row["card_id"] for row in _LIST_ACCOUNT_IDS.rows()]
 
 
 def list_cards(after: UUID | None, limit: int) -> list[Card]:

@@ -17,7 +17,7 @@ GROUPS: dict[str, tuple[str, tuple[str, ...]]] = {
     "tills": ("Tills, their shifts, printers and cash drawers", ("tills", "printers")),
     "gift-cards": ("Gift cards and store credit", ("gift-cards",)),
     "promotions": ("Savings that the till gives by itself", ("promotions",)),
-    "users": ("The customers, their points and their accounts", ("users", "points", "accounts")),
+    "users": ("The customers, their points and their accounts", ("users", "customer figures", "points", "accounts")),
     "reports": (
         "Sales, margins, stock and the journal",
         (

@@ -63,10 +63,13 @@ def page_query(name: str, filters: Fields | None = None, *, last: tuple[str, ...
     return Query(name, {**limit_field(), "cursor": cursor, **(filters or {})}, last=last)
 
 
-def page_of(name: str, collection: str, entry: Representation, *, lines: str | None = None) -> Representation:
+def page_of(
+    name: str, collection: str, entry: Representation, *, lines: str | None = None, totals: Fields | None = None
+) -> Representation:
     """Return the representation of a page, with its entries under the name `collection`.
 
-    In a table, an entry has a row for each item of its list `lines`, if it has one.
+    In a table, an entry has a row for each item of its list `lines`, if it has one. `totals` are further fields of
+    the page.
     """
     return Representation(
         name,
@@ -74,6 +77,7 @@ def page_of(name: str, collection: str, entry: Representation, *, lines: str | N
             collection: restx.List(
                 restx.Nested(entry.model), attribute="items", required=True, description="The entries of this page"
             ),
+            **(totals or {}),
             NEXT: TextField(
                 description="The cursor of the next page; null on the last page", required=True, nullable=True
             ),

@@ -19,7 +19,14 @@ from store_manager.models.consignments import ConsignmentListing, ConsignmentLis
 from store_manager.models.events import Webhook
 from store_manager.models.facts import StoreFact
 from store_manager.models.former_costs import FormerCost
-from store_manager.models.gift_cards import CardOperation, CustomerAccount, GiftCard, PaymentReference, PointsBalance
+from store_manager.models.gift_cards import (
+    AccountListing,
+    CardOperation,
+    CustomerAccount,
+    GiftCard,
+    PaymentReference,
+    PointsBalance,
+)
 from store_manager.models.imports import ConfirmedLayout
 from store_manager.models.invoices import Invoice, InvoicedBooking, InvoicePin, InvoiceSeries
 from store_manager.models.journal import JournalDocument, JournalSum
@@ -63,7 +70,7 @@ from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, St
 from store_manager.models.suppliers import Supplier, SupplierListing, SupplierMatch
 from store_manager.models.till_records import RestoredTill, UploadedRecord
 from store_manager.models.tills import Posting, Shift
-from store_manager.models.users import User, UserListing, UserListingDirectory
+from store_manager.models.users import GroupMember, User, UserListing, UserListingDirectory
 from store_manager.models.words import Word
 
 Order = OrderRow
@@ -107,6 +114,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     User,
     UserListing,
     UserListingDirectory,
+    GroupMember,
     Supplier,
     SupplierListing,
     SupplierMatch,
@@ -131,6 +139,7 @@ MODELS: tuple[type[StoreModel], ...] = (
     PointsBalance,
     CustomerAccount,
     CardOperation,
+    AccountListing,
     PaymentReference,
     Shift,
     Posting,
@@ -153,6 +162,7 @@ MODELS: tuple[type[StoreModel], ...] = (
 __all__ = [
     "MODELS",
     "AccessKey",
+    "AccountListing",
     "Approval",
     "BackupChain",
     "BatchLine",
@@ -170,6 +180,7 @@ __all__ = [
     "CustomerAccount",
     "FormerCost",
     "GiftCard",
+    "GroupMember",
     "Invoice",
     "InvoicePin",
     "InvoiceSeries",

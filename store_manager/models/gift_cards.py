@@ -208,6 +208,22 @@ class GiftCard(Card):
         limit, debt = CustomerAccount.limit, CustomerAccount.debt
 
 
+class AccountListing(StoreModel):
+    """Which cards are accounts. Serves: the debts of all customers. Scope `all`.
+
+    Plain, idempotent writes, before the account is opened. It has no debt, so a sale on account writes nothing here.
+
+    Partition size: 1 short row for each account.
+    """
+
+    __table_name__ = "account_listing"
+
+    scope = columns.Text(partition_key=True)
+    card_id = columns.UUID(primary_key=True)
+    key = columns.UUID()
+    """The card's id again. Its write time tells the audit how old the row is."""
+
+
 class PaymentReference(StoreModel):
     """The customers who have paid a debt under a reference. Serves: `GET /users?payment_reference=`.
 

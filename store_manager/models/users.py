@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cassandra.cqlengine import columns
 
-from store_manager.models.base import UniqueModel
+from store_manager.models.base import StoreModel, UniqueModel
 from store_manager.models.exposure import RARELY_SET, hidden, shown, staff_name, writable
 from store_manager.models.listings import Listing, ListingDirectory
 from store_manager.models.parties import detail
@@ -115,3 +115,21 @@ class UserListingDirectory(ListingDirectory):
     """
 
     __table_name__ = "user_listing_directory"
+
+
+class GroupMember(StoreModel):
+    """The customers of a group, newest first. Serves: `GET /users?customer_group=`, and the groups in use.
+
+    Plain, idempotent writes. A row may be outdated, so readers read the customer.
+
+    Partition size: 1/8 of a group's customers, one row each.
+    """
+
+    __table_name__ = "group_members"
+
+    customer_group = columns.Text(partition_key=True)
+    """Its normalized form."""
+    shard = columns.TinyInt(partition_key=True)
+    position = columns.Text(primary_key=True, clustering_order="DESC")
+    """As in a `Listing`."""
+    key = columns.UUID()

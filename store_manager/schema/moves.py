@@ -27,6 +27,7 @@ from store_manager.schema.errors import TRANSIENT_ERRORS, ConfirmationMissing, M
 from store_manager.schema.steps import Step
 from store_manager.schema.tables import add_table_id, shape_of_table
 from store_manager.services.catalogue.products import complete_indexes
+from store_manager.services.money import account_listing
 from store_manager.services.text.normalization import normalize_category, normalize_code, normalize_email
 from store_manager.services.upkeep.indexed import INDEXED_RESOURCES
 
@@ -105,6 +106,12 @@ def index_product(row: Mapping[str, Any]) -> None:
     conditional.retry_until_response(
         lambda: complete_indexes(product_rows.find_many([row["product_id"]]).values()), TRANSIENT_ERRORS
     )
+
+
+def list_account(row: Mapping[str, Any]) -> None:
+    """List a row of `gift_cards` if it is an account. The row needs `account_of`."""
+    if row["account_of"]:
+        conditional.retry_until_response(partial(account_listing.add_among, [row["card_id"]]), TRANSIENT_ERRORS)
 
 
 def _rebuild_one(indexed: IndexedResource[Any], table: IndexTable, row: Mapping[str, Any]) -> None:

@@ -19,4 +19,5 @@ PACKAGED: tuple[str, ...] = (
     "0013_begin_the_upgrade_to_1_4",
     "0014_find_products_by_more_values",
     "0015_begin_the_upgrade_to_1_5",
+    "0016_list_the_accounts",
 )

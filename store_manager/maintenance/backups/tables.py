@@ -44,7 +44,7 @@ ADDITIONS = (
         migrations=(TO_1_4.migration, "0014_find_products_by_more_values"),
         indexes=("category_names", "product_lookups"),
     ),
-    Additions(TO_1_5, migrations=(TO_1_5.migration,)),
+    Additions(TO_1_5, migrations=(TO_1_5.migration, "0016_list_the_accounts"), indexes=("account_listing",)),
 )
 """Oldest first."""
 

@@ -35,7 +35,7 @@ def _empty_row(user: User) -> None:
 
 
 ERASED: dict[tuple[str, ...], Callable[[User], None]] = {
-    ("search_terms", "words", "user_listing"): _remove_from_indexes,
+    ("search_terms", "words", "user_listing", "group_members"): _remove_from_indexes,
     ("claims",): _release_addresses,
     ("mails",): outbox.delete_all_of,
     ("order_addresses",): erased_addresses.delete_all_of,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from store_manager.dao import group_members as member_rows
 from store_manager.dao import listings as listing_rows
 from store_manager.dao import users as user_rows
 from store_manager.errors import EmailTaken, FieldError, RequestInvalid, UserNotFound, field_error
@@ -24,8 +25,10 @@ from store_manager.services.unique_values.columns import UniqueColumn
 from store_manager.services.unique_values.resources import UniqueResource, declare_indexed
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from uuid import UUID
 
+    from store_manager.dao.indexes import IndexRow
     from store_manager.services.requests.idempotency_keys import IdempotencyKey
 
 _EMAIL = UniqueColumn(
@@ -33,8 +36,18 @@ _EMAIL = UniqueColumn(
 )
 
 
+def group_of(user: User) -> str:
+    """Return a user's group in the form in which groups are compared; empty without one."""
+    return normalization.normalize_category(user.customer_group or "")
+
+
+def _list_member_rows(user: User) -> list[IndexRow]:
+    return [member_rows.row_of(group_of(user), user.user_id, user.created_at)] if group_of(user) else []
+
+
 INDEXED = declare_indexed(User, user_rows)
 INDEXED.listing(listing_rows.USERS, lambda _: [listing_rows.ALL])
+INDEXED.index(member_rows.TABLE, _list_member_rows, columns=("customer_group", "created_at"))
 SEARCH = Search(
     "user",
     INDEXED,
@@ -85,15 +98,20 @@ def find_page(
     email: str | None = None,
     ids: list[UUID] | None = None,
     payment_reference: str | None = None,
+    customer_group: str | None = None,
+    is_wanted: Callable[[User], bool] = lambda _: True,
 ) -> Page[User]:
     """Return a page of users, newest first, of those with all words of a search text, or the one with this e-mail.
 
     The users of `ids` come on one page, in that order. So do those who paid a debt with a `payment_reference`.
+    `customer_group` and `is_wanted` narrow the whole list or a search.
     """
 
     def keep(user: User) -> bool:
-        return user.state == ResourceState.ACTIVE
+        return is_shown(user, customer_group) and is_wanted(user)
 
+    if customer_group is not None and (email, ids, payment_reference) != (None, None, None):
+        raise field_error("customer_group", "can be combined only with `search` and `sort`")
     if payment_reference is not None:
         if (search, email, ids, cursor) != (None, None, None, None):
             raise field_error("payment_reference", "can't be combined with other filters or `cursor`")
@@ -110,8 +128,31 @@ def find_page(
         return Page(lookups.find_by(USERS, _EMAIL.key_of(email)), None)
     if search is not None:
         return SEARCH.find_page(search, cursor=cursor, limit=limit, keep=keep)
-    walk = partial(listing_rows.walk, listing_rows.USERS, listing_rows.ALL)
-    return read_page(walk, user_rows.find_many, cursor=cursor, limit=limit, keep=keep)
+    return read_page(_choose_walk(customer_group), user_rows.find_many, cursor=cursor, limit=limit, keep=keep)
+
+
+def is_shown(user: User, customer_group: str | None = None) -> bool:
+    """Tell whether a user belongs in the list of all users, or in that of a group."""
+    is_member = customer_group is None or group_of(user) == normalization.normalize_category(customer_group)
+    return user.state == ResourceState.ACTIVE and is_member
+
+
+def _choose_walk(customer_group: str | None) -> Callable[..., listing_rows.Walk]:
+    if customer_group is None:
+        return partial(listing_rows.walk, listing_rows.USERS, listing_rows.ALL)
+    return partial(member_rows.walk, normalization.normalize_category(customer_group))
+
+
+def list_groups() -> list[str]:
+    """Return the groups that have a user, in alphabetical order. Each is spelt as its newest user has it."""
+    newest = member_rows.find_newest()
+    found = user_rows.find_many(newest.values())
+    names = []
+    for group, user_id in sorted(newest.items()):
+        is_member = user_id in found and is_shown(found[user_id], group)  # a crash may have left the row behind
+        members = [found[user_id]] if is_member else find_page(customer_group=group, cursor=None, limit=1).items
+        names += [member.customer_group for member in members]
+    return names
 
 
 def find_users(typed: str, limit: int) -> list[User]:

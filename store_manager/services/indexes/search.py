@@ -96,6 +96,13 @@ class Search(Generic[T]):
         terms = {term for some in self._words_of(resource) for word in some for term in _terms_of(word)}
         return word_rows.rows_of(self.kind, *self.indexed.position_of(resource), terms)
 
+    def _read_exact_values(self, typed: str) -> list[str]:
+        return list(dict.fromkeys(value for read in self.exact.values() for value in read(typed)))
+
+    def matches(self, resource: T, typed: str) -> bool:
+        """Tell whether a text that `find_page` accepts finds a resource."""
+        return self._find_fit(resource, self._read_exact_values(typed), self.read(typed)) is not None
+
     def find_page(
         self,
         typed: str,
@@ -113,7 +120,7 @@ class Search(Generic[T]):
         if not readings:
             message = "must contain a letter or a digit"
             raise RequestInvalid("There is nothing to search for.", [FieldError("search", message)])
-        exact_values = list(dict.fromkeys(value for read in self.exact.values() for value in read(typed)))
+        exact_values = self._read_exact_values(typed)
         wanted = [*([_exact(normalized)] for normalized in exact_values), *(reading.words for reading in readings)]
         narrowing = words_of(narrowed_by)[-1:]
         lookups = [_choose_terms([*some, *narrowing]) for some in wanted]

@@ -35,7 +35,7 @@ from store_manager.models.orders import NUMBER_DIGITS
 from store_manager.money import ZERO
 from store_manager.services.access import approvals, callers
 from store_manager.services.indexes import change_plans
-from store_manager.services.money import money_changes, open_items
+from store_manager.services.money import account_listing, money_changes, open_items
 from store_manager.services.money.balance_kinds import KINDS
 from store_manager.services.requests import outcomes, till_notes
 from store_manager.services.system import upgrades
@@ -88,6 +88,12 @@ def replace_code(card_id: UUID) -> tuple[Card, str]:
 
 def _make_code() -> str:
     return "-".join(textwrap.wrap("".join(secrets.choice(NUMBER_DIGITS) for _ in range(CODE_LENGTH)), 4))
+
+
+def create(card: Card) -> None:
+    """Write a card of any kind unless it exists. Idempotent."""
+    account_listing.add(card)
+    card_rows.create(card)
 
 
 def empty_card(card_id: UUID, last4: str | None = None) -> GiftCard:
@@ -263,6 +269,8 @@ def apply_once(card_id: UUID, key: str, build: Callable[[Card], CardOperation], 
         new = new.replace(card_id=card_id, operation=key, balance_after=card.balance + new.amount)
         held = (card.held or ZERO) + new.held if new.held else card.held
         changed = card.replace(held=held, **values).as_own_model()
+        if changed.kind != card.kind:
+            account_listing.add(changed)
         operations = _complete_operation(changed, new, has_open_items=has_open_items)
         write = partial(card_rows.commit, changed, operations[-1].balance_after, *operations)
         listed = money_changes.describe_operation(changed, new)

@@ -73,7 +73,7 @@ def bring_in(opening: Opening, import_id: UUID) -> bool:
     Raises `UpgradeUnfinished`, and `RequestInvalid` for a code that collides or money that differs from the first.
     """
     _require_valid(opening)
-    card_rows.create(_build_card(opening))
+    gift_cards.create(_build_card(opening))
     card = card_rows.find(opening.card_id, serial=True) or _build_card(opening)
     _require_same_card(card, opening)
     earlier = _list_openings(card.card_id)

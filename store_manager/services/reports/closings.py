@@ -28,7 +28,7 @@ LATE_CASH_WINDOW = max(timedelta(days=30), recounts.MAX_AGE)
 SHIFTS_PER_READ = 20
 
 _SHIFT_CURSOR = re.compile(r"[0-9]{1,9}")
-_RECEIPT_CURSOR = re.compile(r"[0-9-]{10}T[0-9:.]{12}Z(/[\w-]+){3}")
+_RECEIPT_CURSOR = re.compile(r"\d{4}-\d\d-\d\dT[0-9:.]{12}Z(/[\w-]+){3}")
 
 
 class ShiftReport(summaries.Summary):

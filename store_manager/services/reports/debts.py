@@ -6,18 +6,16 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from store_manager import clocks
-from store_manager.dao import gift_cards as card_rows
 from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.models.gift_cards import (
-    Card,
     CardAction,
     CardOperation,
     CustomerAccount,
 )
 from store_manager.models.order_money import Entry, EntryKind
 from store_manager.money import ZERO
-from store_manager.services.money import gift_cards, open_items
+from store_manager.services.money import account_listing, gift_cards, open_items
 from store_manager.services.money.bookings import PAYOUT, SALE
 from store_manager.services.reports import card_balances
 from store_manager.utils import parallel
@@ -167,7 +165,7 @@ def read(currency: str, timezone: tzinfo, after: UUID | None = None, day: date |
     """Return the debts of the accounts that follow this card: now, or at the end of a day. Raises `ReportNotReady`."""
     allowed_s, found = context.require_time(), list[Debtor]()
     booked = read_booked(timezone, day)
-    for card in _walk_cards(after):
+    for card in account_listing.walk(after):
         after = card.card_id
         if isinstance(card, CustomerAccount) and (card.debt or day):
             history = _until(gift_cards.history(card.card_id), day, timezone)
@@ -185,9 +183,3 @@ def read_booked(timezone: tzinfo, day: date | None = None) -> Decimal:
     """Return what all customers owe by the journal. It reads no card. Raises `ReportNotReady`."""
     *_, owed = card_balances.read_journal(clocks.bounds_of_day(day, timezone)[1] if day else None)
     return ZERO - owed
-
-
-def _walk_cards(after: UUID | None) -> Iterator[Card]:
-    while cards := card_rows.list_cards(after, card_balances.CARDS_PER_READ):
-        yield from cards
-        after = cards[-1].card_id

@@ -33,6 +33,7 @@ MAX_PORTION = 200
 POSITION = re.compile(
     r"\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d\.\d{3}Z/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})?"
 )
+_DAY = re.compile(r"\d{4}-\d\d-\d\d")
 
 
 @dataclass(frozen=True)
@@ -63,7 +64,7 @@ def decode_cursor(cursor: str | None, pattern: re.Pattern[str] = POSITION) -> st
 
 
 def _has_valid_day(position: str) -> bool:
-    if "-" not in position:  # the version of a stock
+    if not _DAY.match(position):  # such as the version of a stock
         return True
     try:
         date.fromisoformat(position[:10])

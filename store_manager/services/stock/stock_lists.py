@@ -18,7 +18,7 @@ from store_manager.errors import ProductNotFound, StockNotFound
 from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.products import Product
-from store_manager.models.stocks import LedgerMovement, Stock, StockMovement, StockPlace, stock_id_of
+from store_manager.models.stocks import LedgerMovement, Stock, StockId, StockMovement, StockPlace, stock_id_of
 from store_manager.money import round_to_step
 from store_manager.services.catalogue import low_stock
 from store_manager.services.catalogue import products as catalogue
@@ -95,12 +95,19 @@ class LocatedStock:
         return round_to_step(Fraction(self.stock.value) * self.product.price_per / self.stock.on_hand, UNIT_COST_STEP)
 
 
-def find_everywhere(product_id: UUID) -> list[LocatedStock]:
-    """Return a product's stock at each open location, and at closed ones that have units. Raises `ProductNotFound`."""
-    stock_ids = {stock_id_of(product_id, one.location): one for one in shop.current().all_locations}
+def find_stocks(product_id: UUID) -> tuple[Product, dict[StockId, Stock]]:
+    """Return a product, also a retired one, with the stocks that it has ever had. Raises `ProductNotFound`."""
+    stock_ids = [stock_id_of(product_id, one.location) for one in shop.current().all_locations]
     product, found = parallel.run(partial(product_rows.find, product_id), partial(stock_rows.find_many, stock_ids))
     if product is None or product.state not in (ResourceState.ACTIVE, ResourceState.RETIRED):
         raise ProductNotFound(f"There is no product {product_id}.")
+    return product, found
+
+
+def find_everywhere(product_id: UUID) -> list[LocatedStock]:
+    """Return a product's stock at each open location, and at closed ones that have units. Raises `ProductNotFound`."""
+    product, found = find_stocks(product_id)
+    stock_ids = {stock_id_of(product_id, one.location): one for one in shop.current().all_locations}
     lines = (
         LocatedStock(one, product, found.get(key) or build_head(StockPlace(product_id, one.location), Balance(), None))
         for key, one in stock_ids.items()

@@ -44,7 +44,7 @@ def is_present(card: Card, operation: CardOperation | None) -> bool:
 def bring_back(card: Card, operation: CardOperation | None, record: Record) -> set[str]:
     """Create a card, and apply and book its operation. Idempotent. Return the remarks."""
     empty = card.replace(balance=ZERO, held=None, version=1)
-    card_rows.create(empty.replace(code_id=None) if isinstance(empty, GiftCard) else empty)
+    gift_cards.create(empty.replace(code_id=None) if isinstance(empty, GiftCard) else empty)
     if operation is None:
         return set()
     if operation.kind == CardAction.NEW_CODE:

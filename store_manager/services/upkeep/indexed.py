@@ -7,12 +7,14 @@ from typing import TYPE_CHECKING, Any
 from store_manager.services.catalogue import low_stock, products, suppliers
 from store_manager.services.customers import users
 from store_manager.services.indexes import consignment_listings, order_listings
+from store_manager.services.money import account_listing
 from store_manager.services.orders import quotes
 
 if TYPE_CHECKING:
     from store_manager.services.indexes.indexed_resources import IndexedResource
 
 INDEXED_RESOURCES: tuple[IndexedResource[Any], ...] = (
+    account_listing.INDEXED,
     consignment_listings.INDEXED,
     order_listings.INDEXED,
     products.INDEXED,

@@ -60,6 +60,7 @@ WAITING_FOR_1_5 = {
     "type:quoted_line": set(QuotedLine._fields),
     "type:quoted_saving": set(QuotedSaving._fields),
     "gift_cards": {"due_from_month_end", "payment_reference"},
+    "group_members": {"customer_group", "shard", "position", "key"},
     "payment_references": {"term", "user_id"},
     "products": {"former_skus"},
     "shop_versions": {"quote_days", "set_up_until", "methods_keeping_excess"},
