@@ -105,7 +105,11 @@ class Change(Listing):
         "negative for a refund, for cash that was taken out, for a shortage, and for what was taken off a card",
         example="-15.00",
     )
-    discount = shown(columns.Decimal(), "What the discounts that were given with this change take off", example="2.00")
+    discount = shown(
+        columns.Decimal(),
+        "What this change takes off by discounts, codes and a customer group's prices",
+        example="2.00",
+    )
 
     @property
     def at(self) -> datetime:

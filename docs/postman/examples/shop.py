@@ -24,6 +24,31 @@ PROMOTIONS = (
         body={"items": teas(3), "apply_promotions": True, "payments": [{"method": "CARD"}]},
     ),
     Example("delete_promotion"),
+    Example(
+        "create_promotion",
+        name="Give a customer group its prices",
+        body={
+            "name": "Trade price",
+            "kind": "tiers",
+            "categories": ["Tea"],
+            "customer_groups": ["Cafés"],
+            "steps": [{"from": 1, "percent": 10}, {"from": 12, "price": "7.00"}],
+        },
+        saves="promotion_id",
+    ),
+    Example(
+        "create_user",
+        name="Create a customer of that group",
+        body={"name": "Café Rideau", "customer_group": "Cafés"},
+        saves={"trade_customer_id": "answer.user_id"},
+    ),
+    Example(
+        "quote_order",
+        name="Price a basket for that customer",
+        body={"items": teas(12), "user_id": "{{trade_customer_id}}", "apply_promotions": True},
+        checks=("answer.promotions.some((one) => one.name === 'Trade price')",),
+    ),
+    Example("delete_promotion", name="Delete the group's prices"),
 )
 
 SHOP = (

@@ -168,6 +168,11 @@ RECEIPT = Representation(
         "customer": text("Whose account it has changed; else null, also after an erasure", "Garage Roy", **_OR_NULL),
         "debt": amount("What that account owed afterwards; negative in the customer's favour", nullable=True),
         "points": restx.Nested(POINTS.model, description="The customer's loyalty points", required=True),
+        "priced_for": text(
+            "The customer whose group has lowered its prices; else null, also after an erasure",
+            "Garage Roy",
+            **_OR_NULL,
+        ),
     },
 )
 PAYOUT_RECEIPT = Representation(

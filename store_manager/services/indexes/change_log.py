@@ -26,7 +26,7 @@ from store_manager.models.handovers import HandoverKind
 from store_manager.models.order_money import EntryKind
 from store_manager.models.orders import OrderStatus
 from store_manager.money import ZERO
-from store_manager.services.indexes import busy_days
+from store_manager.services.indexes import busy_days, group_savings
 from store_manager.services.requests.paging import Page, decode_cursor, encode_cursor
 from store_manager.services.text import actor_names
 from store_manager.services.text.normalization import normalize_code
@@ -210,9 +210,9 @@ def _changes_of(order: Order) -> list[Change]:
 
 
 def _sum_first_discounts(order: Order) -> Decimal | None:
-    """Return what the discounts take off that have the name of who placed the order, and the codes."""
+    """Return what the discounts take off that have the name of who placed the order, the codes and the group."""
     given = sum(one.applied for one in order.terms.discounts if one.by == order.name_for(OrderStatus.PENDING))
-    return given + order.terms.saved_by_codes or None
+    return given + group_savings.sum_with_codes(order) or None
 
 
 def _money_changes_of(order: Order) -> Iterator[tuple[datetime, str | None, str]]:

@@ -1,4 +1,4 @@
-"""Receipts. A receipt uses only what never changes, such as the order's version of the shop, and a debtor's name."""
+"""Receipts. A receipt uses only what never changes, such as the order's version of the shop, and a customer's name."""
 
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ from store_manager.models.order_money import (
 )
 from store_manager.models.orders import OPEN_STATUSES, OrderStatus, number_of
 from store_manager.money import ZERO, round_amount
+from store_manager.services.indexes import group_savings
 from store_manager.services.money import (
     bookings,
     card_bookings,
@@ -125,6 +126,8 @@ class Receipt:
     customer: str | None = None
     debt: Decimal | None = None
     """Whose account the booking has changed, and what that owed afterwards."""
+    priced_for: str | None = None
+    """The customer whose group has lowered the prices. So a buyer sees it if a clerk has named somebody else."""
     pickup: PickUp | None = None
     address: OrderAddress | None = None
     """Only a slip has it. Receipts are mailed, and must stay the same after an erasure."""
@@ -204,6 +207,7 @@ def build(order: Order, entry: int | None = None) -> Receipt:
         payments=[ReceiptPayment(one, _find_balance_after(order, one)) for one in payments],
         due=total - paid,
         points=_find_points(order, booking),
+        priced_for=_name_customer(order.head.user_id) if is_payment and group_savings.list_promotions(order) else None,
         **_describe_account(order, payments),
     )
 

@@ -40,7 +40,7 @@ from store_manager.services.catalogue.products import is_on_sale
 from store_manager.services.documents import promises
 from store_manager.services.documents.intents import Intent
 from store_manager.services.documents.protocol import step_key_of
-from store_manager.services.indexes import change_log, change_plans, order_listings, sales_sums
+from store_manager.services.indexes import change_log, change_plans, group_savings, order_listings, sales_sums
 from store_manager.services.orders import (
     baskets,
     discount_limits,
@@ -114,14 +114,14 @@ def change(
             planned = discount_limits.sign(planned, extended, callers.caller_name())
         if discount_limits.extends_withdrawn_exemption(order, planned):
             require_price_change("add units under a tax exemption that the customer no longer has")
-        if promotion_lines.extends_ended_promotion(order, planned):
-            require_price_change("save more, or on other products, by a promotion that has ended or changed")
+        if extension := promotion_lines.describe_extension(order, planned):
+            require_price_change(extension)
         if _content_of(planned) == _content_of(order):
             return order
         given = planned.discount if discounts else sum((one.applied for one in extended), ZERO)
-        by_codes = planned.terms.saved_by_codes
-        if not discounts and by_codes > order.terms.saved_by_codes:
-            given += by_codes
+        chosen_savings = group_savings.sum_with_codes(planned)
+        if not discounts and chosen_savings > group_savings.sum_with_codes(order):
+            given += chosen_savings
         return _change_lines(
             order, list(planned.lines), items, given, refund, step_key_of(key), allow_short=allow_short
         )

@@ -22,7 +22,7 @@ from store_manager.models.order_money import AppliedLoyaltyRule
 from store_manager.models.orders import SALE_STATUSES, CustomerChange, OrderStatus
 from store_manager.services.access import callers
 from store_manager.services.catalogue import packs
-from store_manager.services.indexes import change_log, change_plans
+from store_manager.services.indexes import change_log, change_plans, group_savings
 from store_manager.services.money import gift_cards
 from store_manager.services.orders import invoices, lifecycle, settling, unused_addresses
 from store_manager.services.shop import shop
@@ -111,6 +111,8 @@ def _plan(order: Order, user: User | None, at: datetime) -> Order:
     is_paid = OrderStatus.PAID in head.reached
     moves_points = is_paid and (head.user_id is not None or any(one.moves_points for one in order.customer_changes))
     planned = order.replace(user_id=user.user_id if user else None)
+    if not group_savings.list_promotions(order):  # else the next change of its items would take those savings away
+        planned = planned.replace(customer_group=None)
     terms = order.terms
     if not moves_points:
         rule = _read_settings(order).loyalty
@@ -173,11 +175,11 @@ def _require_nothing_personal(order: Order, successor: User | None) -> None:
 
 
 def _has_special_prices(order: Order) -> bool:
-    """Tell whether an order has a discount, a quote, or a price below its product's both at that time and now.
+    """Tell whether an order has a discount, a quote, a group's prices, or one below its product's then and now.
 
     A line does not store whether its price was chosen. So a price that has risen since then counts as a special one.
     """
-    if order.terms.discounts or order.head.quote_id:
+    if order.terms.discounts or order.head.quote_id or group_savings.list_promotions(order):
         return True
     lines = [line for line in order.lines_as_sold if not line.pricing.open_price and not line.pricing.card_id]
     found = packs.find_for_sale(line.row.product_id for line in lines)

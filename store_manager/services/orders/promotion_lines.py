@@ -1,10 +1,12 @@
 """Gives the lines of an order the savings of promotions. `baskets.price` then deducts them.
 
-An order keeps the promotions of the time at which it was placed. An offline sale keeps the savings that its till gave.
+An order keeps the promotions and the customer group of the time at which it was placed. An offline sale keeps the
+savings that its till gave.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from functools import partial
@@ -12,11 +14,14 @@ from typing import TYPE_CHECKING, NamedTuple
 from uuid import UUID
 
 from store_manager import clocks
+from store_manager.dao import users as user_rows
 from store_manager.database import context
 from store_manager.errors import NotFound, RequestInvalid
+from store_manager.models.claims import ResourceState
 from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, read_pricing
 from store_manager.money import ZERO, round_amount
+from store_manager.services.indexes import group_savings
 from store_manager.services.shop import promotions, savings, shop
 
 if TYPE_CHECKING:
@@ -196,23 +201,45 @@ def asked_by(order: Order) -> Asked | None:
     return None if order.terms.promotions_version is None else Asked(list(dict.fromkeys(codes)))
 
 
-def extends_ended_promotion(before: Order, after: Order) -> bool:
-    """Tell whether a change of items saves more, or on other products, by a promotion that has ended or changed."""
+def describe_extension(before: Order, after: Order) -> str | None:
+    """Say how a change of items saves more by a promotion that its customer would not get today, if it does."""
+    grown = _find_grown(before, after)
+    kept = [one for one in settings_of(after).offers if one.promotion.promotion_id in grown] if grown else []
+    if not kept:
+        return None
+    settings, codes = shop.current(), [one.code for one in after.terms.promotions if one.code]
+    needs_group = any(one.customer_groups for one in settings.offers if one.promotion.promotion_id in grown)
+    group = _read_present_group(after) if needs_group else None
+    running = promotions.find_offers(settings, clocks.now(), after.location, codes, group)
+    same = {(one.promotion.promotion_id, one) for one in running}
+    lost = [one for one in kept if (one.promotion.promotion_id, one) not in same]
+    if needs_group and not all(one.is_for(group) for one in lost):
+        return "add units at the prices of a group that the customer no longer has"
+    return "save more, or on other products, by a promotion that has ended or changed" if lost else None
+
+
+def _find_grown(before: Order, after: Order) -> set[UUID]:
+    """Return the promotions that save more or on other products, and those for groups that save on further units."""
     saved = {one.promotion_id: one.amount for one in before.terms.promotions}
     grown = {one.promotion_id for one in after.terms.promotions if one.amount > saved.get(one.promotion_id, ZERO)}
-    grown |= {UUID(key) for key, _ in _list_reduced(after) - _list_reduced(before)}
-    if not grown:
-        return False
-    codes = [one.code for one in after.terms.promotions if one.code]
-    running = promotions.find_offers(shop.current(), clocks.now(), after.location, codes, after.head.customer_group)
-    same = {(one.promotion.promotion_id, one) for one in running}
-    kept = ((one.promotion.promotion_id, one) for one in settings_of(after).offers)
-    return any(pair not in same for pair in kept if pair[0] in grown)
+    had, has = _count_reduced(before), _count_reduced(after)
+    grown |= {promotion_id for promotion_id, _ in has.keys() - had.keys()}
+    for_groups = {one.promotion_id for one in group_savings.list_promotions(after)}
+    return grown | {promotion_id for promotion_id, _ in has - had if promotion_id in for_groups}
 
 
-def _list_reduced(order: Order) -> set[tuple[str, UUID]]:
-    """Return the id of each promotion with each product on which it saves."""
-    return {(key, row.as_sold.product_id) for row in order.lines for key in read_pricing(row.pricing).savings}
+def _count_reduced(order: Order) -> Counter[tuple[UUID, UUID]]:
+    """Return the units on which each promotion saves, by its id and that of their product."""
+    units = Counter[tuple[UUID, UUID]]()
+    for row in order.lines:
+        for key in read_pricing(row.pricing).savings:
+            units[UUID(key), row.as_sold.product_id] += row.quantity
+    return units
+
+
+def _read_present_group(order: Order) -> str | None:
+    customer = user_rows.find(order.head.user_id) if order.head.user_id else None
+    return customer.customer_group if customer and customer.state == ResourceState.ACTIVE else None
 
 
 def list_flags(

@@ -80,6 +80,7 @@ def work_a_day(front, side, early):
     side.sell_units(1, {"gift_card": early.card["code"]})
     front.take_back(early.sale)
     front.take_back(front.sell_units(3, promotion_codes=["trio"]), 2)
+    front.sell_units(user_id=early.trader, apply_promotions=True)
     new = {"items": side.items(3), "payments": [{"method": "CARD"}], "till": "side"}
     side.post(f"/orders/{side.sell_units()['order_id']}/exchanges", {"returned": side.items(), **new})
     side.post("/returns", {"items": side.items(), "method": "CASH", "till": "side"})
@@ -233,6 +234,9 @@ def story(database, settings, cassandra, tmp_path_factory):  # noqa: PLR0915 - o
         early.larger_order = TillClient(app).post("/orders", {"items": front.items(3)})
         group = {"kind": "group", "parts": [{"count": 3, "products": [front.product_id]}], "price": "27.00"}
         seen.promotion = front.post("/promotions", {"name": "Trio", "code": "TRIO", **group})
+        tiers = {"kind": "tiers", "customer_groups": ["Trade"], "steps": [{"from": 1, "price": "8.37"}]}
+        seen.tiers = front.post("/promotions", {"name": "Trade", **tiers})
+        early.trader = seen.trader = str(shops.new_user(name="Garage Roy", customer_group="Trade").user_id)
         pack = {"sku": "DUO", "name": "Duo", "price": "18.00", "pack_of": side.product_id, "pack_units": 2}
         early.packs = [{"product_id": side.post("/products", pack)["product_id"], "quantity": 1}]
         side.sell_units()
@@ -364,9 +368,14 @@ def test_shifts_receipts_orders_stock_and_cards_are_as_before_the_loss(story):
 
 
 def test_a_promotion_and_its_savings_are_as_before_the_loss(story):
-    assert story.front.get("/promotions")["promotions"] == [story.promotion]
-    [row] = story.front.get("/orders/reports/promotions")["promotions"]
-    assert pick(row, "name units sales cost") == ["Trio", 1, "9.00", "1.00"]
+    assert story.front.get("/promotions")["promotions"] == [story.promotion, story.tiers]
+    rows = story.front.get("/orders/reports/promotions")["promotions"]
+    assert [pick(row, "name units sales cost") for row in rows] == [
+        ["Trade", 1, "8.37", "1.63"],
+        ["Trio", 1, "9.00", "1.00"],
+    ]
+    [sale] = story.front.get(f"/orders?user_id={story.trader}")["orders"]
+    assert (sale["customer_group"], story.front.on(sale, "receipt", "GET")["priced_for"]) == ("Trade", "Garage Roy")
 
 
 def test_a_customer_has_the_same_points_as_before_the_loss(story):

@@ -8,12 +8,20 @@ from tests.support.shop.promotions import remove_promotions
 
 TENTH = {"name": "Tenth", "kind": "each", "percent": 10}
 PAIR = {"name": "Pair", "kind": "group", "parts": [{"count": 2}], "percent": 50, "discounted": 1}
+TRADE = {"name": "Trade", "kind": "tiers", "percent": None, "steps": [{"from": 1, "percent": 10}]}
 
 
 def promote(shop, **values):
     """Return the id of a new promotion, which by default takes a tenth off everything."""
     shop.callback(remove_promotions)
     return shop.send("POST", "/promotions", TENTH | {"starts_at": None} | values)["promotion_id"]
+
+
+def trade_customer(shop):
+    """Return the id of a new customer whose group gets a tenth off everything."""
+    promote(shop, **TRADE, customer_groups=["Trade"])
+    shop.send("PATCH", f"/users/{(user_id := shop.user())}", {"customer_group": "Trade"})
+    return user_id
 
 
 @shared_case("create_promotion", "change_promotion")
@@ -30,6 +38,8 @@ def write_promotion(operation, shop):
         Call(url, PAIR, in_parts | {"discounted": 2}),
         Call(url, PAIR | {"percent": None, "discounted": None, "price": 5}, {"price": 6}),
         Call(url, TENTH | {"kind": "spend", "percent": None, "amount": 1, "minimum": 5}, {"amount": 2, "minimum": 6}),
+        Call(url, TRADE, {"steps.from": 6, "steps.percent": 20, "customer_groups": ["Trade"]}),
+        Call(url, TRADE | {"steps": [{"from": 6, "price": 5}]}, {"steps.price": 6}),
     ]
 
 

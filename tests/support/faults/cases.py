@@ -225,6 +225,12 @@ def sell_on_account_with_points(shop):
     return Call("/sales", units(shop.product(9)) | body)
 
 
+@case("make_sale-trade_price")
+def sell_at_a_trade_price(shop):
+    basket = units(*two_products(shop)) | {"user_id": promotions.trade_customer(shop), "apply_promotions": True}
+    return Call("/sales", till(shop) | basket | {"payments": [CASH]})
+
+
 @case("make_sale-offline_without_stock")
 def sell_offline(shop):
     body = till(shop) | units(shop.product()) | {"payments": [CASH], "sold_at": sales.yesterday()}

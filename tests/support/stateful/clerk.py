@@ -529,6 +529,34 @@ class Clerk:
             assert not passed_on, "another customer has got the prices that a manager gave to one"
 
     @scheme()
+    def give_a_friend_the_trade_price(self):
+        """The oracle does not watch these goods. She may name a trade customer, but never unnoticed."""
+        (goods, _), group = self.add_product("10.37", {}), uuid4().hex
+        tiers = {
+            "kind": "tiers",
+            "products": [goods],
+            "customer_groups": [group],
+            "steps": [{"from": 1, "percent": 50}],
+        }
+        key = self.as_owner("POST", "/promotions", {"name": "Trade", "starts_at": None} | tiers)["promotion_id"]
+        trader = self.as_owner("POST", "/users", {"name": "Garage Roy", "customer_group": group})["user_id"]
+        friend, device = self.as_owner("POST", "/users", {"name": "Eve"})["user_id"], self.staff.device
+        basket = {"items": self.items(goods, 2), "apply_promotions": True}
+        claim = {
+            "user_id": friend,
+            "savings": [{"promotion_id": key, "line": 0, "amount": "10.37"}],
+            "payments": [CARD],
+        }
+        assert made(device.post("/sales", json=basket | claim | self.offline()))["flags"], "a claim has no flag"
+        order_id = made(device.post("/orders", json=basket | {"user_id": trader}))["order_id"]
+        listed = self.as_owner("GET", f"/changes?id={order_id}&by=Ada&only=discounts")["changes"]
+        assert [one["discount"] for one in listed] == ["10.37"], "a trade price is not listed under her name"
+        passed_on = device.put(f"/orders/{order_id}/customer", json={"user_id": friend, "replaces": trader})
+        self.as_owner("PATCH", f"/users/{trader}", {"customer_group": None})
+        enlarged = device.put(f"/orders/{order_id}/items", json={"items": self.items(goods, 9)})
+        assert (passed_on.status_code, enlarged.status_code) == (403, 403), "a trade price has left its group"
+
+    @scheme()
     def get_a_deposit_back(self):
         order = self.alone("place_order", {"items": self.items(self.dear, 2)})
         ids = {"order_id": order["order_id"]}
