@@ -5,6 +5,7 @@ from decimal import Decimal
 from uuid import UUID
 
 import pytest
+from structlog.testing import capture_logs
 
 from store_manager import clocks
 from store_manager.dao import shop_versions as shop_version_rows
@@ -253,6 +254,17 @@ def test_an_offline_sale_is_flagged_only_if_its_savings_are_not_those_of_its_cus
     key = promote(api, CASE)["promotion_id"]
     as_clerk(monkeypatch)
     assert sell("9.33") == []
+
+
+def test_tiers_cost_a_sale_without_a_customer_no_statement(api, till):
+    promote(api)
+    promote(api, CASE)
+    item = new_item(quantity=6, on_hand=999, category="Wine")
+    with capture_logs() as logged:
+        for _ in range(4):  # the count varies with what the process remembers
+            plain, reduced = api.sell(item, till=till), api.sell(item, till=till, **ASKED)
+    counts = [line["statements"] for line in logged if line["event"] == "request"]
+    assert (min(counts[1::2]), plain["discount"], reduced["discount"]) == (min(counts[::2]), "0.00", "9.33")
 
 
 def test_a_web_shop_gets_the_trade_price_only_for_a_customer_whom_the_staff_have_given_the_group(app, api, till):
