@@ -19,6 +19,8 @@ from tests.support.browser.till_driver import booked, open_counter, orders_of, p
 from tests.support.shop.staff import OTHER_PIN, PIN, Team, new_browser, reopen
 from tests.support.shop.tills import configured_shop
 
+pytestmark = pytest.mark.repeats
+
 
 @pytest.fixture
 def reopened(page, site):

@@ -49,6 +49,8 @@ if TYPE_CHECKING:
     from store_manager.models.orders import Order
     from store_manager.settings import Settings
 
+pytestmark = pytest.mark.repeats
+
 PATIENCE_S = 60.0
 
 

@@ -18,6 +18,8 @@ from tests.support.hosting.cluster_commands import ROOT
 from tests.support.hosting.nodes import talk_to
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.repeats
+
 
 def cluster_in(home):
     return LocalCluster(home, 1, network="127.0.93", owned=True, jar_directory=ROOT / ".lab" / "jars")

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
     from store_manager.hosting.node.nodes import Node
 
-pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
+pytestmark = [pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl"), pytest.mark.repeats]
 
 ROOT = Path(__file__).parent.parent.parent
 HOST = "127.0.0.1"

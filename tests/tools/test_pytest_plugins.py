@@ -83,6 +83,15 @@ def test_again(number): pass
     assert len(passed()) == 41
 
 
+def test_a_sample_keeps_a_file_of_repetitions_whole_or_not_at_all(tmp_path):
+    source = """
+pytestmark = pytest.mark.repeats
+@pytest.mark.parametrize("number", range(40))
+def test_again(number): pass
+"""
+    assert len(run_pytest(tmp_path, source, "--sample", folder="integration").passed) in (0, 40)
+
+
 def test_a_test_without_a_database_starts_at_noon_or_at_the_chosen_time(tmp_path):
     source = "from store_manager import clocks\ndef test_it(): print(f'\\nIt is {clocks.now():%H:%M}')"
     assert "It is 12:00" in run_pytest(tmp_path, source, "-s").output

@@ -8,6 +8,8 @@ from tests.support.faults.servers import repeatable_server
 from tests.support.faults.sweeps import assert_no_breach, sweep
 from tests.support.faults.wires import Fault
 
+ALWAYS_PLAYED = ("make_sale", "place_order", "pay_order", "cancel_order", "return_items")
+
 
 @pytest.fixture(scope="module")
 def server(settings, database):
@@ -16,10 +18,10 @@ def server(settings, database):
 
 
 def with_marks(case):
-    """`--sample` keeps the first case of every operation on orders and stock, and a part of all other cases."""
-    operation, _, situation = case.partition("-")
+    """`--sample` keeps the cases of `ALWAYS_PLAYED`, and a part of all other cases."""
+    operation = case.partition("-")[0]
     marks = [pytest.mark.area(AREAS[operation]), pytest.mark.area("fault_sweep")]
-    if situation or AREAS[operation] not in ("orders", "stock"):
+    if case not in ALWAYS_PLAYED:
         marks.append(pytest.mark.repeats)
     if case == "make_sale":
         marks.append(pytest.mark.quick)

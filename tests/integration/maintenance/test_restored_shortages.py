@@ -13,6 +13,8 @@ from tests.support.shop.purchasing import item, new_goods
 from tests.support.shop.tills import TillClient, pick
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.repeats
+
 CARD, ANYWAY = {"method": "CARD"}, {"allow_short": True}
 
 

@@ -22,6 +22,8 @@ from tests.support.servers.mail_servers import with_settings
 from tests.support.servers.webhook_receivers import advance_feed
 from tests.support.shop import shops
 
+pytestmark = pytest.mark.repeats
+
 
 @pytest.fixture
 def shop(app, database, settings, tmp_path, monkeypatch, travel):

@@ -17,6 +17,8 @@ from tests.support.shop.locations import chain_of_shops
 from tests.support.shop.owners import sign_in
 from tests.support.stateful import books
 
+pytestmark = pytest.mark.repeats
+
 FEEDING_THE_BOOKS = ("orders", "stocks", "stock_books")
 
 

@@ -44,6 +44,8 @@ if TYPE_CHECKING:
     from store_manager.settings import Settings
     from tests.support.database.cassandra_fixtures import Place
 
+pytestmark = pytest.mark.repeats
+
 
 @pytest.fixture(scope="module")
 def keyspace(database: Database, settings: Settings, cassandra: Place) -> Iterator[Settings]:

@@ -20,6 +20,8 @@ from tests.support.effects.shop import Shop
 from tests.support.shop.owners import sign_in
 from tests.support.spreadsheets import CSV, rows_of
 
+pytestmark = pytest.mark.repeats
+
 PAGED = {name for name, (_, _, fields) in OPERATIONS.items() if {"?cursor", "?limit"} <= set(fields) and CASES[name]}
 LISTS = sorted(PAGED - {"read_catalogue"})  # a till's copy of the catalogue is JSON only
 

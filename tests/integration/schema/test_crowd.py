@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
     from store_manager.settings import Settings
 
+pytestmark = pytest.mark.repeats
+
 
 @pytest.fixture
 def own(settings: Settings) -> Settings:

@@ -41,6 +41,8 @@ if TYPE_CHECKING:
     from store_manager.schema.steps import Plan, Step
     from store_manager.settings import Settings
 
+pytestmark = pytest.mark.repeats
+
 DRIFTED = tuple(drift.model for drift in DRIFTS if drift.model)
 BLOCKED = {
     drift.table for drift in DRIFTS if any(planned.safety.startswith(("needs", "refused")) for planned in drift.planned)

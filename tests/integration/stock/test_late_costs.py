@@ -24,6 +24,8 @@ from tests.support.shop.sale_items import pick
 from tests.support.stories import Shop
 from tests.support.upgrades import unfinished_upgrade
 
+pytestmark = pytest.mark.repeats
+
 NO_GRACE = timedelta(seconds=-1)
 
 

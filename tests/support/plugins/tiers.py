@@ -61,8 +61,15 @@ def is_chosen(item, config):
             return True
         if not change.needs(item.nodeid.partition("::")[0]):
             return False
-    if config.option.sample and item.get_closest_marker("repeats"):
-        return random.Random(f"{config.option.seed} {item.nodeid}").random() < SAMPLED_SHARE
+    return not config.option.sample or is_in_sample(item, config)
+
+
+def is_in_sample(item, config):
+    """A file with the mark `repeats` runs whole or not at all, and always if `--since` finds its area changed."""
+    for marked, _ in item.iter_markers_with_node("repeats"):
+        if isinstance(marked, pytest.Module) and CHANGE in config.stash:
+            continue
+        return random.Random(f"{config.option.seed} {marked.nodeid}").random() < SAMPLED_SHARE
     return True
 
 
