@@ -3,6 +3,8 @@
 from docs.postman.example import Example
 from docs.postman.examples.set_up import PICTURE_NOTE, TEA, WITH_PICTURE, teas
 
+KIT_BARCODE = "400000000015"
+
 PROMOTIONS = (
     Example(
         "create_promotion",
@@ -49,6 +51,27 @@ PROMOTIONS = (
         checks=("answer.promotions.some((one) => one.name === 'Trade price')",),
     ),
     Example("delete_promotion", name="Delete the group's prices"),
+    Example(
+        "create_promotion",
+        name="Create a kit",
+        body={
+            "name": "Tea box",
+            "kind": "group",
+            "parts": [{"count": 3, "products": [TEA]}],
+            "price": "9.99",
+            "barcode": KIT_BARCODE,
+        },
+        saves="promotion_id",
+    ),
+    Example(
+        "list_promotions",
+        name="Find a kit by its barcode",
+        note="To sell it, send its `parts` as the items of a sale with `apply_promotions`.",
+        query={"barcode": KIT_BARCODE},
+        checks=("answer.promotions.length === 1",),
+    ),
+    Example("draw_kit_barcode"),
+    Example("delete_promotion", name="Delete the kit"),
 )
 
 SHOP = (

@@ -15,10 +15,10 @@ from flask_restx import Namespace
 from flask_restx import fields as restx
 
 from store_manager import money
-from store_manager.controllers.catalogue.barcode_images import draw_bars, encode_128
 from store_manager.controllers.catalogue.product_fields import shown_details
 from store_manager.controllers.money.money_fields import PROMOTION
 from store_manager.controllers.money.paper_countries import translate_address
+from store_manager.controllers.shop.barcode_images import draw_bars, encode_128
 from store_manager.controllers.shop.shop import letterhead_fields
 from store_manager.errors import NotFound, OrderNotFound, OrderStateConflict, field_error
 from store_manager.http import vocabularies

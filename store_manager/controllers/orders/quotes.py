@@ -8,12 +8,12 @@ from urllib.parse import quote as escape_url
 from flask_restx import Namespace
 from flask_restx import fields as restx
 
-from store_manager.controllers.catalogue.barcode_images import draw_for_label
 from store_manager.controllers.money import papers
 from store_manager.controllers.orders import invoice_documents
 from store_manager.controllers.orders import order_inputs as inputs
 from store_manager.controllers.orders.invoices import PRINT_QUERY
 from store_manager.controllers.orders.order_responses import NUMBER, OPTIONAL
+from store_manager.controllers.shop.barcode_images import draw_for_label
 from store_manager.errors import QuoteNotFound, QuoteStateConflict, ReferenceInvalid, TotalChanged, UpgradeUnfinished
 from store_manager.http import vocabularies
 from store_manager.http.access import require_price_change

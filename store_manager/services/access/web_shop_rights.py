@@ -27,7 +27,7 @@ FIELDS: dict[str, tuple[str, ...]] = {
     "get_product": (),
     "get_photo": (),
     "list_categories": _PAGE,
-    "list_promotions": (),
+    "list_promotions": ("barcode",),
     "get_promotion": (),
     "list_locations": (),
     "get_location": (),

@@ -37,7 +37,7 @@ from store_manager.services.indexes import indexed_resources, legacy_search
 from store_manager.services.indexes.search import Search
 from store_manager.services.requests import outcomes
 from store_manager.services.requests.paging import Page, read_page
-from store_manager.services.shop import currencies, shop
+from store_manager.services.shop import currencies, kits, shop
 from store_manager.services.system import upgrades
 from store_manager.services.text import barcodes, normalization, words
 from store_manager.services.unique_values import creation, lookups, row_changes, several_claims
@@ -394,6 +394,7 @@ def restore(product_id: UUID, changes: dict[str, Any] | None = None) -> Product:
             return get(product_id)
         values = {**(changes or {}), "state": ResourceState.ACTIVE}
         shop.require_known({"tax_class": product.tax_class} | values)
+        kits.require_unused_codes(product.replace(**values), product)
         outcomes.locate(f"/products/{product_id}")
         if several_claims.change(PRODUCTS, product, values):
             return PRODUCTS.read(product_id)

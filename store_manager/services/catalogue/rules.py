@@ -10,7 +10,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.products import BY_LOCATION, DETAIL_DEFAULTS, FIXED, USUAL_PRICE_PER
 from store_manager.money import round_amount
 from store_manager.services.catalogue import packs
-from store_manager.services.shop import locations
+from store_manager.services.shop import kits, locations
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization, words
 
@@ -48,7 +48,7 @@ def complete(values: dict[str, Any], *, is_new: bool) -> dict[str, Any]:
 
 
 def check(product: Product, before: Product | None = None) -> None:
-    """Raise `RequestInvalid` if the values of a new or changed product contradict each other.
+    """Raise `RequestInvalid` if the values of a new or changed product contradict each other, or hide a kit.
 
     Raises `UpgradeUnfinished` for a detail or a change that older servers do not know, and `OperationNotAllowed`
     for a price or a reorder level at a location where the caller may not work, or for a change of the whole chain.
@@ -62,6 +62,7 @@ def check(product: Product, before: Product | None = None) -> None:
     errors = _list_errors(product, before)
     if errors:
         raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+    kits.require_unused_codes(product, before)
 
 
 def _list_new_details(product: Product, before: Product | None) -> list[str]:

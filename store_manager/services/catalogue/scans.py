@@ -13,7 +13,7 @@ from store_manager.models.claims import SCALE_CODE
 from store_manager.models.locations import MAIN
 from store_manager.money import minor_unit, round_amount, round_to_step
 from store_manager.services.catalogue import former_skus, packs, products
-from store_manager.services.shop import shop
+from store_manager.services.shop import kits, shop
 from store_manager.services.text import scale_labels
 from store_manager.services.unique_values import lookups
 from store_manager.services.unique_values.columns import ClaimKey
@@ -51,6 +51,8 @@ def read(code: str, location: str = MAIN) -> Scan:
             return Scan(product, (_quantity_for(price, product.at(location)) if is_price else label.value) or None)
     for product in packs.drop_unsellable(former_skus.find(code)):
         return Scan(product, None if product.unit else 1)
+    if kit := kits.find(settings, code):
+        raise ProductNotFound(f"{code} is the barcode of the kit {kit.name}. `GET /promotions?barcode=` has its parts.")
     raise ProductNotFound(f"No product has the code {code}.")
 
 

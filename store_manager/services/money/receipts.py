@@ -144,8 +144,8 @@ class Receipt:
 
     @property
     def promotions(self) -> list[AppliedPromotion]:
-        """The promotions that took something off a sale."""
-        return [one for one in self.terms.promotions if one.amount and self.shows_basket]
+        """The promotions that took something off a sale, and its kits. Only a kit has neither a saving nor a code."""
+        return [one for one in self.terms.promotions if (one.amount or not one.code) and self.shows_basket]
 
     @property
     def net(self) -> Decimal:

@@ -22,7 +22,7 @@ from store_manager.models.locations import MAIN
 from store_manager.models.order_money import AppliedPromotion, Flag, FlagKind, read_pricing
 from store_manager.money import ZERO, round_amount
 from store_manager.services.indexes import group_savings
-from store_manager.services.shop import promotions, savings, shop
+from store_manager.services.shop import kits, promotions, savings, shop
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -97,19 +97,21 @@ def apply(
         by_line = _compute(lines, terms, found, offers, head.currency, asked=asked, price=price)
     else:
         by_line = _add_up(asked.given, lines, head.currency)
-    applied = _list_applied(settings, offers, asked.given or asked.list_kept(), by_line)
+    applied = _list_applied(settings, offers, asked.given or asked.list_kept(), by_line, lines)
     return _with_savings(lines, by_line), replace(terms, promotions=applied, promotions_version=settings.version)
 
 
 def _list_applied(
-    settings: Shop, offers: Sequence[Offer], given: Sequence[GivenSaving], by_line: _ByLine
+    settings: Shop, offers: Sequence[Offer], given: Sequence[GivenSaving], by_line: _ByLine, lines: Sequence[OrderRow]
 ) -> tuple[AppliedPromotion, ...]:
     """Return the promotions that an order names: those that save on a line, have a valid code, or a till has given.
 
+    A kit is named even if it saves nothing.
     Those of the shop come first, in the shop's order. A promotion that was deleted has the name that the till gave it.
     """
     # A valid code is named even if it saves nothing: it still counts when the items change.
     named = {offer.promotion.promotion_id: _name(offer.promotion) for offer in offers if offer.promotion.code}
+    named |= {kit.promotion_id: _name(kit) for kit in kits.list_without_saving(offers, lines)}
     for saving in given:
         if saving.amount:
             named[saving.promotion_id] = AppliedPromotion(saving.promotion_id, saving.name)

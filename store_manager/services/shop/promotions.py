@@ -22,7 +22,7 @@ from store_manager.models.text_enums import TextEnum
 from store_manager.services.access import callers
 from store_manager.services.indexes import change_log
 from store_manager.services.requests import optimistic_locking
-from store_manager.services.shop import locations, savings, shop
+from store_manager.services.shop import kits, locations, savings, shop
 from store_manager.services.system import upgrades
 from store_manager.services.text import normalization
 
@@ -87,6 +87,13 @@ class Listed(NamedTuple):
     def status(self) -> str:
         """Whether it applies now."""
         return status_at(self.promotion, clocks.now())
+
+
+class Listing(NamedTuple):
+    """Promotions, and the version of the settings that has them."""
+
+    promotions: list[Listed]
+    version: int
 
 
 def status_at(promotion: Promotion, at: datetime) -> str:
@@ -160,6 +167,23 @@ def list_all(settings: Shop) -> list[Listed]:
     return [Listed(one, position) for position, one in enumerate(settings.promotions)]
 
 
+def find_listing(barcode: str | None) -> Listing:
+    """Return all promotions, or only the kit that a scan of this barcode means."""
+    settings = shop.read()
+    if barcode is None:
+        return Listing(list_all(settings), settings.version)
+    kit = kits.find(settings, barcode)
+    return Listing([get(kit.promotion_id, settings)] if kit else [], settings.version)
+
+
+def get_barcode(promotion_id: UUID) -> str:
+    """Return the barcode of a kit. Raises `NotFound`, also for another promotion."""
+    barcode: str | None = get(promotion_id).promotion.barcode
+    if barcode is None:
+        raise NotFound(f"The promotion {promotion_id} is no kit, so it has no barcode.")
+    return barcode
+
+
 def get(promotion_id: UUID, settings: Shop | None = None) -> Listed:
     """Return a promotion. Raises `NotFound`."""
     for one in list_all(settings or shop.read()):
@@ -171,7 +195,8 @@ def get(promotion_id: UUID, settings: Shop | None = None) -> Listed:
 def create(values: dict[str, Any], key: IdempotencyKey | None = None) -> Listed:
     """Add a promotion, once for each key. By default it starts now, and comes last.
 
-    Raises `UpgradeUnfinished`, `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, and `Conflict` without room.
+    Raises `UpgradeUnfinished`, `KeyReused`, `OperationNotAllowed`, `RequestInvalid`, `BarcodeTaken` for a kit, and
+    `Conflict` without room.
     """
     own = {"promotion_id": key.resource_id if key else uuid4(), "version": 1, "request_digest": key and key.digest}
     new = _build({"starts_at": clocks.now()} | values | own)
@@ -326,6 +351,8 @@ def _with_promotion(settings: Shop, former: Promotion | None, new: Promotion, po
     if unknown := [param for param, key in added.items() if key not in on_sale]:
         errors = [FieldError(param, f"no such product, or it is retired: {added[param]}") for param in unknown]
         raise RequestInvalid("This promotion names products that don't exist.", errors)
+    if new.barcode:
+        kits.require_valid(new, former, settings)
     promotions = [one for one in settings.promotions if one.promotion_id != new.promotion_id]
     promotions.insert(position, new)
     if _count_bytes(promotions) > MAX_BYTES:

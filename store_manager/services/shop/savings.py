@@ -223,13 +223,19 @@ def _save_on_each(offer: Offer, rows: list[_Row]) -> _Found:
 
 
 def _save_on_groups(offer: Offer, rows: list[_Row]) -> _Found:
-    """Make groups of the dearest unused pieces, until a group is incomplete or saves nothing."""
+    """Make groups of the dearest unused pieces, until a group is incomplete or saves nothing.
+
+    A kit takes its pieces even if it saves nothing, so that no other offer lowers its price.
+    """
     queues = [
         sorted((row for row in _matching(rows, part) if row.is_piece), key=lambda row: (row.price, -row.number))
         for part in offer.parts
     ]
     saved, weights = Fraction(), dict[_Row, "Decimal"]()
-    while (pieces := _find_next_group(offer.parts, queues)) and (saving := _saving_of_group(offer, pieces)) > 0:
+    while pieces := _find_next_group(offer.parts, queues):
+        saving = max(_saving_of_group(offer, pieces), Fraction())
+        if not (saving or offer.kit_pieces):
+            break
         taken: Counter[_Row] = Counter()
         for row, units in pieces:
             taken[row] += units

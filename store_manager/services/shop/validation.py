@@ -111,8 +111,9 @@ def _find_empty_amounts(shop: Shop) -> Iterator[FieldError]:
 
 
 def _find_unknown_favourites(before: Shop, after: Shop) -> Iterator[FieldError]:
-    """Yield an error for each added favourite that is not on sale. One that was retired later may stay."""
-    added = set(after.favourites) - set(before.favourites)
+    """Yield an error for each added favourite that is no kit, and not on sale. One that was retired later may stay."""
+    kit_ids = {one.promotion_id for one in after.promotions if one.barcode}
+    added = set(after.favourites) - set(before.favourites) - kit_ids
     found = product_rows.find_many(added) if added else {}
     for index, key in enumerate(after.favourites):
         if key in added and (key not in found or found[key].state != ResourceState.ACTIVE):

@@ -11,7 +11,7 @@ import pytest
 from flask import request, request_finished
 
 from store_manager import clocks
-from store_manager.controllers.catalogue.barcode_images import draw_for_label
+from store_manager.controllers.shop.barcode_images import draw_for_label
 from store_manager.models.shop import LoyaltyRule
 from store_manager.services.samples import pictures
 from tests.support.servers.mail_servers import SENDER, with_settings

@@ -2,7 +2,7 @@
 
 from PIL import Image, ImageDraw, ImageFilter
 
-from store_manager.controllers.catalogue.barcode_images import encode_128
+from store_manager.controllers.shop.barcode_images import encode_128
 
 
 def photograph(code):

@@ -24,6 +24,18 @@ def trade_customer(shop):
     return user_id
 
 
+def kit_of(shop):
+    parts = [{"count": 2, "products": [shop.product()]}]
+    return {"name": "Kit", "kind": "group", "percent": None, "price": 0, "parts": parts, "barcode": "KIT111"}
+
+
+@case("list_promotions")
+def find_kit(shop):
+    promote(shop)
+    promote(shop, **kit_of(shop))
+    return Call("/promotions", vary={"?barcode": "KIT111"})
+
+
 @shared_case("create_promotion", "change_promotion")
 def write_promotion(operation, shop):
     promote(shop)
@@ -37,6 +49,7 @@ def write_promotion(operation, shop):
         Call(url, TENTH, usual | times | goods | {"kind": Refused("spend", "REQUEST_INVALID")}),
         Call(url, PAIR, in_parts | {"discounted": 2}),
         Call(url, PAIR | {"percent": None, "discounted": None, "price": 5}, {"price": 6}),
+        Call(url, kit_of(shop) | {"barcode": None}, {"barcode": "KIT222"}),
         Call(url, TENTH | {"kind": "spend", "percent": None, "amount": 1, "minimum": 5}, {"amount": 2, "minimum": 6}),
         Call(url, TRADE, {"steps.from": 6, "steps.percent": 20, "customer_groups": ["Trade"]}),
         Call(url, TRADE | {"steps": [{"from": 6, "price": 5}]}, {"steps.price": 6}),

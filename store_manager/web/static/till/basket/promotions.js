@@ -255,11 +255,11 @@ function saveOnGroups(offer, rows) {
   let saved = 0n;
   for (let group = nextGroup(parts); group; group = nextGroup(parts)) {
     const saving = savingOfGroup(offer, group.pieces);
-    if (saving <= 0n) {
+    if (saving <= 0n && !offer.kitPieces) {
       break;
     }
     const times = [...group.taken].map(([row, units]) => row.unused / units).reduce(min);
-    saved += saving * times;
+    saved += saving > 0n ? saving * times : 0n;
     for (const [row, units] of group.taken) {
       row.unused -= units * times;
       weights.set(row, (weights.get(row) ?? 0n) + row.price * units * times);

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from store_manager.controllers.catalogue.barcode_images import draw_for_label
+from store_manager.controllers.shop.barcode_images import draw_for_label
 
 QUIET_ZONES = 22
 

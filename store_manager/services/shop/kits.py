@@ -1,0 +1,158 @@
+"""Kits: promotions with a barcode, whose parts are sold as ordinary lines and cost the kit's price together.
+
+A kit takes no claim for its barcode, because a claim belongs to a product. A collision is refused when either of them is
+saved. Two requests at the same moment can both pass, and then the product wins a scan.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from store_manager.dao import claims as claim_rows
+from store_manager.dao import products as product_rows
+from store_manager.errors import BarcodeTaken, FieldError, RequestInvalid
+from store_manager.models.claims import BARCODE, SCALE_CODE, SKU, ResourceState
+from store_manager.money import ZERO
+from store_manager.services.shop import shop
+from store_manager.services.system import upgrades
+from store_manager.services.text import barcodes, normalization, scale_labels
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
+    from decimal import Decimal
+    from uuid import UUID
+
+    from store_manager.models.orders import OrderRow
+    from store_manager.models.products import Product
+    from store_manager.models.shop import Promotion
+    from store_manager.services.shop.savings import Offer
+    from store_manager.services.shop.values import Shop
+
+_DECIDING_THE_PRICE = ("price", "parts", "locations")
+
+
+def find(settings: Shop, scan: str) -> Promotion | None:
+    """Return the kit that a scan means, also one that has ended."""
+    by_code = {normalization.normalize_barcode(one.barcode): one for one in settings.promotions if one.barcode}
+    codes = barcodes.list_codes_of_scan(scan) if by_code else ()
+    return next((by_code[code] for code in codes if code in by_code), None)
+
+
+def require_valid(kit: Promotion, former: Promotion | None, settings: Shop) -> None:
+    """Raise `RequestInvalid`, `BarcodeTaken` or `UpgradeUnfinished` unless this new or changed kit can be stored.
+
+    Only what has changed is compared with the products, so a kit can always be renamed, moved or ended.
+    """
+    upgrades.TO_1_5.require_finished("A kit")
+    errors = list(_find_wrong_form(kit))
+    has_same_price = former and former.barcode and all(kit[name] == former[name] for name in _DECIDING_THE_PRICE)
+    if not (errors or has_same_price):
+        found = product_rows.find_many(_pieces_of(kit))
+        errors = list(_find_wrong_parts(kit, found)) or list(_find_wrong_price(kit, found, settings))
+    if errors:
+        raise RequestInvalid(f"`{errors[0].param}` {errors[0].message}.", errors)
+    if former is None or kit.barcode != former.barcode:
+        _require_free_barcode(kit, settings)
+
+
+def _pieces_of(kit: Promotion) -> dict[UUID, int]:
+    return {part.products[0]: part.count for part in kit.parts}
+
+
+def _find_wrong_form(kit: Promotion) -> Iterator[FieldError]:
+    if not kit.parts or kit.price is None:
+        yield FieldError("barcode", "needs the kind group with a `price`")
+    for name in ("code", "exclusion_group"):
+        if kit[name]:
+            yield FieldError(name, "does not go with a kit, which always has its price")
+    seen: set[UUID] = set()
+    for number, part in enumerate(kit.parts):
+        if len(part.products) != 1 or part.categories or part.families:
+            yield FieldError(f"parts[{number}]", "must name exactly one product in a kit")
+        elif part.products[0] in seen:
+            yield FieldError(f"parts[{number}]", "repeats the product of an earlier part: raise that part's `count`")
+        seen.update(part.products)
+
+
+def _find_wrong_parts(kit: Promotion, found: Mapping[UUID, Product]) -> Iterator[FieldError]:
+    for number, product_id in enumerate(_pieces_of(kit)):
+        product = found[product_id]
+        if product.unit or product.open_price:
+            advice = "create a product for the portion"
+            yield FieldError(f"parts[{number}]", f"must be sold by the piece at a fixed price: {advice}")
+
+
+def _find_wrong_price(kit: Promotion, found: Mapping[UUID, Product], settings: Shop) -> Iterator[FieldError]:
+    """Compare the kit's price with the regular prices of its parts, at the location where these are lowest."""
+
+    def cost_at(location: str) -> Decimal:
+        return sum((found[key].at(location).price * count for key, count in _pieces_of(kit).items()), ZERO)
+
+    places = kit.locations or [one.location for one in settings.all_locations if not one.closed]
+    cheapest = min(places, key=cost_at)
+    if kit.price > cost_at(cheapest):
+        where = f" at {cheapest}" if len(set(map(cost_at, places))) > 1 else ""
+        advice = "add a product for the packaging"
+        yield FieldError("price", f"is more than the parts cost together{where} ({cost_at(cheapest)}): {advice}")
+
+
+def _require_free_barcode(kit: Promotion, settings: Shop) -> None:
+    other = find(settings, kit.barcode)
+    if other and other.promotion_id != kit.promotion_id:
+        raise _taken_by_kit_error("barcode", other)
+    label = scale_labels.read(kit.barcode, settings.scale_label_layout)
+    meanings = {
+        BARCODE: barcodes.list_codes_of_scan(kit.barcode),
+        SKU: [normalization.normalize_code(kit.barcode)],
+        SCALE_CODE: [label.scale_code] if label else [],
+    }
+    claims = [claim for kind, values in meanings.items() for claim in claim_rows.find_many(kind, values).values()]
+    holders = product_rows.find_many({claim.holder_id for claim in claims})
+    for claim in claims:
+        product = holders.get(claim.holder_id)
+        if product and product.state == ResourceState.ACTIVE and claim.value in _list_claimed_values(product):
+            message = f"A scan of {kit.barcode} finds the product {product.sku}."
+            raise BarcodeTaken(message, product_id=str(product.product_id))
+
+
+def _list_claimed_values(product: Product) -> list[str | None]:
+    """Return what a product still has. A crash can leave the claim of a former value behind."""
+    codes = [normalization.normalize_barcode(code) for code in (product.barcode, *(product.barcodes or ())) if code]
+    return [*codes, normalization.normalize_code(product.sku), product.scale_code]
+
+
+def require_unused_codes(product: Product, before: Product | None) -> None:
+    """Raise `RequestInvalid` if a product gets a barcode or a SKU that would hide a kit from scans."""
+    known = set(_list_codes(before)) if before and before.state != ResourceState.RETIRED else set()
+    for param, code in _list_codes(product):
+        if (param, code) not in known and (kit := find(shop.current(), code)):
+            raise _taken_by_kit_error(param, kit)
+
+
+def _taken_by_kit_error(param: str, kit: Promotion) -> RequestInvalid:
+    message = f"is the barcode of the kit {kit.name}"
+    return RequestInvalid(f"`{param}` {message}.", [FieldError(param, message)])
+
+
+def _list_codes(product: Product) -> list[tuple[str, str]]:
+    further = [("barcodes", code) for code in product.barcodes or ()]
+    return [(param, code) for param, code in (("barcode", product.barcode), *further, ("sku", product.sku)) if code]
+
+
+def list_without_saving(offers: Sequence[Offer], lines: Iterable[OrderRow]) -> list[Promotion]:
+    """Return the kits that these lines complete, and whose parts cost no more than the kit. Receipts name them too."""
+    kits = sorted((one for one in offers if one.kit_pieces), key=lambda one: -one.kit_pieces)
+    unused: Counter[UUID] = Counter()
+    prices: dict[UUID, Decimal] = {}
+    for row in (line.as_sold for line in lines) if kits else ():
+        unused[row.product_id] += row.quantity
+        prices[row.product_id] = max(row.unit_price, prices.get(row.product_id, ZERO))
+    found = []
+    for kit in (one.promotion for one in kits):
+        pieces = _pieces_of(kit)
+        times = min(unused[key] // count for key, count in pieces.items())
+        unused.subtract({key: count * times for key, count in pieces.items()})
+        if times and sum(prices[key] * count for key, count in pieces.items()) <= kit.price:
+            found.append(kit)
+    return found

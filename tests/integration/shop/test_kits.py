@@ -1,0 +1,133 @@
+"""Kits: what is refused, how a caller sells one, and what its receipts and returns say."""
+
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+
+from store_manager.controllers.shop.barcode_images import draw_for_label
+from tests.support.shop.locations import NORTH, chain_of_shops
+from tests.support.shop.sale_items import CARD, new_item, one, pick, stock_of
+
+pytestmark = pytest.mark.usefixtures("till")
+
+
+def new_barcode():
+    return f"4{uuid4().int % 10**11:011}"
+
+
+def kit_of(*items, **values):
+    parts = [{"count": item["quantity"], "products": [item["product_id"]]} for item in items]
+    return {"name": "Hamper", "kind": "group", "price": "20.00", "barcode": new_barcode(), "parts": parts} | values
+
+
+def refusal_of(response):
+    assert response.status_code == 400, response.json
+    return pick(response.json["errors"][0], "param message")
+
+
+def sell(api, items):
+    return api.call("POST", "/sales", items=items, apply_promotions=True, payments=[CARD])
+
+
+def receipt_of(api, sale):
+    return api.app.test_client().get(f"/orders/{sale['order_id']}/receipt", headers={"Accept": "text/html"}).text
+
+
+def test_a_scanned_kit_is_sold_before_other_offers_and_its_refunds_restock_its_parts_and_add_up(api):
+    tea, mug = new_item("4.99", 2), new_item("13.37")
+    api.call("POST", "/promotions", name="Tenth", kind="each", percent=10)
+    api.call("POST", "/promotions", **kit_of(one(tea), mug, name="Tea for one", price="17.00"))
+    kit = api.call("POST", "/promotions", **kit_of(tea, mug, price="19.99"))
+
+    [found] = api.call("GET", f"/promotions?barcode=0{kit['barcode']}")["promotions"]
+    assert found == kit
+    assert api.call("GET", f"/promotions?barcode={new_barcode()}")["promotions"] == []
+    assert "kit Hamper" in api.call("GET", f"/products/scan?code={kit['barcode']}", status=404)["detail"]
+    label = api.app.test_client().get(f"/promotions/{kit['promotion_id']}/barcode.svg")
+    assert label.text == draw_for_label(kit["barcode"])
+
+    sale = sell(api, [{"product_id": part["products"][0], "quantity": 2 * part["count"]} for part in found["parts"]])
+    assert [pick(saving, "name amount") for saving in sale["promotions"]] == [("Hamper", "6.72")]  # 2 * (23.35 - 19.99)
+    assert "Hamper" in receipt_of(api, sale)
+    assert (stock_of(tea), stock_of(mug)) == ((46, 0), (48, 0))
+    for item in (tea, mug, tea, tea, mug, tea):
+        returned = api.call("POST", f"/orders/{sale['order_id']}/returns", items=[one(item, restock=True)])
+    assert returned["refunded"] == sale["total"]
+    assert (stock_of(tea), stock_of(mug)) == ((50, 0), (50, 0))
+
+
+def test_a_kit_never_costs_more_than_its_parts_and_is_named_even_without_a_saving(api):
+    jam, box = new_item("6.35", 3), new_item("0.95")
+    assert refusal_of(api.send("POST", "/promotions", **kit_of(jam))) == (
+        "price",
+        "is more than the parts cost together (19.05): add a product for the packaging",
+    )
+    api.call("POST", "/promotions", name="Tenth", kind="each", percent=10)
+    url = f"/promotions/{api.call('POST', '/promotions', **kit_of(jam, box))['promotion_id']}"
+    sale = sell(api, [jam, box])
+    assert sale["discount"] == "0.00"
+    assert "Hamper" in receipt_of(api, sale)
+    assert "Hamper" not in receipt_of(api, sell(api, [jam]))
+
+    api.call("PATCH", f"/products/{jam['product_id']}", price="5.00")
+    cheaper = sell(api, [jam, box])
+    assert sum(Decimal(line["total"]) for line in cheaper["lines"]) == Decimal("15.95")
+    assert [pick(saving, "name amount") for saving in cheaper["promotions"]] == [("Hamper", "0.00")]
+    assert refusal_of(api.send("PATCH", url, price="19.00"))[0] == "price"
+    api.send("DELETE", f"/products/{box['product_id']}")
+    assert api.call("PATCH", url, name="Old hamper")["name"] == "Old hamper"
+
+
+def test_a_kit_is_compared_with_the_prices_of_each_of_its_locations(api):
+    with chain_of_shops():
+        jam = new_item("7.00", 3)
+        api.call("PATCH", f"/products/{jam['product_id']}", prices={NORTH: "6.50"})
+        assert f"at {NORTH} (19.50)" in refusal_of(api.send("POST", "/promotions", **kit_of(jam)))[1]
+        assert api.call("POST", "/promotions", **kit_of(jam, locations=["main"]))["locations"] == ["main"]
+
+
+def test_a_kit_has_one_product_of_fixed_pieces_in_each_part(api):
+    jam, cheese = new_item("30.00"), new_item("30.00", unit="g")
+    for values, param in (
+        (kit_of(jam, jam), "parts[1]"),
+        (kit_of(jam, cheese), "parts[1]"),
+        (kit_of(parts=[{"count": 1, "categories": ["Tea"]}]), "parts[0]"),
+        (kit_of(jam, code="GIFT"), "code"),
+        (kit_of(jam, price=None, percent=10, discounted=1), "barcode"),
+    ):
+        assert refusal_of(api.send("POST", "/promotions", **values))[0] == param
+
+
+def test_a_barcode_belongs_to_a_product_or_to_one_kit(api):
+    barcode = new_barcode()
+    jam, old = new_item("30.00"), new_item(barcode=barcode)
+    taken = api.send("POST", "/promotions", **kit_of(jam, barcode=f"0{barcode}")).json
+    assert pick(taken, "code product_id") == ("BARCODE_TAKEN", old["product_id"])
+
+    api.send("DELETE", f"/products/{old['product_id']}")
+    kit = api.call("POST", "/promotions", **kit_of(jam, barcode=barcode))
+    message = "is the barcode of the kit Hamper"
+    new = {"sku": str(uuid4()), "name": "Twin", "price": "1.00"}
+    for response, param in (
+        (api.send("POST", "/promotions", **kit_of(jam, barcode=barcode)), "barcode"),
+        (api.send("POST", "/products", **new, barcode=barcode), "barcode"),
+        (api.send("POST", "/products", **new | {"sku": barcode}), "sku"),
+        (api.send("PATCH", f"/products/{jam['product_id']}", barcodes=[f"0{barcode}"]), "barcodes"),
+        (api.send("POST", f"/products/{old['product_id']}/restoration"), "barcode"),
+    ):
+        assert refusal_of(response) == (param, message)
+    assert message in api.send("POST", "/batches/products", lines=[new | {"barcode": barcode}]).text
+    assert api.call("GET", f"/products?sku={new['sku']}")["products"] == []
+
+    favourites = [kit["promotion_id"]]
+    assert api.call("PUT", "/shop/favourites", favourites=favourites)["favourites"] == favourites
+
+
+@pytest.mark.usefixtures("during_upgrade_to_1_5")
+def test_a_kit_waits_for_the_end_of_the_upgrade(api):
+    kit = kit_of(new_item("30.00"))
+    assert api.send("POST", "/promotions", **kit).json["code"] == "UPGRADE_UNFINISHED"
+    group = api.call("POST", "/promotions", **kit | {"barcode": None})
+    changed = api.send("PATCH", f"/promotions/{group['promotion_id']}", barcode=kit["barcode"])
+    assert changed.json["code"] == "UPGRADE_UNFINISHED"
